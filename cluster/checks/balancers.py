@@ -42,6 +42,12 @@ def check_protocols(name, url):
     verify(f"{name}: a task goes in by TLS and HTTP/2, and its event comes out by a WebSocket", {version} - {"2"})
 
 
+def check_no_administration(name, url):
+    paths = ["/api/v1/users", "/api/v1/system/backup", "/api/v1/audit/verify"]
+    verify(f"{name}: clients reach no route of administration, whatever their key",
+           [path for path in paths if run(*curl("-o", "/dev/null", "-w", "%{http_code}", url + path)) != "404"])
+
+
 def check_rate_limit(name, url):
     answers = run(*curl("-i", f"{url}/api/v1/auth/login?attempt=[1-{TOO_MANY_LOGINS}]"))
     verify(f"{name}: too many logins from one address get 429",
@@ -100,7 +106,7 @@ def check_rolling_restart():
 
 def check_death():
     with load("with the leader killed"):
-        leader = stack.eventually("somebody leads", lambda: json.loads(stack.get(stack.NODES["node1"] + "/api/v1/cluster"))["leader"])
+        leader = stack.eventually("somebody leads", lambda: json.loads(stack.get(stack.ADMINISTRATION + "/api/v1/cluster"))["leader"])
         run("podman", "kill", stack.container(leader))
         await_tasks()
     bring_back(leader)

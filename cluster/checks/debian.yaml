@@ -25,17 +25,7 @@ services:
   postgres:
     <<: *debian
     user: postgres
-    # What the official image does at its first start.
-    entrypoint:
-      - sh
-      - -ec
-      - |
-        PATH=$$(ls -d /usr/lib/postgresql/*/bin | tail -n 1):$$PATH
-        export PGDATA=/tmp/data PGHOST=/tmp PGUSER=$$POSTGRES_USER
-        initdb --no-sync -E UTF8 -U $$PGUSER --pwfile $$POSTGRES_PASSWORD_FILE
-        echo 'host all all all scram-sha-256' >>$$PGDATA/pg_hba.conf
-        pg_ctl start -o '-k /tmp'
-        createdb
-        psql -v ON_ERROR_STOP=1 -f /docker-entrypoint-initdb.d/roles.sql
-        pg_ctl stop
-        exec postgres -k /tmp -h '*'
+    environment: {PGDATA: /tmp/data}
+    tmpfs: ["/var/run/postgresql:mode=1777"]
+    volumes: ["/usr:/usr:ro", "../checks/postgres-entrypoint:/entrypoint:ro"]
+    entrypoint: [/entrypoint]

@@ -1,10 +1,12 @@
-"""The part of cluster/check-config that runs containers."""
+"""The part of cluster/check-config that runs containers. usage: deployment.py debug|release"""
 
 import json
+import sys
 import urllib.parse
 
 import balancers
 import image
+import restore
 import stack
 from shipped import verify
 
@@ -20,17 +22,19 @@ def check_monitoring():
 
 
 try:
-    image.build()
+    image.build(debug=sys.argv[1] == "debug")
     stack.start()
     verify("compose/up founds a cluster of three containers")
-    image.check_tasks()
+    tasks = image.check_tasks()
     image.check_confinement()
     for name, url in stack.BALANCERS.items():
         balancers.check_protocols(name, url)
+        balancers.check_no_administration(name, url)
         balancers.check_rate_limit(name, url)
         balancers.check_retries(name, url)
     balancers.check_rolling_restart()
     balancers.check_death()
+    restore.check(tasks)
     check_monitoring()
 except (Exception, SystemExit):
     stack.print_logs()

@@ -13,11 +13,12 @@ TASKS = [
 ]
 
 
-def build():
-    run(stack.CLUSTER / "image/build")
+def build(debug):
+    run(stack.CLUSTER / "image/build", *["--debug"] * debug)
     root = Path(run("podman", "image", "mount", run("podman", "images", "-q").strip()).strip())
-    verify("the image has no program but amas, and no shared Swift runtime",
-           {file.name for file in [*root.rglob("*bin/*"), *root.rglob("libswift*")]} ^ {"amas"})
+    verify("the image has no program but amas", {file.name for file in root.rglob("*bin/*")} ^ {"amas"})
+    if not debug:
+        verify("the Swift runtime is inside it", map(str, root.rglob("libswift*")))
     components = json.loads((root / "usr/share/doc/amas/sbom.cdx.json").read_text())["components"]
     licensed = {part["name"] for part in components if any((root / "usr/share/doc" / part["name"]).glob("*"))}
     verify(f"its SBOM lists {len(components) - 1} packages, each with its licence text",
@@ -30,12 +31,18 @@ def amas(*arguments, **options):
                           "--token-file", "/run/secrets/api-key", "--timeout", str(stack.PATIENCE_SECONDS), "-o", "json", **options))
 
 
+def submit(task):
+    return amas("task", "submit", "--file", "-", "--wait", input=json.dumps({"title": "Shipped", **task}))
+
+
 def check_tasks():
-    ended = [amas("task", "submit", "--file", "-", "--wait", input=json.dumps({"title": "Shipped", **task})) for task in TASKS]
+    """Returns them as they have ended."""
+    ended = list(map(submit, TASKS))
     verify(f"tasks of {len(TASKS)} agents complete, and none of their tools fails",
            [json.dumps(tool) for task in ended for tool in task["result"]["tools"] if not tool["ok"]])
     analytics = stack.NODES["node1"] + "/api/v1/analytics/tasks"
     stack.eventually("PostgreSQL has the tasks", lambda: json.loads(stack.get(analytics))["totals"]["count"] == len(TASKS))
+    return ended
 
 
 def liberties(node):

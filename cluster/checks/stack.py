@@ -15,8 +15,10 @@ import yaml
 from shipped import run, verify
 
 CLUSTER = Path(__file__).resolve().parents[1]
+DEBIAN = CLUSTER / "checks/debian.yaml"
 NODES = {f"node{number}": f"http://172.29.71.1{number}:8080" for number in (1, 2, 3)}
 BALANCERS = {"haproxy": "https://127.0.0.1:8443", "nginx": "https://127.0.0.1:8444"}
+ADMINISTRATION = "https://127.0.0.1:9443"
 # No promise of speed: it only turns a hang into a failure.
 PATIENCE_SECONDS = 180
 
@@ -31,12 +33,17 @@ def start():
             (root / name).symlink_to(f"usr/{name}")
         shutil.copy("/etc/passwd", root / "etc")
         run("tar", "-C", root, "-cf", f"{root}.tar", ".")
-        run("podman", "import", "--change", "ENV PATH=/usr/sbin:/usr/bin", f"{root}.tar", "localhost/debian-usr")
+        postgres = max(Path("/usr/lib/postgresql").glob("*/bin"))
+        run("podman", "import", "--change", f"ENV PATH={postgres}:/usr/sbin:/usr/bin", f"{root}.tar", "localhost/debian-usr")
     # Podman 4.3 says this of every network, and docker-compose would take it for a change.
     run("sed", "-i", r"/^    ipam:/a\      options: {driver: host-local}", "compose.yaml")
-    debian = CLUSTER / "checks/debian.yaml"
-    os.environ["COMPOSE_FILE"] = f"compose.yaml:{debian}"
-    run("./up", *yaml.safe_load(debian.read_text())["services"].keys() - {"setup"})
+    os.environ.update(COMPOSE_FILE=f"compose.yaml:{DEBIAN}", COMPOSE_PROFILES="nginx,redis")
+    up()
+
+
+def up(*flags):
+    run("./up", *flags, *yaml.safe_load(DEBIAN.read_text())["services"].keys() - {"setup"})
+    container.cache_clear()
     os.environ.update(AMAS_TOKEN=Path("secrets/api-key").read_text(), SSL_CERT_FILE="secrets/site.crt")
     for url in [*NODES.values(), *BALANCERS.values()]:
         await_ready(url)

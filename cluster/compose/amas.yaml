@@ -11,6 +11,7 @@ cluster:
     - {id: 3, name: node3, peer: "172.29.71.13:7000"}
 http:
   listen: "0.0.0.0:8080"
+  admin_listen: "0.0.0.0:9090"
   api_key_file: /run/secrets/api-key
   trusted_proxies: [172.29.71.2/31]
   # HAProxy sees within a second that a node is not ready.

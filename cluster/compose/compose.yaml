@@ -45,13 +45,15 @@ services:
     environment: {AMAS_CLUSTER_NODE: "3", AMAS_CLUSTER_LISTEN: "172.29.71.13:7000", PGSERVICEFILE: /run/secrets/pg-services}
     networks: {default: {ipv4_address: 172.29.71.13}}
     volumes: ["node3:/var/lib/amas", "./secrets/node3:/run/secrets:ro", *configuration, *workspace]
-  # What ./up makes certificates and keys with.
+  # The amas of ./up and ./backup.
   setup:
     <<: *confined
     image: *image
     profiles: [setup]
     restart: "no"
-    environment: {AMAS_URL: "http://node1:8080,http://node2:8080,http://node3:8080", XDG_CONFIG_HOME: /secrets}
+    # It prints keys and backups, which promtail would take to Loki.
+    logging: {driver: none}
+    environment: {AMAS_URL: "http://node1:9090,http://node2:9090,http://node3:9090", XDG_CONFIG_HOME: /secrets}
     volumes: ["./secrets:/secrets"]
 
   haproxy:
@@ -60,7 +62,7 @@ services:
     user: "99:99"
     command: [haproxy, -W, -db, -f, /etc/haproxy/haproxy.cfg]
     ulimits: *limits
-    ports: ["${AMAS_LISTEN:-127.0.0.1:8443}:8443"]
+    ports: ["${AMAS_LISTEN:-127.0.0.1:8443}:8443", "127.0.0.1:9443:9443"]
     networks: {default: {ipv4_address: 172.29.71.2}}
     volumes: ["./haproxy.cfg:/etc/haproxy/haproxy.cfg:ro"]
     secrets: [site.pem]

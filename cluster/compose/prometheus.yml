@@ -8,9 +8,9 @@ scrape_configs:
   - job_name: amas
     authorization: {credentials_file: /run/secrets/prometheus-key}
     static_configs:
-      - {targets: ["node1:8080"], labels: {instance: node1}}
-      - {targets: ["node2:8080"], labels: {instance: node2}}
-      - {targets: ["node3:8080"], labels: {instance: node3}}
+      - {targets: ["node1:9090"], labels: {instance: node1}}
+      - {targets: ["node2:9090"], labels: {instance: node2}}
+      - {targets: ["node3:9090"], labels: {instance: node3}}
   - {job_name: haproxy, static_configs: [{targets: ["haproxy:8404"]}]}
   - {job_name: machine, static_configs: [{targets: ["node-exporter:9100"]}]}
   - {job_name: postgres, static_configs: [{targets: ["postgres-exporter:9187"]}]}

@@ -170,3 +170,26 @@ write_environment() {
   chmod 600 "$data/cluster.env.new"
   mv "$data/cluster.env.new" "$data/cluster.env"
 }
+
+# No promise of speed: it only turns a hang into a failure.
+patience_seconds=180
+
+# Repeats the command, in a subshell, until it succeeds. usage: eventually WHAT COMMAND...
+eventually() {
+  local end=$((SECONDS + patience_seconds)) said
+  until said=$("${@:2}" 2>&1); do
+    [ "$SECONDS" -lt "$end" ] || fail "waited in vain until $1: $(tail -n 5 <<<"$said")"
+    sleep 0.2
+  done
+}
+
+# Prints where the program is. Needs packages.sh. usage: build_amas TREE debug|release
+build_amas() {
+  require_swift
+  # shellcheck disable=SC2086
+  require_packages $swift_packages
+  step "building $1 ($2); the first time takes some minutes"
+  (cd "$1" && swift build -c "$2" --product amas 2>&1) | "$project/cluster/lib/progress" >&2 ||
+    fail "the build failed; run: cd $1 && swift build -c $2 --product amas"
+  realpath "$1/.build/$2/amas"
+}

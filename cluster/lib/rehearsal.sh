@@ -1,21 +1,8 @@
 # What the rehearsals share; sourced by `rehearse`.
 
-# No promise of speed: it only turns a hang into a failure.
-patience_seconds=180
 # Two requests each. The load does not wait for answers, so a starved machine must keep up with it.
 tasks_per_second=2
 load_pid=""
-
-# Prints where the program is. usage: build_amas TREE debug|release
-build_amas() {
-  require_swift
-  # shellcheck disable=SC2086
-  require_packages $swift_packages
-  step "building $1 ($2); the first time takes some minutes"
-  (cd "$1" && swift build -c "$2" --product amas 2>&1) | "$project/cluster/lib/progress" >&2 ||
-    fail "the build failed; run: cd $1 && swift build -c $2 --product amas"
-  realpath "$1/.build/$2/amas"
-}
 
 # `work` outlasts the cluster in `data`.
 begin_rehearsal() {
@@ -102,15 +89,6 @@ large_task() { openssl rand -base64 45000 | jq -Rs '{auto_execute: false, parame
 # Prints these tasks, one a line. usage: read_tasks FILE_OF_IDS
 read_tasks() { sed "s|.*|url = $AMAS_URL/api/v1/tasks/&|" "$1" | authorized -f --fail-early --retry 5 -K - | jq -c .; }
 are_completed() { [ -s "$1" ] && read_tasks "$1" | jq -r 'select(.status == "completed").task_id' | diff - "$1"; }
-
-# usage: eventually WHAT COMMAND...
-eventually() {
-  local end=$((SECONDS + patience_seconds))
-  until "${@:2}" >"$work/said" 2>&1; do
-    [ "$SECONDS" -lt "$end" ] || fail "waited in vain until $1: $(tail -n 5 "$work/said")"
-    sleep 0.2
-  done
-}
 
 # The command must fail with these words. usage: refuses WORDS COMMAND...
 refuses() {

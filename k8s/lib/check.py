@@ -1,8 +1,11 @@
 """What k8s/check does without a server."""
 
 import copy
+import shutil
 import subprocess
 import sys
+import tempfile
+from pathlib import Path
 
 import yaml
 
@@ -60,6 +63,14 @@ def is_found(objects, rule, name, path, value):
     return any(verdict[1:] == (rule, False) for verdict in verdicts(objects))
 
 
+def check_backup_alert(objects):
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "rules.yaml").write_text(yaml.safe_dump(named(objects, "PrometheusRule", "amas-backup")["spec"]))
+        test = shutil.copy(FOLDER / "lib/backup-alert-test.yaml", folder)
+        subprocess.run(["promtool", "test", "rules", test], stdout=subprocess.DEVNULL, check=True)
+    print("✓ a backup that does not succeed raises its alert")
+
+
 def main():
     if "--write" in sys.argv:
         RULES_FILE.write_text(prometheus_rule())
@@ -74,6 +85,7 @@ def main():
     if missed := [fault[0] for fault in PLANTED_FAULTS if not is_found(rendered["prod"], *fault)]:
         sys.exit(f"error: these rules miss their planted fault: {', '.join(missed)}")
     print(f"✓ {len(PLANTED_FAULTS)} planted faults are found")
+    check_backup_alert(rendered["prod"])
 
 
 main()

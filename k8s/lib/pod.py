@@ -13,18 +13,17 @@ import time
 import urllib.request
 from pathlib import Path
 
-from manifests import at, container_port, named
+from manifests import PROJECT, at, container_port, named
 
 ENTRY_POINT = "/usr/local/bin/amas"
+SETPRIV = "/usr/bin/setpriv"
 CLIENT = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
 
-def image(program):
-    """Arguments of bwrap for a root with the program, its libraries, and no shell."""
-    setpriv = shutil.which("setpriv")
-    libraries = set(re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", program, setpriv], text=True)))
-    files = {ENTRY_POINT: program, "/setpriv": setpriv} | {path: path for path in libraries}
-    return [word for target, source in files.items() for word in mount(source, target)]
+def image(program, folder):
+    """Arguments of bwrap for the root of the image, and setpriv, which does what a container runtime would."""
+    subprocess.run([PROJECT / "cluster/image/make-root", folder, program, SETPRIV], check=True)
+    return ["--bind", folder, "/"]
 
 
 def mount(source, target, read_only=True):
@@ -82,7 +81,7 @@ class Pod:
             return subprocess.Popen([
                 "nsenter", f"--net={self.namespace}", "bwrap", "--unshare-pid", "--as-pid-1", "--clearenv", *variables,
                 *self.root, "--proc", "/proc", "--dev", "/dev", "--remount-ro", "/", "--chdir", "/",
-                "/setpriv", f"--reuid={user['runAsUser']}", f"--regid={user['runAsGroup']}", f"--groups={user['fsGroup']}",
+                SETPRIV, f"--reuid={user['runAsUser']}", f"--regid={user['runAsGroup']}", f"--groups={user['fsGroup']}",
                 "--inh-caps=-all", "--bounding-set=-all", *command,
             ], stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True)
 

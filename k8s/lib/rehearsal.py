@@ -35,7 +35,7 @@ def require(condition, problem):
 
 class Cluster:
     def __init__(self, program):
-        self.objects, self.root = render(FOLDER / "overlays/prod"), image(program)
+        self.objects, self.root = render(FOLDER / "overlays/prod"), image(program, DATA / "image")
         self.network = Network(DATA, of_kind(self.objects, "Service"))
         self.pods = self.network.pods
         secrets = DATA / "secrets"

@@ -1,4 +1,4 @@
-# A backup of the replicated state every night. Taking the files elsewhere, and removing old ones, is up to you.
+# The replicated state and a dump of PostgreSQL, every night. `k8s/recover fetch` takes them elsewhere.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources: [backup.yaml]

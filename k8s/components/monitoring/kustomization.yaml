@@ -1,7 +1,7 @@
 # For the Prometheus operator, Grafana's dashboard sidecar, and prometheus-adapter with adapter-values.yaml.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
-resources: [service-monitor.yaml, rules.yaml, ../../../observability/grafana]
+resources: [service-monitor.yaml, rules.yaml, backup-rules.yaml, ../../../observability/grafana]
 patches:
   - target: {kind: HorizontalPodAutoscaler}
     patch: |

@@ -1,6 +1,19 @@
-# The secrets of cluster/compose, in ./secrets; sourced by `compose/up` and `check-config`.
+# What the scripts of cluster/compose share with each other and with `check-config`; sourced, never run.
 
 site_certificate_days=365
+
+enter_compose() {
+  cd "$project/cluster/compose" || exit
+  compose_command=(docker compose)
+  docker compose version >/dev/null 2>&1 || compose_command=(docker-compose)
+  command -v "${compose_command[0]}" >/dev/null || fail "Docker Compose is not installed"
+}
+
+compose() { "${compose_command[@]}" "$@"; }
+amas() { compose run --rm -T --user "$(id -u):$(id -g)" setup "$@"; }
+as_operator() { amas "$@" --token-file /secrets/api-key; }
+# By TCP, which the image opens only once it has made the roles.
+as_owner() { compose exec -T postgres "$@" --host 127.0.0.1 --username amas --dbname amas; }
 
 # Compose mounts a file with its owner and mode, and each container has another user: so the files are for all to read, and
 # the folder keeps the other users of this machine out. usage: make_secrets FOLDER_AS_AMAS_SEES_IT AMAS_COMMAND...
@@ -17,8 +30,6 @@ make_secrets() {
   printf '{"redis://redis:6379": "%s"}\n' "$(<secrets/redis-password)" >secrets/redis.json
   printf '[%s]\nhost=postgres\ndbname=amas\nuser=%s\npassword=%s\n' \
     amas amas_service "$(<secrets/pg-service)" amas-owner amas "$(<secrets/pg-owner)" >secrets/pg-services
-  # Only a cluster that runs can make it.
-  : >secrets/prometheus-key
   if [ ! -s secrets/site.pem ]; then
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days "$site_certificate_days" -subj /CN=localhost \
       -addext subjectAltName=DNS:localhost,IP:127.0.0.1 -keyout secrets/site.pem -out secrets/site.crt 2>/dev/null ||
@@ -33,4 +44,6 @@ make_secrets() {
     for name in crt key; do install -m 644 "secrets/certs/node-$id.$name" "secrets/node$id/node.$name"; done
   done
   find secrets -maxdepth 1 -type f -exec chmod 644 {} +
+  # Last, as the sign that all are made. Only a cluster that runs can fill it.
+  install -m 644 /dev/null secrets/prometheus-key
 }

@@ -1,0 +1,18 @@
+# From kube-state-metrics. Silent without the backup component.
+apiVersion: monitoring.coreos.com/v1
+kind: PrometheusRule
+metadata:
+  name: amas-backup
+spec:
+  groups:
+    - name: amas-backup
+      rules:
+        - alert: AmasBackupMissing
+          # A day, and the time that the job may take to start and to run.
+          expr: |
+            time() - max by (namespace) ({__name__=~"kube_cronjob_(created|status_last_successful_time)", cronjob="amas-backup"})
+              > 27 * 3600
+          labels: {severity: ticket}
+          annotations:
+            summary: "No backup of {{ $labels.namespace }} has succeeded for 27 hours."
+            runbook: k8s/README.md#backup-and-recovery
