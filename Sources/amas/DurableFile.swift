@@ -32,11 +32,16 @@ enum DurableFile {
         try draft.commit()
     }
 
-    /// A file of any size while it is written, beside its target. Removed unless it is committed.
+    /// A file of any size while it is written, beside its target. Removed unless it is committed; where the file system
+    /// has files without a name (NFS has none), even if the process is killed.
     final class Draft {
+        /// `O_TMPFILE`, which Swift does not import.
+        private static let withoutName: CInt = 0o20_000_000 | O_DIRECTORY
+
         private let path: String
         private let temporary: String
         private let descriptor: CInt
+        private let isNamed: Bool
         private let mode: mode_t
         private let force: Bool
 
@@ -44,7 +49,9 @@ enum DurableFile {
             guard force || access(path, F_OK) != 0 else { throw .exists(path) }
             let temporary = "\(path).\(getpid()).new"
             unlink(temporary)
-            let descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode)
+            var descriptor = open(directory(of: path), O_WRONLY | O_CLOEXEC | Self.withoutName, mode)
+            isNamed = descriptor < 0
+            if isNamed { descriptor = open(temporary, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, mode) }
             guard descriptor >= 0 else { throw .unwritable(path, message()) }
             self.path = path
             self.temporary = temporary
@@ -64,6 +71,9 @@ enum DurableFile {
         func commit() throws(FileError) {
             // The process's umask may have taken bits away, never added any.
             guard fchmod(descriptor, mode) == 0, fsync(descriptor) == 0 else { throw .unwritable(path, message()) }
+            guard
+                isNamed || linkat(AT_FDCWD, "/proc/self/fd/\(descriptor)", AT_FDCWD, temporary, AT_SYMLINK_FOLLOW) == 0
+            else { throw .unwritable(path, message()) }
             if force {
                 guard rename(temporary, path) == 0 else { throw .unwritable(path, message()) }
             } else {
@@ -87,9 +97,12 @@ enum DurableFile {
         }
     }
 
+    private static func directory(of path: String) -> String {
+        path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+    }
+
     private static func syncDirectory(of path: String) throws(FileError) {
-        let directory = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? "."
-        let descriptor = open(directory.isEmpty ? "/" : directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
+        let descriptor = open(directory(of: path), O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard descriptor >= 0 else { throw .unwritable(path, message()) }
         defer { close(descriptor) }
         guard fsync(descriptor) == 0 else { throw .unwritable(path, message()) }

@@ -1,7 +1,6 @@
 # What a node takes of disk and memory, and how soon it is ready; sourced by `bench`.
 
 footprint_settling_seconds=10
-footprint_patience_seconds=120
 
 # usage: footprint_figure NAME UNIT OURS [ETCD]
 footprint_figure() {
@@ -46,7 +45,7 @@ start_milliseconds() {
   for _ in $(seq "$rounds"); do
     for id in "$@"; do "${kind}_member_stop" "$id" & done
     wait
-    begun=${EPOCHREALTIME/[.,]/} end=$((SECONDS + footprint_patience_seconds))
+    begun=${EPOCHREALTIME/[.,]/} end=$((SECONDS + patience_seconds))
     for id in "$@"; do "${kind}_member_start" "$id"; done
     for id in "$@"; do
       until "${kind}_member_ready" "$id"; do
@@ -74,7 +73,7 @@ footprint_beside_etcd() {
 
 footprint_under_load() {
   local minute ours
-  "$project/cluster/lib/wait-ready" "$data" "$footprint_patience_seconds"
+  "$project/cluster/lib/wait-ready" "$data" "$patience_seconds"
   for minute in $(seq "$minutes"); do
     # A request that failed is told, and is no reason to lose the hour: only accepted tasks are counted.
     "$project/cluster/lib/load" "$AMAS_URL" --rate "$rate" --seconds 60 --accepted "$folder/accepted" >/dev/null || true

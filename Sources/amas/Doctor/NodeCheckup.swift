@@ -40,9 +40,12 @@ struct NodeCheckup {
         ]
     }
 
+    /// A user's private group, which has the user's number, is no other: through it Kubernetes hands over secrets and volumes.
     private static func isOpenToOthers(_ path: String) -> Bool {
         var status = stat()
-        return stat(path, &status) == 0 && status.st_mode & 0o077 != 0
+        guard stat(path, &status) == 0 else { return false }
+        let isOwnGroup = status.st_gid == getegid() && getegid() == geteuid()
+        return status.st_mode & (isOwnGroup ? 0o007 : 0o077) != 0
     }
 
     private var key: [Finding] {

@@ -42,11 +42,34 @@ struct BackupCommandTests {
             return .keep
         }
         defer { server.stop() }
-        let folder = NSTemporaryDirectory() + "amas-backups-" + UUID().uuidString
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
+        let folder = try makeFolder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let outcome = try await Binary.run("backup", "create", folder, "--url", server.url(""))
         #expect(outcome.code == 1 && outcome.error.contains("ends too early"), "\(outcome)")
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder) == [])
+    }
+
+    @Test("a backup that is killed leaves no draft")
+    func killed() async throws {
+        let journal = Journal<String>()
+        let server = try LoopbackServer { connection, _ in
+            journal.add("asked")
+            _ = connection.waitForClose(seconds: 60)
+            return .keep
+        }
+        defer { server.stop() }
+        let folder = try makeFolder()
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        let process = try BinaryProcess(["backup", "create", folder, "--url", server.url("")])
+        try #require(await journal.has("asked"))
+        process.signal(SIGKILL)
+        _ = await process.wait()
+        #expect(try FileManager.default.contentsOfDirectory(atPath: folder) == [])
+    }
+
+    private func makeFolder() throws -> String {
+        let folder = NSTemporaryDirectory() + "amas-backups-" + UUID().uuidString
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
+        return folder
     }
 }

@@ -31,6 +31,8 @@ struct DoctorTests {
         #expect(try subjects(nodes, "egress.allow_http=true") == ["egress.allow_http"])
         #expect(try subjects(nodes, "postgres.url=") == ["postgres.url"])
         #expect(try subjects(nodes, now: .max / 2) == [nodes.folder + "/certs/node-1.crt"])
+        try FileManager.default.setAttributes([.posixPermissions: 0o640], ofItemAtPath: key)
+        #expect(try subjects(nodes) == (getegid() == geteuid() ? [] : [key]))
         try Data("short".utf8).write(to: URL(fileURLWithPath: key))
         #expect(try subjects(nodes) == ["http.api_key_file"])
         try FileManager.default.setAttributes([.posixPermissions: 0o644], ofItemAtPath: key)
