@@ -16,6 +16,8 @@ TASK = json.dumps({"title": "Balanced", "task_type": "code_analysis", "parameter
 TASKS_PER_SECOND = 5
 # Both balancers allow 30 a minute.
 TOO_MANY_LOGINS = 70
+# And 2,000 of any kind at once.
+TOO_MANY_REQUESTS = 5000
 
 
 def curl(*arguments):
@@ -106,7 +108,7 @@ def check_rolling_restart():
 
 def check_death():
     with load("with the leader killed"):
-        leader = stack.eventually("somebody leads", lambda: json.loads(stack.get(stack.ADMINISTRATION + "/api/v1/cluster"))["leader"])
+        leader = stack.eventually("somebody leads", lambda: stack.cluster()["leader"])
         run("podman", "kill", stack.container(leader))
         await_tasks()
     bring_back(leader)
@@ -134,3 +136,9 @@ def check_retries(name, url):
     statuses = [status_after_reset(request) for request in requests]
     verify(f"{name}: a GET and a keyed POST that lose their node are answered by another; a POST without a key is not repeated",
            [] if statuses == ["200", "201", "502"] else [str(statuses)])
+
+
+def check_flood(name, url):
+    """Shuts this address out for a while. The nodes set no limit on the path."""
+    codes = run(*curl("--parallel", "-o", "/dev/null", "-w", "%{http_code} ", f"{url}/livez?attempt=[1-{TOO_MANY_REQUESTS}]"))
+    verify(f"{name}: a flood from one address gets 429", set(codes.split()) ^ {"200", "429"})

@@ -25,7 +25,7 @@ services:
   postgres:
     <<: *debian
     user: postgres
-    environment: {PGDATA: /tmp/data}
+    environment: {PGDATA: /var/lib/postgresql/data/own}
     tmpfs: ["/var/run/postgresql:mode=1777"]
     volumes: ["/usr:/usr:ro", "../checks/postgres-entrypoint:/entrypoint:ro"]
     entrypoint: [/entrypoint]

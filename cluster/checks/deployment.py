@@ -10,6 +10,8 @@ import restore
 import stack
 from shipped import verify
 
+DEBUG = sys.argv[1] == "debug"
+
 
 def prometheus(expression):
     return json.loads(stack.get("http://127.0.0.1:9090/api/v1/query?query=" + urllib.parse.quote(expression)))["data"]["result"]
@@ -22,7 +24,7 @@ def check_monitoring():
 
 
 try:
-    image.build(debug=sys.argv[1] == "debug")
+    image.build(DEBUG)
     stack.start()
     verify("compose/up founds a cluster of three containers")
     tasks = image.check_tasks()
@@ -36,6 +38,9 @@ try:
     balancers.check_death()
     restore.check(tasks)
     check_monitoring()
+    for name, url in stack.BALANCERS.items():
+        balancers.check_flood(name, url)
+    image.check_tools(DEBUG)
 except (Exception, SystemExit):
     stack.print_logs()
     raise

@@ -25,6 +25,14 @@ def build(debug):
            {"swift", "swift-nio", "libpq5", "libc6", *(part["name"] for part in components)} - licensed)
 
 
+def check_tools(debug):
+    run(stack.CLUSTER / "image/build", "--tools", *["--debug"] * debug)
+    name = run("podman", "images", "-q", "--filter", "label=org.opencontainers.image.title=amas-tools").strip()
+    for program in "amas-drill", "provider-sim":
+        run("podman", "run", "--rm", "--read-only", "--network=none", f"--entrypoint={program}", name, "--help")
+    verify("amas-drill and provider-sim start in the second image")
+
+
 def amas(*arguments, **options):
     """The client inside a node's container."""
     return json.loads(run("podman", "exec", "-i", stack.container("node1"), "amas", *arguments, "--url", "http://node2:8080",

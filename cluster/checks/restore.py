@@ -1,31 +1,66 @@
-"""Whether compose/backup and compose/up --restore bring a cluster back on a machine that has nothing else of it."""
+"""Whether compose/backup and compose/up --restore bring a cluster back, and harm none that is there."""
 
 import json
+import os
 import shutil
+import signal
 import subprocess
+from pathlib import Path
 
 import image
 import stack
 from shipped import run, verify
 
+RESTORE = ["--restore", "kept"]
 
-def refusal():
-    return subprocess.run(["./up", "--restore", "kept"], capture_output=True, text=True).stderr
+
+def refuses(claim, words, *flags):
+    done = subprocess.run(["./up", *flags], capture_output=True, text=True)
+    verify(claim, [] if done.returncode and words in done.stderr else [done.stderr])
+
+
+def losses(tasks):
+    api = stack.ADMINISTRATION + "/api/v1"
+    yield from (task["task_id"] for task in tasks if json.loads(stack.get(f"{api}/tasks/{task['task_id']}"))["result"] != task["result"])
+    if not json.loads(stack.get(f"{api}/audit/verify"))["sound"]:
+        yield "the audit chain is broken"
+
+
+def check_secrets_stay():
+    key = os.environ["AMAS_TOKEN"]
+    os.remove("secrets/prometheus-key")
+    stack.up()
+    verify("a new key for Prometheus changes no other secret", ["the API key is new"] * (key != os.environ["AMAS_TOKEN"]))
+
+
+def check_beside_database(tasks):
+    later = image.submit(image.TASKS[-1])
+    stack.eventually("PostgreSQL has all tasks", lambda: not stack.cluster()["tasks"]["unpersisted"])
+    refuses("no backup is restored over nodes that run", "still there", *RESTORE)
+    run("docker-compose", "down", "--timeout", "0")
+    refuses("nor over their volumes", "node1 is not lost", *RESTORE)
+    run("podman", "volume", "rm", *(name for name in run("podman", "volume", "ls", "-q").split() if "_node" in name))
+    shutil.rmtree("secrets")
+    refuses("nor beside a database of which nobody says whether it is whole", "--database keep", *RESTORE)
+    refuses("a failed restore is followed by no new cluster", "has not ended")
+    stack.up(*RESTORE, "--database", "keep")
+    verify("nodes and secrets are lost: a restore keeps what PostgreSQL got after the backup", losses([*tasks, later]))
+
+
+def check_interrupted(tasks):
+    run("docker-compose", "down", "--volumes", "--timeout", "0")
+    with subprocess.Popen(["./up", *RESTORE], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True) as first:
+        stack.eventually("node1 is restored", Path("secrets/restored").exists)
+        os.killpg(first.pid, signal.SIGTERM)
+    stack.up(*RESTORE)
+    verify("all volumes are lost: a restore that is interrupted and repeated brings back results and audit chain, and new tasks run",
+           losses([*tasks, image.submit(image.TASKS[-1])]))
 
 
 def check(tasks):
+    check_secrets_stay()
     run("./backup", "kept")
-    said = refusal()
-    run("docker-compose", "down", "--timeout", "0")
-    said += refusal()
-    verify("no backup is restored over nodes that run, or that have their volumes",
-           [said for words in ("still there", "node1 is not lost") if words not in said])
-    run("docker-compose", "down", "--volumes")
-    shutil.rmtree("secrets")
-    stack.up("--restore", "kept")
-    api = stack.BALANCERS["haproxy"] + "/api/v1"
-    problems = [task["task_id"] for task in tasks if json.loads(stack.get(f"{api}/tasks/{task['task_id']}"))["result"] != task["result"]]
-    if not json.loads(stack.get(stack.ADMINISTRATION + "/api/v1/audit/verify"))["sound"]:
-        problems.append("the audit chain is broken")
-    image.submit(image.TASKS[0])
-    verify("all volumes and secrets are lost: a backup brings back the results and the audit chain, and new tasks run", problems)
+    os.truncate(shutil.copytree("kept", "damaged") + "/postgres.dump", 1000)
+    refuses("a damaged backup is refused", "is damaged", "--restore", "damaged")
+    check_beside_database(tasks)
+    check_interrupted(tasks)

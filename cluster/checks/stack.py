@@ -26,9 +26,9 @@ PATIENCE_SECONDS = 180
 def start():
     with tempfile.TemporaryDirectory() as folder:
         root = Path(folder, "root")
-        for name in "etc", "tmp":
+        for name in "etc", "tmp", "var/lib/postgresql/data":
             (root / name).mkdir(parents=True)
-        run("chmod", "1777", root, root / "etc", root / "tmp")
+        run("chmod", "-R", "1777", root)
         for name in "bin", "lib", "lib64":
             (root / name).symlink_to(f"usr/{name}")
         shutil.copy("/etc/passwd", root / "etc")
@@ -45,7 +45,7 @@ def up(*flags):
     run("./up", *flags, *yaml.safe_load(DEBIAN.read_text())["services"].keys() - {"setup"})
     container.cache_clear()
     os.environ.update(AMAS_TOKEN=Path("secrets/api-key").read_text(), SSL_CERT_FILE="secrets/site.crt")
-    for url in [*NODES.values(), *BALANCERS.values()]:
+    for url in [*NODES.values(), *BALANCERS.values(), ADMINISTRATION]:
         await_ready(url)
 
 
@@ -65,6 +65,10 @@ def authorization():
 def get(url):
     with urllib.request.urlopen(urllib.request.Request(url, headers=authorization()), timeout=PATIENCE_SECONDS) as answer:
         return answer.read().decode()
+
+
+def cluster():
+    return json.loads(get(ADMINISTRATION + "/api/v1/cluster"))
 
 
 def eventually(claim, condition):

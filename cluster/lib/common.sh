@@ -183,13 +183,14 @@ eventually() {
   done
 }
 
-# Prints where the program is. Needs packages.sh. usage: build_amas TREE debug|release
+# Prints where the program is. Needs packages.sh. usage: build_amas TREE debug|release [PRODUCT]
 build_amas() {
+  local product=${3:-amas}
   require_swift
   # shellcheck disable=SC2086
   require_packages $swift_packages
-  step "building $1 ($2); the first time takes some minutes"
-  (cd "$1" && swift build -c "$2" --product amas 2>&1) | "$project/cluster/lib/progress" >&2 ||
-    fail "the build failed; run: cd $1 && swift build -c $2 --product amas"
-  realpath "$1/.build/$2/amas"
+  step "building $product in $1 ($2); the first time takes some minutes"
+  (cd "$1" && swift build -c "$2" --product "$product" 2>&1) | "$project/cluster/lib/progress" >&2 ||
+    fail "the build failed; run: cd $1 && swift build -c $2 --product $product"
+  realpath "$1/.build/$2/$product"
 }

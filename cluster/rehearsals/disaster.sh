@@ -55,7 +55,15 @@ step "restoring"
 refuses "first restore a dump" restore
 restore --allow-missing-history --set "cluster.data_folder=$work/without-history" >/dev/null 2>&1
 unseal postgres | "$(postgres_programs)/pg_restore" --single-transaction --dbname "$AMAS_PG"
-revision=$(restore | sed -n 's/^revision *//p')
+# More stranded tasks than restore reads at once.
+columns=$(sql "SELECT string_agg(column_name, ',') FROM information_schema.columns
+  WHERE table_name = 'tasks' AND is_generated = 'NEVER' AND column_name NOT IN ('id', 'task_id')")
+sql "INSERT INTO tasks (task_id, $columns) SELECT 'copy_' || n, $columns FROM tasks, generate_series(1, 1000) n WHERE task_id = '$stranded'"
+# As if it had gone on since the backup, which has it.
+sql "UPDATE tasks SET revision = (SELECT revision FROM projection) WHERE task_id = '$held'"
+restore >"$work/restored"
+[ "$(grep -cE "^cancelled .*/($stranded|copy_)" "$work/restored")" = 1001 ] || fail "not all tasks that only the dump knows were cancelled"
+! grep -F "$held" "$work/restored" || fail "a task of the backup was cancelled"
 for name in node2 node3; do amas init --config "$data/nodes/$name/amas.yaml" >/dev/null; done
 launch node1 node2 node3
 (start_haproxy)
@@ -80,8 +88,6 @@ say "✓ results, payloads, idempotency keys, passwords and users' keys are as t
 
 step "looking at what came after the backup"
 refuses 404 api "/tasks/$lost"
-eventually "the queue is worked off" holds /cluster '.tasks.queued + .tasks.unpersisted == 0'
-"$(postgres_programs)/psql" -X "$AMAS_PG" -v "revision=$revision" -f "$project/cluster/cancel-stranded-tasks.sql" >/dev/null
 holds "/tasks/$stranded" '.status == "cancelled"' || fail "a task that only the dump knows was not ended"
 
 step "restoring the same backup once more, beside a database that has gone on"

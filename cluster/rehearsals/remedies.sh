@@ -36,6 +36,24 @@ AMAS_TOKEN=amas_wrong refuses 401 api /tasks
 eventually "the refusal is counted" measures 'amas_authz_decisions_total.*unauthenticated' "> 0"
 eventually "the audit chain has the address" says 'auth.authenticate.*127.0.0.1' amas audit tail
 
+step "AmasPostgresLostHistory: a dump is loaded while the cluster runs"
+is_loss_counted() {
+  for AMAS_URL in ${AMAS_NODES//,/ }; do ! measures amas_projection_losses_total "> 0" || return 0; done
+  return 1
+}
+amas cluster settings retained_limit_bytes=1 >/dev/null
+eventually "the completed task has left the state" holds /cluster '.tasks.completed == 0'
+amas cluster settings retained_limit_bytes=default >/dev/null
+"$(postgres_programs)/pg_dump" --format custom --file "$work/dump" "$AMAS_PG"
+! (is_loss_counted) || fail "a loss is counted before there is one"
+# It may meet the projector in a deadlock, as may pg_restore.
+eventually "the database is empty" sql "DROP SCHEMA public CASCADE; CREATE SCHEMA public; GRANT USAGE ON SCHEMA public TO PUBLIC"
+submit after-the-loss >>"$work/accepted"
+eventually "the loss is counted" is_loss_counted
+eventually "the dump is loaded" "$(postgres_programs)/pg_restore" --clean --if-exists --single-transaction --dbname "$AMAS_PG" "$work/dump"
+submit after-the-remedy >>"$work/accepted"
+verify_tasks "$work/accepted"
+
 step "AmasAuditChainBroken: the changed record is named"
 eventually "PostgreSQL has the chain" says 2 sql "SELECT number FROM audit_logs WHERE number = 2"
 sql "ALTER TABLE audit_logs DISABLE TRIGGER USER"

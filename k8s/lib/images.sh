@@ -26,7 +26,7 @@ import_images() {
   "$project/cluster/image/make-root" pause /bin/sleep
   import_root pause localhost/pause:1 --entrypoint '["/bin/sleep", "infinity"]'
   programs=$(postgres_programs)
-  "$project/cluster/image/make-root" postgres /bin/sh /usr/bin/{cat,chmod,cp,date,flock,head,locale,ls,mkdir,mv,rm,sleep,sync,xargs} "$programs"/*
+  "$project/cluster/image/make-root" postgres /bin/sh /usr/bin/{cat,chmod,cp,date,flock,head,locale,ls,mkdir,mv,rm,sha256sum,sleep,sync,xargs} "$programs"/*
   cp -r --parents "${programs%/bin}"/lib/*.so /usr/share/postgresql postgres
   cp "$project/cluster/checks/postgres-entrypoint" postgres/bin
   import_root postgres docker.io/library/postgres:15-bookworm --env "PATH=$programs:/usr/bin:/bin" --entrypoint '["postgres-entrypoint"]'

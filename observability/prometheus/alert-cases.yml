@@ -86,6 +86,8 @@ AmasPostgresDown:
   amas_health_check{name="postgresql"}: ["1+0", "0+0"]
 AmasOutboxStuck:
   amas_outbox_oldest_age_seconds: ["500+0", "0+60"]
+AmasPostgresLostHistory:
+  amas_projection_losses_total: ["0+0", "0 0 1+0"]
 AmasPostgresPoolSaturated:
   db_client_connection_pending_requests: ["0 4 0+0", "4+0"]
 AmasPostgresSlow:

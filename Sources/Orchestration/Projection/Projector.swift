@@ -42,6 +42,7 @@ public final class Projector: Sendable {
 
     private struct State {
         var condition = Condition.idle
+        var losses = 0
         var loop: Task<Void, Never>?
     }
 
@@ -79,6 +80,9 @@ public final class Projector: Sendable {
     }
 
     public var condition: Condition { state.withLock { $0.condition } }
+
+    /// How often PostgreSQL was found without tasks or audit records that cannot be written again.
+    public var losses: Int { state.withLock { $0.losses } }
 
     private func become(_ condition: Condition) {
         let before = state.withLock { state in
@@ -192,6 +196,7 @@ public final class Projector: Sendable {
     /// What is missing in the history for good. Once: the next batch goes on behind it.
     private func reportLoss(in history: HistoryBatch) {
         if let missing = history.missingRecords {
+            state.withLock { $0.losses += 1 }
             logger.error(
                 "PostgreSQL has lost records of the audit chain that have left the replicated state",
                 metadata: ["first": "\(missing.lowerBound)", "last": "\(missing.upperBound)"])
@@ -207,6 +212,7 @@ public final class Projector: Sendable {
     private func reportGap(after watermark: Revision) {
         let gap = cluster.state.evicted(after: watermark, limit: limits.namedTasks)
         guard gap.count > 0 || !gap.isComplete else { return }
+        state.withLock { $0.losses += 1 }
         logger.error(
             "PostgreSQL has lost tasks that have left the replicated state",
             metadata: [

@@ -80,7 +80,8 @@ struct BackupCommand: ParsableCommand {
                 Restore PostgreSQL first. Run this on ONE node, in place of `amas init`: it becomes the only voter of a new \
                 generation. Start it, and bring others in with empty folders: `amas init`, `amas cluster add`. What was accepted \
                 after the backup is lost, so if a voter's folder is left use `amas recover-quorum` instead. The former members \
-                must never run again with the folders that they have. All steps: cluster/runbooks.md.
+                must never run again with the folders that they have. Unfinished tasks that only PostgreSQL knows are cancelled \
+                there and listed, so never try this out beside the database of a cluster that runs. All steps: cluster/runbooks.md.
                 """)
         @Argument(help: "The backup, or - for the standard input.") var file: String
         @OptionGroup var options: ConfigurationOptions
@@ -90,8 +91,8 @@ struct BackupCommand: ParsableCommand {
             let node = try options.load()
             var payloads: [BroughtPayload] = []
             let state = try BackupCommand.read(file, supporting: node.machineVersion) { payloads += $0 }
-            let check = RestoreCheck(backup: state, node: node, allowsMissingHistory: allowMissingHistory)
-            let generation = try await check.run()
+            let target = RestoreTarget(backup: state, node: node, allowsMissingHistory: allowMissingHistory)
+            let generation = try await target.check()
             let server = node.raftServer()
             let address = server.peers[node.node] ?? server.advertised ?? server.listen
             let refounding = Refounding(
@@ -100,6 +101,7 @@ struct BackupCommand: ParsableCommand {
                 try QuorumRecovery.restore(server, from: state, payloads: payloads, by: refounding)
             }
             Terminal.output(BackupSummary(state: state).text(.table, file: file))
+            try await target.cancelStrandedTasks()
             Terminal.error(
                 "node \(node.node) is the only voter of generation \(generation): start it, then add the others with empty folders"
             )

@@ -34,6 +34,10 @@ struct NodeStores {
                     _ = try await StorageSchema.migrate(writing, machineVersion: version)
                 }
             }, logger: logger)
+        registry.counter(
+            "amas_projection_losses_total",
+            help: "Times that PostgreSQL lacked tasks or audit records that cannot be written again.",
+            sampledBy: { [projector] in Double(projector.losses) })
         pools = [reading, writing]
         history = StoredHistory(pool: reading)
         audit = AuditQueries(pool: reading)

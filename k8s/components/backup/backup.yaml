@@ -77,6 +77,7 @@ spec:
                   mkdir draft
                   cp /tmp/state.backup draft
                   pg_dump --format custom --file draft/postgres.dump "${AMAS_POSTGRES_OWNER_URL:-service=amas}"
+                  (cd draft && sha256sum state.backup postgres.dump >SHA256SUMS)
                   sync draft/* draft
                   mv -vT draft "$(date -u +%Y%m%dT%H%M%SZ)"
                   sync .

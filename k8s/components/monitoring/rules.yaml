@@ -379,6 +379,14 @@ spec:
         summary: PostgreSQL has taken nothing for ten minutes.
         runbook: observability/runbooks.md#amasoutboxstuck
         dashboard: /d/amas-data
+    - alert: AmasPostgresLostHistory
+      expr: sum by (job) (amas_projection_losses_total) > 0
+      labels:
+        severity: page
+      annotations:
+        summary: PostgreSQL has lost history that only a dump can bring back.
+        runbook: observability/runbooks.md#amaspostgreslosthistory
+        dashboard: /d/amas-data
     - alert: AmasPostgresPoolSaturated
       expr: db_client_connection_pending_requests{job=~"amas.*"} > 0
       for: 5m
