@@ -27,34 +27,34 @@ struct HashExchangeTests {
 
     @Test("equal hashes are agreement, and what a quorum shares is confirmed")
     func agreement() {
-        var exchange = HashExchange()
+        var exchange = HashExchange(node: NodeID(1))
         let own: (LogIndex) -> StateHash? = { _ in self.hash(1) }
-        #expect(exchange.confirmed(own: NodeID(1), applied: LogIndex(300), voters: voters) == .zero)
+        #expect(exchange.confirmed(applied: LogIndex(300), voters: voters) == .zero)
         #expect(exchange.receive(report(256, 1), from: NodeID(2), own: own, voters: voters) == .agreed)
-        #expect(exchange.confirmed(own: NodeID(1), applied: LogIndex(300), voters: voters) == LogIndex(256))
+        #expect(exchange.confirmed(applied: LogIndex(300), voters: voters) == LogIndex(256))
         #expect(exchange.receive(report(290, 1), from: NodeID(3), own: own, voters: voters) == .agreed)
-        #expect(exchange.confirmed(own: NodeID(1), applied: LogIndex(300), voters: voters) == LogIndex(290))
+        #expect(exchange.confirmed(applied: LogIndex(300), voters: voters) == LogIndex(290))
         // An older report that comes late takes nothing back.
         #expect(exchange.receive(report(256, 1), from: NodeID(3), own: own, voters: voters) == .agreed)
-        #expect(exchange.confirmed(own: NodeID(1), applied: LogIndex(300), voters: voters) == LogIndex(290))
+        #expect(exchange.confirmed(applied: LogIndex(300), voters: voters) == LogIndex(290))
     }
 
     @Test("who is alone with its value is contradicted; who shares it with a quorum is not")
     func contradiction() {
-        var wrong = HashExchange()
+        var wrong = HashExchange(node: NodeID(1))
         let mine: (LogIndex) -> StateHash? = { _ in self.hash(9) }
         #expect(wrong.receive(report(5, 1), from: NodeID(2), own: mine, voters: voters) == .agreed, "one against one")
         #expect(wrong.receive(report(5, 1), from: NodeID(3), own: mine, voters: voters) == .contradicted(LogIndex(5)))
-        var right = HashExchange()
+        var right = HashExchange(node: NodeID(1))
         let ours: (LogIndex) -> StateHash? = { _ in self.hash(1) }
         #expect(right.receive(report(5, 9), from: NodeID(3), own: ours, voters: voters) == .agreed)
         #expect(right.receive(report(5, 1), from: NodeID(2), own: ours, voters: voters) == .agreed)
-        #expect(right.confirmed(own: NodeID(1), applied: LogIndex(9), voters: voters) == LogIndex(5))
+        #expect(right.confirmed(applied: LogIndex(9), voters: voters) == LogIndex(5))
     }
 
     @Test("who differs is known until it agrees again, also where nobody can say who is wrong")
     func dissenters() {
-        var exchange = HashExchange()
+        var exchange = HashExchange(node: NodeID(1))
         let own: (LogIndex) -> StateHash? = { _ in self.hash(1) }
         #expect(exchange.receive(report(5, 9), from: NodeID(3), own: own, voters: voters) == .agreed)
         #expect(exchange.dissenters == [NodeID(3)])
@@ -64,7 +64,7 @@ struct HashExchangeTests {
 
     @Test("a node that hears but one other is contradicted by what that one knows to be a quorum's")
     func contradictedByHearsay() {
-        let exchange = HashExchange()
+        let exchange = HashExchange(node: NodeID(1))
         let own: (LogIndex) -> StateHash? = { $0 == LogIndex(5) ? self.hash(1) : nil }
         #expect(exchange.receiveConfirmed(report(5, 9), own: own) == .contradicted(LogIndex(5)))
         #expect(exchange.receiveConfirmed(report(5, 1), own: own) == .agreed)
@@ -73,27 +73,65 @@ struct HashExchangeTests {
 
     @Test("values at different indices do not contradict each other")
     func indices() {
-        var exchange = HashExchange()
+        var exchange = HashExchange(node: NodeID(1))
         let own: (LogIndex) -> StateHash? = { $0 <= LogIndex(7) ? self.hash(UInt8($0.rawValue)) : nil }
         #expect(exchange.receive(report(6, 6), from: NodeID(2), own: own, voters: voters) == .agreed)
         #expect(exchange.receive(report(7, 7), from: NodeID(3), own: own, voters: voters) == .agreed)
         #expect(
             exchange.receive(report(8, 0), from: NodeID(3), own: own, voters: voters) == .agreed, "not yet applied here"
         )
-        #expect(exchange.confirmed(own: NodeID(1), applied: LogIndex(7), voters: voters) == LogIndex(7))
+        #expect(exchange.confirmed(applied: LogIndex(7), voters: voters) == LogIndex(7))
     }
 
     @Test("three different values leave nobody in the right")
     func undecidable() {
-        var exchange = HashExchange()
+        var exchange = HashExchange(node: NodeID(1))
         let own: (LogIndex) -> StateHash? = { _ in self.hash(1) }
         #expect(exchange.receive(report(5, 2), from: NodeID(2), own: own, voters: voters) == .agreed)
         #expect(exchange.receive(report(5, 3), from: NodeID(3), own: own, voters: voters) == .undecidable(LogIndex(5)))
     }
 
+    @Test("gateways that differ stop no voter, and do not make a majority where the voters have none")
+    func gatewaysDoNotCount() {
+        let members = Membership(voters: voters.voters, gateways: [NodeID(4), NodeID(5)])
+        let own: (LogIndex) -> StateHash? = { _ in self.hash(1) }
+        var sound = HashExchange(node: NodeID(1))
+        #expect(sound.receive(report(5, 4), from: NodeID(4), own: own, voters: members) == .agreed)
+        #expect(sound.receive(report(5, 5), from: NodeID(5), own: own, voters: members) == .agreed)
+        #expect(sound.dissenters == [NodeID(4), NodeID(5)])
+
+        var split = HashExchange(node: NodeID(1))
+        #expect(split.receive(report(5, 1), from: NodeID(4), own: own, voters: members) == .agreed)
+        #expect(split.receive(report(5, 2), from: NodeID(2), own: own, voters: members) == .agreed)
+        #expect(split.receive(report(5, 3), from: NodeID(3), own: own, voters: members) == .undecidable(LogIndex(5)))
+
+        var gateway = HashExchange(node: NodeID(4))
+        #expect(gateway.receive(report(5, 2), from: NodeID(2), own: own, voters: members) == .agreed)
+        #expect(gateway.receive(report(5, 2), from: NodeID(3), own: own, voters: members) == .contradicted(LogIndex(5)))
+    }
+
+    @Test("voters report to everybody, gateways to no other gateway")
+    func recipients() {
+        let members = Membership(voters: voters.voters, joining: [NodeID(4)], gateways: [NodeID(5), NodeID(6)])
+        #expect(HashExchange(node: NodeID(1)).recipients(among: members).map(\.rawValue) == [2, 3, 4, 5, 6])
+        #expect(HashExchange(node: NodeID(5)).recipients(among: members).map(\.rawValue) == [1, 2, 3, 4])
+    }
+
+    @Test("a member that differed and was removed differs no more")
+    func removedDissenter() {
+        var exchange = HashExchange(node: NodeID(1))
+        let members = Membership(voters: voters.voters, gateways: [NodeID(4)])
+        _ = exchange.receive(report(5, 9), from: NodeID(4), own: { _ in self.hash(1) }, voters: members)
+        exchange.forgetAll(but: members.members)
+        #expect(exchange.dissenters == [NodeID(4)])
+        exchange.forgetAll(but: voters.members)
+        #expect(exchange.dissenters == [])
+        #expect(exchange.disputed == nil)
+    }
+
     @Test("members that went on tell each other what they had where another one stopped")
     func disputed() {
-        var exchange = HashExchange()
+        var exchange = HashExchange(node: NodeID(1))
         let own: (LogIndex) -> StateHash? = { _ in self.hash(1) }
         #expect(exchange.receive(report(6, 3), from: NodeID(3), own: own, voters: voters) == .agreed)
         #expect(exchange.receive(report(5, 2), from: NodeID(2), own: own, voters: voters) == .agreed, "it has stopped")

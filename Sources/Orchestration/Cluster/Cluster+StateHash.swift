@@ -16,23 +16,28 @@ extension Cluster {
 
     func reportHash() {
         let state = machine.state
-        guard state.index > .zero else { return }
+        guard state.index > .zero, let membership = server.status?.membership else { return }
+        let (recipients, disputed) = hashes.withLock { hashes in
+            hashes.forgetAll(but: membership.members)
+            return (hashes.recipients(among: membership), hashes.disputed)
+        }
         let round = HashExchange.round(before: state.index)
         var comparable: [(EphemeralTopic, LogIndex)] = [
             (.stateHash, round), (.stateHash, state.index), (.confirmedHash, confirmedIndex),
         ]
-        if let disputed = hashes.withLock(\.disputed) { comparable.append((.stateHash, disputed)) }
+        if let disputed { comparable.append((.stateHash, disputed)) }
         for (topic, index) in comparable {
             guard let hash = machine.hash(at: index) else { continue }
             let report = HashExchange.Report(machineVersion: state.machineVersion, index: index, hash: hash)
-            broadcast(topic, report.encoded())
+            let frame = EphemeralBus.frame(topic, report.encoded())
+            for recipient in recipients { server.sendEphemeral(frame, to: recipient) }
         }
     }
 
     /// States of different machine versions at one index differ in that already.
     func receiveHashReport(_ bytes: [UInt8], from node: NodeID, isConfirmed: Bool) {
         // Who is no member may be of a cluster that was given up, and right in that one.
-        guard node != identity.node, let report = HashExchange.Report(decoding: bytes), let status = server.status,
+        guard let report = HashExchange.Report(decoding: bytes), let status = server.status,
             status.membership.members.contains(node)
         else { return }
         let (verdict, isNew) = hashes.withLock { hashes in

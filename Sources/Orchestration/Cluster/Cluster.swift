@@ -18,7 +18,7 @@ public final class Cluster: Sendable {
     let sessionGate: SessionGate
     let pace = DutyPace()
     let contact = LeaderContact()
-    let hashes = Mutex(HashExchange())
+    let hashes: Mutex<HashExchange>
     let reports = MemberReports()
     let refusals: Refusals
     let returning: ReturningMembers
@@ -94,6 +94,7 @@ public final class Cluster: Sendable {
     ) throws(ServerStartError) {
         self.configuration = configuration
         self.logger = logger
+        hashes = Mutex(HashExchange(node: configuration.server.node))
         let observers = Observers()
         let machine = ClusterMachine(observers: observers, initial: initial)
         let (bus, watch, waiters) = (EphemeralBus(), StandingWatch(), TaskWaiters())
@@ -274,7 +275,7 @@ public final class Cluster: Sendable {
     public var confirmedIndex: LogIndex {
         guard let status = server.status else { return .zero }
         let applied = state.index
-        return hashes.withLock { $0.confirmed(own: identity.node, applied: applied, voters: status.membership) }
+        return hashes.withLock { $0.confirmed(applied: applied, voters: status.membership) }
     }
 
     /// Calls `handler` with every batch from now on, in log order, on the thread that applies: it must not wait.

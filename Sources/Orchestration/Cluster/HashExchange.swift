@@ -26,6 +26,7 @@ struct HashExchange: Sendable {
         case undecidable(LogIndex)
     }
 
+    private let node: NodeID
     private var latest: [NodeID: [Report]] = [:]
     /// The highest index at which the member was seen to agree with this node.
     private var agreed: [NodeID: LogIndex] = [:]
@@ -37,18 +38,28 @@ struct HashExchange: Sendable {
     /// right can be told only if all who went on tell theirs of then.
     private(set) var disputed: LogIndex?
 
+    /// - Parameter node: this one.
+    init(node: NodeID) { self.node = node }
+
+    /// Who has left says no more, and would differ for ever.
+    mutating func forgetAll(but members: [NodeID]) {
+        latest = latest.filter { members.contains($0.key) }
+        agreed = agreed.filter { members.contains($0.key) }
+        dissenters.formIntersection(members)
+    }
+
     /// Takes a report; compares it with this node's own hash at that index, if it is known.
-    mutating func receive(_ report: Report, from node: NodeID, own: (LogIndex) -> StateHash?, voters: Membership)
+    mutating func receive(_ report: Report, from member: NodeID, own: (LogIndex) -> StateHash?, voters: Membership)
         -> Verdict
     {
-        var reports = latest[node] ?? []
+        var reports = latest[member] ?? []
         reports.append(report)
         if reports.count > 8 { reports.removeFirst(reports.count - 8) }
-        latest[node] = reports
+        latest[member] = reports
         guard let mine = own(report.index) else { return .agreed }
         if mine == report.hash {
-            agreed[node] = max(agreed[node] ?? .zero, report.index)
-            dissenters.remove(node)
+            agreed[member] = max(agreed[member] ?? .zero, report.index)
+            dissenters.remove(member)
             return .agreed
         }
         if let known = disputed, own(known) != nil {
@@ -56,7 +67,7 @@ struct HashExchange: Sendable {
         } else {
             disputed = report.index
         }
-        dissenters.insert(node)
+        dissenters.insert(member)
         return judge(report.index, own: mine, voters: voters)
     }
 
@@ -65,24 +76,30 @@ struct HashExchange: Sendable {
         own(report.index).map { $0 == report.hash } ?? true ? .agreed : .contradicted(report.index)
     }
 
+    /// Only voters count: however many gateways there are, and whatever they say, they neither stop the voters nor outvote them.
     private func judge(_ index: LogIndex, own: StateHash, voters: Membership) -> Verdict {
-        func value(of node: NodeID) -> StateHash? { latest[node]?.last { $0.index == index }?.hash }
-        let others = voters.members.compactMap(value)
-        for candidate in others where candidate != own {
-            if voters.isQuorum({ value(of: $0) == candidate }) { return .contradicted(index) }
+        func value(of member: NodeID) -> StateHash? {
+            member == node ? own : latest[member]?.last { $0.index == index }?.hash
         }
-        // This node is a voter as well, or it is not counted.
-        let known = others.count + 1
-        let mine = others.count { $0 == own } + 1
-        let best = others.map { one in others.count { $0 == one } }.max() ?? 0
-        let missing = max(0, voters.voters.count - known)
-        if max(mine, best) + missing <= voters.voters.count / 2 { return .undecidable(index) }
-        return .agreed
+        let values = voters.members.compactMap(value)
+        if values.contains(where: { other in other != own && voters.isQuorum { value(of: $0) == other } }) {
+            return .contradicted(index)
+        }
+        // A voter that has not been heard may yet side with anybody.
+        let isOpen = values.contains { one in voters.isQuorum { value(of: $0) ?? one == one } }
+        return isOpen ? .agreed : .undecidable(index)
     }
 
     /// The highest index whose hash a quorum, this node included, is known to share.
-    func confirmed(own: NodeID, applied: LogIndex, voters: Membership) -> LogIndex {
-        voters.quorumValue { $0 == own ? applied : agreed[$0] ?? .zero } ?? .zero
+    func confirmed(applied: LogIndex, voters: Membership) -> LogIndex {
+        voters.quorumValue { $0 == node ? applied : agreed[$0] ?? .zero } ?? .zero
+    }
+
+    /// Whom this node reports to. A gateway's word counts for nothing with another, and their reports would grow with the square
+    /// of their number.
+    func recipients(among membership: Membership) -> [NodeID] {
+        let isGateway = membership.gateways.contains(node)
+        return membership.members.filter { $0 != node && !(isGateway && membership.gateways.contains($0)) }
     }
 }
 
