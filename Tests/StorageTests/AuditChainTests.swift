@@ -89,11 +89,12 @@ struct AuditChainTests {
     }
 
     private func verdict(
-        _ database: Database, _ log: LoggedState, voucher: (String) async -> AuditVoucher = { _ in .none }
+        _ database: Database, _ log: LoggedState, after number: UInt64 = 0,
+        voucher: (String) async -> AuditVoucher = { _ in .none }
     ) async throws -> AuditVerdict {
         let (cluster, state) = (try #require(ClusterIdentity(log.state)), log.state)
         return try await database.audit.verify(
-            of: cluster, against: { () async throws(StorageError) in state }, voucher: voucher)
+            of: cluster, after: number, against: { () async throws(StorageError) in state }, voucher: voucher)
     }
 
     /// Runs `body` with the rights of somebody who owns the table, on a chain that can be put back.
@@ -167,6 +168,27 @@ struct AuditChainTests {
                     AuditLine.member("number", of: line) == "25" ? .place(signed) : .none
                 }
                 #expect(checked.fault == AuditFault(.contradicted, at: 20))
+            }
+        }
+    }
+
+    @Test("behind records that are lost the rest can be verified, and whoever changes it is still found out")
+    func behindGap() async throws {
+        var log = try log(records: 30)
+        try await Database.with { database in
+            try await database.projectHistory(&log)
+            try await withoutGuard(database) { _ in
+                _ = try await database.pool.query("DELETE FROM audit_logs WHERE number BETWEEN 6 AND 10")
+                let whole = try await verdict(database, log)
+                #expect(whole.fault == AuditFault(.missing, at: 6) && whole.nextPresent == 11)
+                #expect(try await verdict(database, log, after: 10).fault == AuditFault(.missing, at: 10))
+                // Checkpoints about what is lost, and those whose key is, say nothing.
+                let rest = try await verdict(database, log, after: 11) { line in
+                    line.contains("thing/11") ? .place(AuditPlace(number: 9, hash: .zero)) : .unsigned
+                }
+                #expect(rest.fault == nil && rest.soundRecords == 19 && rest.checkpoints == 0)
+                _ = try await database.pool.query("UPDATE audit_logs SET line = '{}' WHERE number = 20")
+                #expect(try await verdict(database, log, after: 11).fault == AuditFault(.changed, at: 20))
             }
         }
     }

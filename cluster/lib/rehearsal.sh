@@ -90,6 +90,9 @@ large_task() { openssl rand -base64 45000 | jq -Rs '{auto_execute: false, parame
 read_tasks() { sed "s|.*|url = $AMAS_URL/api/v1/tasks/&|" "$1" | authorized -f --fail-early --retry 5 -K - | jq -c .; }
 are_completed() { [ -s "$1" ] && read_tasks "$1" | jq -r 'select(.status == "completed").task_id' | diff - "$1"; }
 
+# usage: says PATTERN COMMAND...
+says() { "${@:2}" | grep -E -- "$1"; }
+
 # The command must fail with these words. usage: refuses WORDS COMMAND...
 refuses() {
   ! "${@:2}" >"$work/said" 2>&1 && grep -qF -- "$1" "$work/said" || fail "${*:2} should fail with \"$1\": $(<"$work/said")"

@@ -2,8 +2,6 @@
 
 # Of the sum of node1's series that match. usage: measures PATTERN AWK_COMPARISON
 measures() { authorized -f "$AMAS_URL/metrics" | awk "/^$1/ { sum += \$2; found = 1 } END { exit !(found && sum $2) }"; }
-# usage: says PATTERN COMMAND...
-says() { "${@:2}" | grep -E -- "$1"; }
 
 prepare_cluster "$current"
 start_cluster
@@ -60,3 +58,12 @@ sql "ALTER TABLE audit_logs DISABLE TRIGGER USER"
 sql "UPDATE audit_logs SET line = replace(line::text, '\"actor\":\"', '\"actor\":\"x')::json WHERE number = 2"
 refuses "record 2" amas audit verify
 eventually "the failure is counted" measures amas_audit_verify_failures_total "> 0"
+
+step "AmasPostgresLostHistory: behind records that are lost for good, the chain is verified and exported"
+eventually "PostgreSQL has more of the chain" says 5 sql "SELECT number FROM audit_logs WHERE number = 5"
+sql "DELETE FROM audit_logs WHERE number IN (2, 3)"
+refuses "--after 4" amas audit verify
+amas audit verify --after 4 >/dev/null
+amas audit export --after 4 >"$work/export" 2>"$work/places"
+mapfile -t places < <(grep -oE '[0-9]+:[0-9a-f]{64}' "$work/places")
+amas audit verify --file "$work/export" --after "${places[0]}" --head "${places[1]}" >/dev/null

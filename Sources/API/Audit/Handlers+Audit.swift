@@ -20,6 +20,15 @@ extension Handlers {
         .init("cursor", "The next_cursor of the page before.", Schemas.text(matching: "^[0-9]+$", example: "100")),
     ]
 
+    static let verificationParameters: [QueryParameter] = [
+        .init(
+            "after", "Take this record on trust, and those before it: for a chain of which PostgreSQL has lost a part.",
+            ["type": "integer", "minimum": 0, "maximum": .integer(Int64(greatestAuditNumber))])
+    ]
+
+    /// Of JSON's exact integers.
+    private static let greatestAuditNumber = 1 << 53
+
     /// `GET /api/v1/audit`, newest first. Who reads it is written there, too.
     func listAudit(_ call: Call) async throws(Problem) -> Answer {
         let query = try auditQuery(call)
@@ -44,6 +53,7 @@ extension Handlers {
 
     /// `GET /api/v1/audit/verify`
     func verifyAudit(_ call: Call) async throws(Problem) -> Answer {
+        let after = try call.number("after", in: 0...Self.greatestAuditNumber) ?? 0
         guard let auditStore, let identity = ClusterIdentity(cluster.state) else {
             throw Problem(.wrongState, "the chain is verified in PostgreSQL, and this node has none")
         }
@@ -52,7 +62,8 @@ extension Handlers {
         let verdict: AuditVerdict
         do throws(StorageError) {
             verdict = try await auditStore.verify(
-                of: identity, against: { [cluster] () async throws(StorageError) in try await Self.committed(cluster) },
+                of: identity, after: UInt64(after),
+                against: { [cluster] () async throws(StorageError) in try await Self.committed(cluster) },
                 voucher: { checkpoints.voucher(in: $0) })
         } catch {
             throw auditProblem(error)
@@ -64,6 +75,7 @@ extension Handlers {
             json.field("sound_records", verdict.soundRecords)
             json.field("checkpoints", verdict.checkpoints)
             json.field("first_broken", verdict.fault?.number)
+            json.field("next_present", verdict.nextPresent)
             json.field("reason", verdict.fault?.reason.rawValue)
             json.field("detail", verdict.fault?.description)
         }

@@ -13,7 +13,8 @@ extension Handlers {
                 responses: [.init(200, "A page.", schema: "AuditList")], handler: listAudit),
             Route(
                 method: .get, path: "/api/v1/audit/verify", access: .needs(.readAudit), operation: "verify_audit",
-                summary: "Reads the whole chain, and names the first record that somebody has changed.",
+                summary: "Reads the chain, and names the first record that somebody has changed.",
+                query: Self.verificationParameters,
                 responses: [
                     .init(200, "What came of it.", schema: "AuditVerdict"),
                     .init(409, "The node has no PostgreSQL.", schema: "Problem"),
@@ -56,7 +57,8 @@ extension Schemas {
             object(
                 [
                     "sound": boolean, "sound_records": integer, "checkpoints": integer,
-                    "first_broken": nullable(integer), "reason": nullable(string), "detail": nullable(string),
+                    "first_broken": nullable(integer), "next_present": nullable(integer), "reason": nullable(string),
+                    "detail": nullable(string),
                 ], required: ["sound", "sound_records", "first_broken"])
         ),
     ]

@@ -7,9 +7,9 @@ public protocol AuditStore: Sendable {
         _ query: AuditQuery, of cluster: ClusterIdentity
     ) async throws(StorageError) -> [StoredAuditRecord]
 
-    /// Reads the whole chain and compares it with what the cluster knows of it.
+    /// Reads the chain behind a record, or behind 0 all of it, and compares it with what the cluster knows of it.
     func verify(
-        of cluster: ClusterIdentity, against live: () async throws(StorageError) -> ClusterState,
+        of cluster: ClusterIdentity, after number: UInt64, against live: () async throws(StorageError) -> ClusterState,
         voucher: (_ line: String) async -> AuditVoucher
     ) async throws(StorageError) -> AuditVerdict
 }

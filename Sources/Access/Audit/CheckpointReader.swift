@@ -4,7 +4,7 @@ import FoundationEssentials
 import Synchronization
 
 /// Finds what lines of the audit chain say about those before them: checkpoints, signed by keys that the chain has
-/// published earlier. For one reading of one chain, from its first line on.
+/// published earlier. For one reading of one chain, in order.
 public final class CheckpointReader: Sendable {
     /// What a JSON Web Key and the header of a signature have in common.
     private struct KeyName: Decodable {

@@ -42,14 +42,16 @@ public enum AuditVoucher: Equatable, Sendable {
     case unsigned
 }
 
-/// Follows the audit chain from its first record, wherever the records lie.
+/// Follows the audit chain, wherever the records lie.
 public struct AuditWalk: Sendable {
     /// Records whose hashes are remembered. A checkpoint is about one a little before itself: as many as the log takes
     /// while a leader signs and proposes.
     private static let window = 65_536
 
+    /// Taken on trust.
+    private let origin: AuditPlace
     /// The last record that follows from those before it.
-    public private(set) var place = AuditPlace.start
+    public private(set) var place: AuditPlace
     /// Good ones.
     public private(set) var checkpoints = 0
     /// The last record that a checkpoint vouches for; 0 for none.
@@ -57,7 +59,15 @@ public struct AuditWalk: Sendable {
     /// By number, modulo the window.
     private var recent = [StateHash](repeating: .zero, count: AuditWalk.window)
 
-    public init() {}
+    /// - Parameter origin: where a part of the chain begins, such as that behind records which are lost.
+    public init(after origin: AuditPlace = .start) {
+        self.origin = origin
+        place = origin
+        recent[Self.position(origin.number)] = origin.hash
+    }
+
+    /// Records that were taken.
+    public var count: UInt64 { place.number - origin.number }
 
     /// Goes on to the next record; nil if it is that. After a fault there is nothing to go on from.
     /// - Parameter hash: that which lies beside the line; nil where there are only lines.
@@ -76,8 +86,10 @@ public struct AuditWalk: Sendable {
     public mutating func heed(_ voucher: AuditVoucher) -> AuditFault? {
         switch voucher {
         case .none: return nil
-        case .unsigned: return AuditFault(.unsigned, at: place.number)
+        // A part of the chain may lack the key, or the record that is vouched for: such a checkpoint counts for nothing.
+        case .unsigned: return origin == .start ? AuditFault(.unsigned, at: place.number) : nil
         case .place(let vouched):
+            if vouched.number < origin.number { return nil }
             guard vouched.number > 0, vouched.number <= place.number,
                 place.number - vouched.number < UInt64(Self.window),
                 recent[Self.position(vouched.number)] == vouched.hash

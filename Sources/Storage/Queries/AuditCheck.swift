@@ -1,16 +1,19 @@
 public import ClusterState
 
-/// What came of reading the whole audit chain.
+/// What came of reading the audit chain.
 public struct AuditVerdict: Sendable, Equatable {
-    /// Records that follow from each other, from the first on.
+    /// Records that follow from each other, from where the reading began.
     public let soundRecords: UInt64
     /// Signed checkpoints among them.
     public let checkpoints: Int
     /// Nil: the chain is as the cluster has written it.
     public let fault: AuditFault?
+    /// Where records are missing, the first one behind them that PostgreSQL has: verification can begin anew after it.
+    public let nextPresent: UInt64?
 
-    init(_ walk: AuditWalk, _ fault: AuditFault?) {
-        soundRecords = walk.place.number
+    init(_ walk: AuditWalk, _ fault: AuditFault?, nextPresent: UInt64?) {
+        self.nextPresent = nextPresent
+        soundRecords = walk.count
         checkpoints = walk.checkpoints
         self.fault = fault
     }
@@ -37,10 +40,11 @@ struct AuditCheck {
     private let last: Last?
     /// The state has all records from here on.
     private let firstLive: UInt64
-    var walk = AuditWalk()
+    var walk: AuditWalk
 
     /// - Parameter last: read before the state was.
-    init(of state: ClusterState, last: Last?) {
+    init(of state: ClusterState, last: Last?, after origin: AuditPlace) {
+        walk = AuditWalk(after: origin)
         self.state = state
         self.last = last
         head = state.auditHead

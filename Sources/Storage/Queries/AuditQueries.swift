@@ -24,21 +24,38 @@ public final class AuditQueries: Sendable {
         return try rows.decoded { (row) throws(PostgresError) in try StoredAuditRecord(row) }
     }
 
-    /// Reads the whole chain, a page at a time: from PostgreSQL, and behind that what only the state has yet.
+    /// Reads the chain, a page at a time: from PostgreSQL, and behind that what only the state has yet.
     ///
     /// - Parameters:
+    ///   - number: of a record in PostgreSQL, which is taken on trust with all before it; 0 for the whole chain.
     ///   - live: gives the state, asked for once PostgreSQL was. It must cover everything that was committed before, as
     ///     a read of a quorum does: records behind its end are taken for ones that somebody has put there.
     ///   - voucher: what a line says about those before it.
     /// - Throws: what `records` and `live` throw.
     public func verify(
-        of cluster: ClusterIdentity, against live: () async throws(StorageError) -> ClusterState,
+        of cluster: ClusterIdentity, after number: UInt64 = 0,
+        against live: () async throws(StorageError) -> ClusterState,
         voucher: (_ line: String) async -> AuditVoucher = { _ in .none }
     ) async throws(StorageError) -> AuditVerdict {
+        var origin = AuditPlace.start
+        if number > 0 {
+            let record = try await first(after: number - 1, of: cluster)
+            guard let record, record.number == number, let hash = StateHash(bytes: record.hash) else {
+                return AuditVerdict(AuditWalk(), AuditFault(.missing, at: number), nextPresent: record?.number)
+            }
+            origin = AuditPlace(number: number, hash: hash)
+        }
         let last = try await last(of: cluster)
-        var check = AuditCheck(of: try await live(), last: last)
+        var check = AuditCheck(of: try await live(), last: last, after: origin)
         let fault = try await fault(&check, cluster, voucher)
-        return AuditVerdict(check.walk, fault)
+        guard let fault, fault.reason == .missing else { return AuditVerdict(check.walk, fault, nextPresent: nil) }
+        return AuditVerdict(check.walk, fault, nextPresent: try await first(after: fault.number, of: cluster)?.number)
+    }
+
+    private func first(
+        after number: UInt64, of cluster: ClusterIdentity
+    ) async throws(StorageError) -> StoredAuditRecord? {
+        try await records(AuditQuery(.oldestFirst, limit: 1, after: number), of: cluster).first
     }
 
     private func fault(
@@ -59,8 +76,9 @@ public final class AuditQueries: Sendable {
         }
         if let fault = await check.takeLive(voucher) { return fault }
         guard check.hasMore else { return nil }
-        let more = try await records(AuditQuery(.oldestFirst, limit: 1, after: check.walk.place.number), of: cluster)
-        return more.first.map { AuditFault(.unexpected, at: $0.number) }
+        return try await first(after: check.walk.place.number, of: cluster).map {
+            AuditFault(.unexpected, at: $0.number)
+        }
     }
 
     /// The last record of the newest generation; nil if there is none.

@@ -3,6 +3,7 @@ import Agents
 import ArgumentParser
 import ClusterState
 import Egress
+import TextEncoding
 
 struct AuditCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -36,47 +37,66 @@ struct AuditCommand: ParsableCommand {
 
     struct Export: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print the whole chain, a record a line, each as it was hashed.",
+            abstract: "Print the chain, a record a line, each as it was hashed.",
             discussion: """
                 What was exported can be checked without the cluster: amas audit verify --file FILE. The last record's \
                 number and hash go to the standard error. Keep them where nobody can change them with the file, and \
                 compare: --head NUMBER:HASH.
                 """)
         @OptionGroup var options: ClientOptions
+        @Option(help: "Only what follows this record, given as NUMBER or as the NUMBER:HASH that an export ended with.")
+        var after: KnownRecord?
 
         func run() async throws {
             let client = try options.client()
-            let pageRecords: Int64 = 1_000
-            var walk = AuditWalk()
+            let pageRecords: UInt64 = 1_000
+            let last = try await Self.records(client, limit: 1).last.map(Self.number) ?? 0
+            var walk = AuditWalk(after: try await origin(client))
             while true {
-                let first = Int64(walk.place.number) + 1
-                let page = try await client.request(
-                    .get, "\(AuditCommand.path)?limit=\(pageRecords)&cursor=\(first + pageRecords)"
-                ).body
-                // The API gives the newest first, and where there are fewer behind, some that were printed before.
-                let records = (page["records"]?.arrayValue ?? []).reversed().filter {
-                    ($0["number"]?.integerValue ?? 0) >= first
-                }
-                if records.isEmpty {
-                    return Terminal.error("the chain ends with \(walk.place.number):\(walk.place.hash)")
-                }
-                for record in records {
-                    let line = try Self.line(record, &walk)
-                    Terminal.output(line)
-                }
+                let first = walk.place.number + 1
+                // Where there are fewer behind, the API gives some that were printed before.
+                let records = try await Self.records(client, limit: pageRecords, before: first + pageRecords)
+                    .filter { Self.number($0) >= first }
+                guard !records.isEmpty else { break }
+                for record in records { Terminal.output(try Self.line(record, &walk)) }
             }
+            guard walk.place.number >= last else {
+                throw CommandFailure(AuditFault(.missing, at: walk.place.number + 1))
+            }
+            Terminal.error("the chain ends with \(walk.place.number):\(walk.place.hash)")
+        }
+
+        private func origin(_ client: ClusterClient) async throws -> AuditPlace {
+            guard let after else { return .start }
+            if let place = after.place { return place }
+            guard let record = try await Self.records(client, limit: 1, before: after.number + 1).last,
+                let place = KnownRecord(argument: "\(Self.number(record)):\(record["hash"]?.stringValue ?? "")")?.place,
+                place.number == after.number
+            else { throw CommandFailure(AuditFault(.missing, at: after.number)) }
+            Terminal.error("this part follows \(place.number):\(place.hash)")
+            return place
+        }
+
+        /// The last ones before a number, or of the chain; oldest first.
+        private static func records(
+            _ client: ClusterClient, limit: UInt64, before number: UInt64? = nil
+        ) async throws -> [JSONValue] {
+            let cursor = number.map { "&cursor=\($0)" } ?? ""
+            let page = try await client.request(.get, "\(AuditCommand.path)?limit=\(limit)\(cursor)").body
+            return (page["records"]?.arrayValue ?? []).reversed()
+        }
+
+        private static func number(_ record: JSONValue) -> UInt64 {
+            UInt64(clamping: record["number"]?.integerValue ?? 0)
         }
 
         private static func line(_ record: JSONValue, _ walk: inout AuditWalk) throws(CommandFailure) -> String {
             guard let line = AuditLine(record) else {
                 throw CommandFailure(code: .failed, message: "the API gave something that is no record")
             }
-            let number = UInt64(clamping: record["number"]?.integerValue ?? 0)
-            if let fault = walk.take(number, line.text) {
-                throw CommandFailure(code: .failed, message: "\(fault)")
-            }
+            if let fault = walk.take(number(record), line.text) { throw CommandFailure(fault) }
             guard walk.place.hash.description == record["hash"]?.stringValue else {
-                throw CommandFailure(code: .failed, message: "\(AuditFault(.changed, at: number))")
+                throw CommandFailure(AuditFault(.changed, at: number(record)))
             }
             return line.text
         }
@@ -97,17 +117,34 @@ struct AuditCommand: ParsableCommand {
         @Option(name: .long, help: "An export to check without the cluster; - is the standard input.") var file: String?
         @Option(name: .long, help: "A record that the file must have, as NUMBER:HASH: what an export ended with.")
         var head: KnownRecord?
+        @Option(
+            help:
+                "Take this record and those before it on trust: a NUMBER, or for a file the NUMBER:HASH that it follows."
+        )
+        var after: KnownRecord?
 
         func validate() throws {
             if head != nil, file == nil { throw ValidationError("--head goes with --file") }
+            if let head, head.place == nil { throw ValidationError("--head is NUMBER:HASH") }
+            if let after, (after.place == nil) != (file == nil) {
+                throw ValidationError("--after is NUMBER:HASH with --file, and NUMBER without")
+            }
+            if let head, let after, head.number <= after.number { throw ValidationError("--head must follow --after") }
         }
 
         func run() async throws {
-            if let file { return Terminal.output(try ExportedChain.check(file, against: head)) }
-            let body = try await options.client().request(.get, "\(AuditCommand.path)/verify").body
+            if let file {
+                return Terminal.output(
+                    try ExportedChain.check(file, after: after?.place ?? .start, against: head?.place))
+            }
+            let query = after.map { "?after=\($0.number)" } ?? ""
+            let body = try await options.client().request(.get, "\(AuditCommand.path)/verify\(query)").body
             if options.output == .json { TaskPrinting.printJSON(body) }
             guard body["sound"] == .bool(true) else {
-                throw CommandFailure(code: .failed, message: TaskPrinting.plain(body["detail"]))
+                let advice = body["next_present"]?.integerValue.map {
+                    ", and the next is \($0). If PostgreSQL is known to have lost them, check the rest with --after \($0)"
+                }
+                throw CommandFailure(code: .failed, message: TaskPrinting.plain(body["detail"]) + (advice ?? ""))
             }
             if options.output == .table {
                 let (records, checkpoints) = (body["sound_records"], body["checkpoints"])
@@ -119,18 +156,19 @@ struct AuditCommand: ParsableCommand {
     }
 }
 
-/// A record that somebody knows from elsewhere.
+/// A record that somebody knows from elsewhere: NUMBER or NUMBER:HASH.
 struct KnownRecord: ExpressibleByArgument {
     let number: UInt64
-    /// In hexadecimal digits.
-    let hash: String
+    /// Nil without a hash.
+    private(set) var place: AuditPlace?
 
     init?(argument: String) {
         let parts = argument.split(separator: ":", omittingEmptySubsequences: false)
-        guard parts.count == 2, let number = UInt64(parts[0]), number > 0,
-            parts[1].count == 2 * StateHash.byteCount
-        else { return nil }
-        (self.number, hash) = (number, parts[1].lowercased())
+        guard parts.count <= 2, let number = Int64(parts[0]), number > 0 else { return nil }
+        self.number = UInt64(number)
+        guard parts.count == 2 else { return }
+        guard let hash = Hexadecimal.bytes(parts[1].lowercased()).flatMap({ StateHash(bytes: $0) }) else { return nil }
+        place = AuditPlace(number: self.number, hash: hash)
     }
 }
 
@@ -138,37 +176,42 @@ struct KnownRecord: ExpressibleByArgument {
 enum ExportedChain {
     /// What is true of it, for a person.
     /// - Throws: what is wrong with it.
-    static func check(_ path: String, against head: KnownRecord?) throws(CommandFailure) -> String {
+    static func check(
+        _ path: String, after origin: AuditPlace, against head: AuditPlace?
+    ) throws(CommandFailure) -> String {
         let (input, reader) = (InputLines(path), CheckpointReader())
-        var walk = AuditWalk()
+        var walk = AuditWalk(after: origin)
         while let line = try input.next() {
             guard let number = AuditLine.member("number", of: line).flatMap({ UInt64($0) }) else {
                 throw CommandFailure(code: .failed, message: "what follows record \(walk.place.number) is no record")
             }
             var fault = walk.take(number, line)
             if fault == nil { fault = walk.heed(reader.voucher(in: line)) }
-            if fault == nil, let head, head.number == number, head.hash != walk.place.hash.description {
+            if fault == nil, let head, head.number == number, head != walk.place {
                 fault = AuditFault(.contradicted, at: number)
             }
-            if let fault { throw CommandFailure(code: .failed, message: "\(fault)") }
+            if let fault { throw CommandFailure(fault) }
         }
         if let head {
             guard head.number <= walk.place.number else {
-                throw CommandFailure(code: .failed, message: "\(AuditFault(.missing, at: walk.place.number + 1))")
+                throw CommandFailure(AuditFault(.missing, at: walk.place.number + 1))
             }
-            return "\(walk.place.number) records in order; the first \(head.number) are those that you know"
+            return "\(walk.count) records in order; up to record \(head.number) they are those that you know"
         }
         guard walk.checkpoints > 0 else {
             throw CommandFailure(
-                code: .degraded,
-                message: "\(walk.place.number) records in order, and no checkpoint that vouches for them")
+                code: .degraded, message: "\(walk.count) records in order, and no checkpoint that vouches for them")
         }
         return """
-            \(walk.place.number) records in order; \(walk.checkpoints) signed checkpoints vouch for the first \
+            \(walk.count) records in order; \(walk.checkpoints) signed checkpoints vouch for them up to record \
             \(walk.vouchedThrough)
             Their keys are in the file itself: that nobody has made all of it anew is shown by --head NUMBER:HASH alone.
             """
     }
+}
+
+extension CommandFailure {
+    fileprivate init(_ fault: AuditFault) { self.init(code: .failed, message: "\(fault)") }
 }
 
 extension AuditLine {

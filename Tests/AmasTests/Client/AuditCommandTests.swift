@@ -35,6 +35,18 @@ struct AuditCommandTests {
         #expect(forged.code == 1 && forged.output.isEmpty && forged.error.contains("record 1 "), "\(forged)")
     }
 
+    @Test("an export does not take a gap of more than a page for the chain's end")
+    func exportOfGap() async throws {
+        let (old, new) = (page(Self.line), page(Self.line.replacing("\"number\":1", with: "\"number\":5000")))
+        let server = try LoopbackServer { connection, request in
+            try connection.respond(200, request.target.contains("cursor") ? old : new)
+            return .keep
+        }
+        defer { server.stop() }
+        let outcome = try await Binary.run("audit", "export", "--url", server.url(""))
+        #expect(outcome.code == 1 && outcome.error.contains("record 2 is missing"), "\(outcome)")
+    }
+
     @Test("the first broken record is named, and is exit code 1")
     func verify() async throws {
         let sound = #"{"sound":true,"sound_records":12,"checkpoints":2,"first_broken":null,"detail":null}"#
