@@ -4,6 +4,7 @@
 /// |---|---|---|
 /// | `batchTasks`, `batchStatements`, `batchBytes` | count, bytes | `write` takes fewer tasks, at least one |
 /// | `batchRecords`, `batchEvents`, `batchHistoryBytes` | count, bytes | a `HistoryBatch` has fewer |
+/// | `unfinishedRows` | rows | `cancelStranded` reads on |
 /// | `pipelineBytes` | bytes | one task goes in several round trips of its transaction |
 /// | `writeDeadline`, `readDeadline`, `figuresDeadline` | time | `StorageError.unavailable` |
 /// | `pageTasks`, `offset` | tasks | `StorageError.invalidQuery` |
@@ -26,6 +27,8 @@ public struct StorageLimits: Sendable, Equatable {
     public var batchHistoryBytes = 2 << 20
     /// Values of one round trip, in bytes: half of what PostgreSQL's pool takes, since it counts the SQL text too.
     public var pipelineBytes = 8 << 20
+    /// Rows of unfinished tasks that are compared with the state at once: about 4 MB. Each page costs PostgreSQL all of them.
+    public var unfinishedRows = 50_000
     /// How long a projection transaction may take.
     public var writeDeadline = Duration.seconds(30)
     /// How long a read may take, its wait for a connection included.

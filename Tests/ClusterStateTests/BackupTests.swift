@@ -85,12 +85,13 @@ struct BackupTests {
     func refounding(node: UInt64) async throws {
         var restored = cluster
         restored.term = Term(50)
-        Refounding(node: NodeID(node), name: "heir", peerAddress: "heir:1", generation: 3)
+        Refounding(node: NodeID(node), name: "heir", peerAddress: "heir:1", generation: 3, wallTimeMicroseconds: 4_242)
             .apply(to: &restored.state, term: restored.term, folder: Incarnation(77), tenant: "default")
         restored.state = try read(await write(restored.state))
         #expect(restored.state.generation == 3 && restored.state.nodes.isEmpty)
         #expect(restored.state.members.map(\.id) == [NodeID(node)])
-        #expect(restored.state.auditRecords(from: 1, limit: 10).last?.record.line.contains("backup.restore") == true)
+        let line = try #require(restored.state.auditRecords(from: 1, limit: 10).last?.record.line)
+        #expect(["action", "time_us"].map { AuditLine.member($0, of: line) } == ["backup.restore", "4242"])
         let applied = try restored.propose(
             .nodeAvailable(
                 .with {

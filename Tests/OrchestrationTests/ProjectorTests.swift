@@ -206,6 +206,22 @@ struct ProjectorTests {
         }
     }
 
+    @Test("a task that an old dump has as unfinished, and the state has let go of, is not waited for for ever")
+    func stranded() async throws {
+        var options = Nodes.Options()
+        options.settings.retainedLimitBytes = 1
+        try await withDatabase(nodes: 1, on: try await .shared(), options: options) { nodes, pool in
+            let key = try await nodes.submit([("one", [])])
+            try await eventually("it is written, and gone") { nodes.members[0].cluster.state.tombstone(key) != nil }
+            _ = try await pool.pipeline([
+                PostgresStatement("UPDATE projection SET revision = revision - 1"),
+                PostgresStatement("UPDATE tasks SET status = 'executing', revision = revision - 1"),
+            ])
+            _ = try await nodes.submit([("one", [])])
+            try await eventually("it is cancelled") { try await Rows(pool).tasks[key.id]?.status == "cancelled" }
+        }
+    }
+
     @Test("a database of others is not touched, and the cluster works on without it", arguments: [true, false])
     func refused(_ isForeign: Bool) async throws {
         var theirs: PostgresRows?

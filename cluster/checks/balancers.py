@@ -4,7 +4,9 @@ import contextlib
 import json
 import os
 import re
+import ssl
 import subprocess
+import urllib.parse
 import uuid
 from pathlib import Path
 
@@ -112,6 +114,20 @@ def check_death():
         run("podman", "kill", stack.container(leader))
         await_tasks()
     bring_back(leader)
+
+
+def check_new_certificate():
+    """It is signed with the former one's key, so that clients trust both."""
+    run(*"""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=renewed -CA secrets/site.crt
+        -CAkey secrets/site.pem -addext subjectAltName=IP:127.0.0.1 -keyout renewed.key -out renewed.crt""".split())
+    renewed = Path("renewed.crt").read_text()
+    with load("with its certificate replaced"):
+        Path("secrets/site.pem").write_text(Path("renewed.key").read_text() + renewed)
+        for name, signal in ("haproxy", "USR2"), ("nginx", "HUP"):
+            run("podman", "kill", "--signal", signal, stack.container(name))
+            address = "127.0.0.1", urllib.parse.urlsplit(stack.BALANCERS[name]).port
+            stack.eventually(f"{name} shows the new certificate", lambda: ssl.get_server_certificate(address) == renewed)
+        await_tasks()
 
 
 def status_after_reset(request):

@@ -36,6 +36,7 @@ try:
         balancers.check_retries(name, url)
     balancers.check_rolling_restart()
     balancers.check_death()
+    balancers.check_new_certificate()
     restore.check(tasks)
     check_monitoring()
     for name, url in stack.BALANCERS.items():

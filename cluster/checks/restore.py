@@ -50,7 +50,7 @@ def check_beside_database(tasks):
 def check_interrupted(tasks):
     run("docker-compose", "down", "--volumes", "--timeout", "0")
     with subprocess.Popen(["./up", *RESTORE], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True) as first:
-        stack.eventually("node1 is restored", Path("secrets/restored").exists)
+        stack.eventually("node1 is restored", Path("secrets/restored").read_text)
         os.killpg(first.pid, signal.SIGTERM)
     stack.up(*RESTORE)
     verify("all volumes are lost: a restore that is interrupted and repeated brings back results and audit chain, and new tasks run",

@@ -47,11 +47,12 @@ write_backup() (
   say "✓ $1, $(du -sh "$1" | cut -f 1), not encrypted"
 )
 
-# usage: restore_backup FOLDER
+# usage: restore_backup FOLDER [FLAG_OF_AMAS...]
 restore_backup() {
-  local table
-  on_first_node backup verify - <"$1/state.backup" >/dev/null
+  local table restore=(on_first_node backup restore - --config /etc/amas/amas.yaml "${@:2}")
   eventually "PostgreSQL answers" as_owner psql -Xc SELECT </dev/null
+  # Before the dump can take the place of anything: is the backup sound, and the database this cluster's and out of use?
+  "${restore[@]}" --dry-run --allow-missing-history <"$1/state.backup"
   table=$(as_owner psql -XAtc "SELECT to_regclass('projection')" </dev/null)
   # Nodes make the tables anew in an empty database, so these do not show that the history is there.
   [ -z "$table" ] || [ -n "$database" ] ||
@@ -61,7 +62,7 @@ restore_backup() {
     as_owner pg_restore --clean --if-exists --single-transaction <"$1/postgres.dump"
   fi
   step "restoring the state"
-  on_first_node backup restore - --config /etc/amas/amas.yaml <"$1/state.backup"
+  "${restore[@]}" <"$1/state.backup" >/dev/null
 }
 
 # usage: has_three_voters CLIENT

@@ -1,4 +1,4 @@
-# "Rotate certificates" of cluster/runbooks.md. Each node shows clients the certificate that it shows its peers.
+# "Rotate certificates" and "Change the nodes' key" of cluster/runbooks.md. Each node shows clients the certificate that it shows its peers.
 
 # usage: handshake PORT FOLDER_OF_THE_CALLER'S_CERTIFICATE [ARGUMENT...]
 handshake() {
@@ -43,6 +43,8 @@ reconnect() {
   eventually "node3 has caught up" holds /cluster '.failure_tolerance == 1'
 }
 
+launch_with_tls() { AMAS_HTTP_TLS_CERTIFICATE="$data/certs/node-$1.crt" AMAS_HTTP_TLS_KEY="$data/certs/node-$1.key" launch "node$1"; }
+
 step "starting nodes that serve HTTPS"
 prepare_cluster "$current"
 cp -r "$data/certs" "$work/old"
@@ -52,7 +54,7 @@ cat "$work"/{old,new}/ca.crt >"$work/both.crt"
 export SSL_CERT_FILE="$work/both.crt" CURL_CA_BUNDLE="$work/both.crt"
 pids=()
 for number in 1 2 3; do
-  AMAS_HTTP_TLS_CERTIFICATE="$data/certs/node-$number.crt" AMAS_HTTP_TLS_KEY="$data/certs/node-$number.key" launch "node$number"
+  launch_with_tls "$number"
   pids+=("$(pid_of "node$number")")
 done
 # No balancer hides a failure.
@@ -89,3 +91,14 @@ stop_load
 holds /cluster "[.members[].boot_id] == $boots" || fail "a node has started anew"
 say "✓ new certificates on every port, the old authority refused, links made anew, no node restarted"
 verify_tasks "$work/accepted"
+
+step "changing the nodes' key"
+former_key=$AMAS_TOKEN AMAS_TOKEN=amas_$(openssl rand -hex 32)
+printf '%s' "$AMAS_TOKEN" >"$data/api-key"
+number=0
+for AMAS_URL in ${AMAS_NODES//,/ }; do
+  stop_process "$data/nodes/node$((++number))/pid" "$patience_seconds"
+  launch_with_tls "$number"
+  eventually "node$number takes the new key" holds /cluster '.ready and .failure_tolerance == 1'
+  AMAS_TOKEN=$former_key refuses 401 api /cluster
+done

@@ -16,6 +16,7 @@ openssl rand -hex 16 >"$work/password"
 amas users create keeper --role admin --password-file "$work/password" >/dev/null
 eventually "the user logs in" log_in
 AMAS_TOKEN="" amas keys create backups --scope system:backup >"$work/backup.key" 2>/dev/null
+amas users create leaver --role admin --password-file "$work/password" >/dev/null
 # Never run before the disaster: only a backup with its payloads can run it.
 large=$(large_task)
 held=$(submit held "$large")
@@ -35,8 +36,8 @@ await_tasks 15
 cat "$work/old" "$work/accepted" >"$work/promised"
 amas backup create - --token-file "$work/backup.key" | age -r "$recipient" >"$work/state.age"
 stranded=$(submit stranded '{"auto_execute": false}')
-is_stored() { [ -n "$(sql "SELECT 1 FROM tasks WHERE task_id = '$stranded'")" ]; }
-eventually "PostgreSQL is ahead of the backup" is_stored
+amas users remove leaver >/dev/null
+eventually "PostgreSQL is ahead of the backup" says . sql "SELECT 1 FROM tasks, audit_logs WHERE task_id = '$stranded' AND action = 'user.delete'"
 "$(postgres_programs)/pg_dump" --format custom "$AMAS_PG" | age -r "$recipient" >"$work/postgres.age"
 lost=$(submit lost)
 stop_load
@@ -55,15 +56,7 @@ step "restoring"
 refuses "first restore a dump" restore
 restore --allow-missing-history --set "cluster.data_folder=$work/without-history" >/dev/null 2>&1
 unseal postgres | "$(postgres_programs)/pg_restore" --single-transaction --dbname "$AMAS_PG"
-# More stranded tasks than restore reads at once.
-columns=$(sql "SELECT string_agg(column_name, ',') FROM information_schema.columns
-  WHERE table_name = 'tasks' AND is_generated = 'NEVER' AND column_name NOT IN ('id', 'task_id')")
-sql "INSERT INTO tasks (task_id, $columns) SELECT 'copy_' || n, $columns FROM tasks, generate_series(1, 1000) n WHERE task_id = '$stranded'"
-# As if it had gone on since the backup, which has it.
-sql "UPDATE tasks SET revision = (SELECT revision FROM projection) WHERE task_id = '$held'"
-restore >"$work/restored"
-[ "$(grep -cE "^cancelled .*/($stranded|copy_)" "$work/restored")" = 1001 ] || fail "not all tasks that only the dump knows were cancelled"
-! grep -F "$held" "$work/restored" || fail "a task of the backup was cancelled"
+says "^undone .* user.delete .*leaver" restore >/dev/null || fail "nobody is told that a removed user is back"
 for name in node2 node3; do amas init --config "$data/nodes/$name/amas.yaml" >/dev/null; done
 launch node1 node2 node3
 (start_haproxy)
@@ -88,7 +81,9 @@ say "✓ results, payloads, idempotency keys, passwords and users' keys are as t
 
 step "looking at what came after the backup"
 refuses 404 api "/tasks/$lost"
-holds "/tasks/$stranded" '.status == "cancelled"' || fail "a task that only the dump knows was not ended"
+eventually "a task that only the dump knows is ended" holds "/tasks/$stranded" '.error_details.reason == "lost_in_recovery"'
 
 step "restoring the same backup once more, beside a database that has gone on"
-restore --set "cluster.data_folder=$work/again" 2>&1 | grep -F "generation 3" >/dev/null || fail "a generation would be used twice"
+again=(restore --set "cluster.data_folder=$work/again")
+refuses "--allow-connected-nodes" "${again[@]}"
+"${again[@]}" --allow-connected-nodes 2>&1 | grep -F "generation 3" >/dev/null || fail "a generation would be used twice"

@@ -10,13 +10,17 @@ public struct Refounding: Sendable {
     private let name: String
     private let peerAddress: String
     private let generation: UInt16
+    private let wallTimeMicroseconds: UInt64
 
-    /// - Parameter generation: above the backup's, and above any that has written to the database.
-    public init(node: NodeID, name: String, peerAddress: String, generation: UInt16) {
+    /// - Parameters:
+    ///   - generation: above the backup's, and above any that has written to the database.
+    ///   - wallTimeMicroseconds: of the restore, since 1970, for the audit chain.
+    public init(node: NodeID, name: String, peerAddress: String, generation: UInt16, wallTimeMicroseconds: UInt64) {
         self.node = node
         self.name = name
         self.peerAddress = peerAddress
         self.generation = generation
+        self.wallTimeMicroseconds = wallTimeMicroseconds
     }
 
     /// - Parameters:
@@ -32,7 +36,7 @@ public struct Refounding: Sendable {
         for (key, _) in state.tables.members.rows { state.tables.members.remove(key, &state.entry.changes) }
         state.tables.members.put(record(folder), at: NumberKey(node.rawValue), &state.entry.changes)
         if state.machineVersion >= ClusterState.accessSince {
-            state.entry.tenant = tenant
+            (state.entry.tenant, state.entry.wallTime) = (tenant, wallTimeMicroseconds)
             let act = Act.with {
                 $0.actor = name
                 $0.action = "backup.restore"

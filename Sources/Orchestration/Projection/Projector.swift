@@ -34,7 +34,7 @@ public final class Projector: Sendable {
         public var confirmationPause = Duration.seconds(2)
         public var batchTasks = 400
         public var batchBytes: UInt64 = 4 << 20
-        /// The most tasks that the alarm about a gap names.
+        /// The most tasks that one line of the log names.
         public var namedTasks = 100
 
         public init() {}
@@ -131,8 +131,8 @@ public final class Projector: Sendable {
         }
     }
 
-    /// Writes until this node no longer leads, or the cluster's machine version is another. Throws on the first failure; the
-    /// caller begins again.
+    /// Writes until this node no longer leads, or the cluster's machine version or generation is another. Throws on the
+    /// first failure; the caller begins again.
     private func project(_ version: UInt32, _ succeeded: () -> Void) async throws(StorageError) {
         guard let identity = ClusterIdentity(cluster.state) else { return }
         var watermark = try await projection.watermark(of: identity)
@@ -144,10 +144,16 @@ public final class Projector: Sendable {
         var written: [TaskKey: (revision: Revision, at: ContinuousClock.Instant)] = [:]
         /// What was confirmed at the last look.
         var settled = LogIndex.zero
+        /// Waits for its confirmation: a state that has diverged would strand what is sound.
+        var uncompared: ClusterState? = cluster.state
         while leads, !Task.isCancelled {
             let state = cluster.state
-            guard state.machineVersion == version else { return }
+            guard state.machineVersion == version, state.generation == identity.generation else { return }
             let confirmed = cluster.confirmedIndex
+            if let first = uncompared, first.index <= confirmed {
+                report(stranded: try await projection.cancelStranded(in: first))
+                uncompared = nil
+            }
             let items = due(state, through: confirmed, settled: settled, written: &written)
             settled = confirmed
             let history = mark.map { HistoryBatch(after: $0, of: state, through: confirmed) }
@@ -191,6 +197,16 @@ public final class Projector: Sendable {
                     $0.generation = generation
                     $0.throughRevision = watermark.rawValue
                 }))
+    }
+
+    private func report(stranded tasks: [TaskKey]) {
+        guard !tasks.isEmpty else { return }
+        logger.warning(
+            "tasks that PostgreSQL had as unfinished were lost in a recovery, and are cancelled",
+            metadata: [
+                "tasks": .array(tasks.prefix(limits.namedTasks).map { "\($0.tenant)/\($0.id)" }),
+                "count": "\(tasks.count)",
+            ])
     }
 
     /// What is missing in the history for good. Once: the next batch goes on behind it.

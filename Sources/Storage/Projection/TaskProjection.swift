@@ -12,9 +12,9 @@ public import Postgres
 /// For one caller at a time, the projector on the leader; two at once are safe and hold each other up. Its pool should be
 /// its own, with one connection.
 public struct TaskProjection: Sendable {
-    private let pool: PostgresPool
+    let pool: PostgresPool
     private let logger: Logger
-    private let limits: StorageLimits
+    let limits: StorageLimits
 
     public init(pool: PostgresPool, logger: Logger, limits: StorageLimits = StorageLimits()) {
         self.pool = pool

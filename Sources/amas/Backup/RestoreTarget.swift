@@ -3,22 +3,62 @@ import Logging
 import Postgres
 import Storage
 
-/// The node and the database that a backup is restored to.
+/// The node and the database that a backup is restored to. Only reads.
 struct RestoreTarget {
+    struct Findings {
+        /// In which the cluster goes on. The database may have seen a later one than the backup.
+        var generation: UInt16
+        /// What somebody has taken back since the backup, as far as PostgreSQL knows: the restore undoes it.
+        var undone: [StoredAuditRecord] = []
+    }
+
     /// The schema of PostgreSQL ends here.
     private static let lastGeneration = UInt16(Int16.max)
+    private static let revocations = [
+        "user.delete", "user.change", "user.update", "account.change", "api_key.delete", "user_api_key.delete",
+        "auth.logout", "task.cancel",
+    ]
 
     let backup: ClusterState
     let node: NodeConfiguration
     let allowsMissingHistory: Bool
+    let allowsConnectedNodes: Bool
 
-    /// Whether the three belong together. Changes nothing.
-    /// - Returns: the generation in which the cluster goes on. The database may have seen a later one than the backup.
-    func check() async throws(CommandFailure) -> UInt16 {
+    /// Throws unless the three belong together.
+    func check() async throws(CommandFailure) -> Findings {
         guard backup.clusterID == node.clusterID else {
             throw refusal("the backup is of cluster \(backup.clusterID ?? "none"), and cluster.id is \(node.clusterID)")
         }
-        let database = try await withDatabase("PostgreSQL cannot be compared with the backup", ProjectionPosition.read)
+        guard let url = node.postgresOwner ?? node.postgres else { return Findings(generation: try generation(nil)) }
+        let pool = PostgresPool(
+            configuration: try CommandFailure.reporting { try PostgresConfiguration(connectionString: url) },
+            connections: 1, logger: Logger(label: "amas.restore") { _ in SwiftLogNoOpLogHandler() })
+        let findings: Result<Findings, CommandFailure>
+        do {
+            findings = .success(try await check(pool))
+        } catch {
+            findings = .failure(
+                error as? CommandFailure ?? refusal("PostgreSQL cannot be compared with the backup: \(error)"))
+        }
+        await pool.close()
+        return try findings.get()
+    }
+
+    private func check(_ pool: PostgresPool) async throws -> Findings {
+        let sessions = try await NodeSessions.count(in: pool)
+        let database = try await ProjectionPosition.read(from: pool)
+        var findings = Findings(generation: try generation(database))
+        guard sessions == 0 || allowsConnectedNodes else {
+            throw refusal(
+                "nodes have \(sessions) connections to this database, and the restored node would shut their cluster out of "
+                    + "it. To try a backup, give it a database of its own. If their voters are lost: --allow-connected-nodes"
+            )
+        }
+        if let database { findings.undone = try await undone(in: AuditQueries(pool: pool), of: database.cluster) }
+        return findings
+    }
+
+    private func generation(_ database: ProjectionPosition?) throws(CommandFailure) -> UInt16 {
         if let other = database?.cluster.clusterID, other != node.clusterID {
             throw refusal("PostgreSQL holds cluster \(other), and the backup is of \(node.clusterID)")
         }
@@ -33,34 +73,40 @@ struct RestoreTarget {
         return generation + 1
     }
 
-    /// Prints each, for its owner to submit it again.
-    func cancelStrandedTasks() async throws(CommandFailure) {
-        let failure =
-            "empty \(node.dataFolder) and try again, because the tasks that only PostgreSQL knows were not ended"
-        try await withDatabase(failure) { (pool) async throws(StorageError) -> Void? in
-            try await StrandedTasks.cancel(after: backup, in: pool) {
-                Terminal.output("cancelled   \($0.tenant)/\($0.id)")
-            }
-        }
-    }
-
-    /// Nil for a node without PostgreSQL.
-    private func withDatabase<Value>(
-        _ failure: String, _ work: (PostgresPool) async throws(StorageError) -> Value?
-    ) async throws(CommandFailure) -> Value? {
-        guard let url = node.postgresOwner ?? node.postgres else { return nil }
-        let pool = PostgresPool(
-            configuration: try CommandFailure.reporting { try PostgresConfiguration(connectionString: url) },
-            connections: 1, logger: Logger(label: "amas.restore") { _ in SwiftLogNoOpLogHandler() })
+    /// The restored cluster's chain goes on from the backup's, and will not show these.
+    private func undone(
+        in audit: AuditQueries, of cluster: ClusterIdentity
+    ) async throws(StorageError) -> [StoredAuditRecord] {
+        var records: [StoredAuditRecord] = []
         do throws(StorageError) {
-            let value = try await work(pool)
-            await pool.close()
-            return value
+            for action in Self.revocations {
+                var query = AuditQuery(.oldestFirst, after: backup.auditHead.number)
+                (query.action, query.result) = (action, .done)
+                repeat {
+                    let page = try await audit.records(query, of: cluster)
+                    records += page
+                    query.after = page.last?.number
+                } while query.after != nil
+            }
         } catch {
-            await pool.close()
-            throw refusal("\(failure): \(error)")
+            // A cluster of an early machine version has no audit chain.
+            guard error == .notMigrated else { throw error }
         }
+        return records.sorted { $0.number < $1.number }
     }
 
     private func refusal(_ reason: String) -> CommandFailure { CommandFailure(code: .failed, message: reason) }
+}
+
+extension RestoreTarget.Findings {
+    /// For people; nil if nothing is undone.
+    var table: String? {
+        guard !undone.isEmpty else { return nil }
+        let rows = undone.map { record in
+            func member(_ name: String) -> String { AuditLine.member(name, of: record.line) ?? "" }
+            let time = UTCTime.text((Int(member("time_us")) ?? 0) / 1_000_000)
+            return ["undone", time] + ["actor", "action", "resource"].map(member)
+        }
+        return Terminal.table(rows)
+    }
 }

@@ -80,31 +80,40 @@ struct BackupCommand: ParsableCommand {
                 Restore PostgreSQL first. Run this on ONE node, in place of `amas init`: it becomes the only voter of a new \
                 generation. Start it, and bring others in with empty folders: `amas init`, `amas cluster add`. What was accepted \
                 after the backup is lost, so if a voter's folder is left use `amas recover-quorum` instead. The former members \
-                must never run again with the folders that they have. Unfinished tasks that only PostgreSQL knows are cancelled \
-                there and listed, so never try this out beside the database of a cluster that runs. All steps: cluster/runbooks.md.
+                must never run again with the folders that they have. Lists as `undone` the users, keys, logins and \
+                tasks that PostgreSQL knows to have been changed, removed or cancelled since: do that again. PostgreSQL is only \
+                read. All steps, and how to try a backup: cluster/runbooks.md.
                 """)
         @Argument(help: "The backup, or - for the standard input.") var file: String
         @OptionGroup var options: ConfigurationOptions
         @Flag(help: "Go on although PostgreSQL is empty or older than the backup.") var allowMissingHistory = false
+        @Flag(help: "Go on although nodes are connected to PostgreSQL: gateways or dead machines of the lost cluster.")
+        var allowConnectedNodes = false
+        @Flag(help: "Compare the backup with the configuration and with PostgreSQL, and make no data folder.")
+        var dryRun = false
 
         func run() async throws {
             let node = try options.load()
             var payloads: [BroughtPayload] = []
             let state = try BackupCommand.read(file, supporting: node.machineVersion) { payloads += $0 }
-            let target = RestoreTarget(backup: state, node: node, allowsMissingHistory: allowMissingHistory)
-            let generation = try await target.check()
+            let findings = try await RestoreTarget(
+                backup: state, node: node, allowsMissingHistory: allowMissingHistory,
+                allowsConnectedNodes: allowConnectedNodes
+            ).check()
+            Terminal.output(BackupSummary(state: state).text(.table, file: file))
+            if let table = findings.table { Terminal.output(table) }
+            guard !dryRun else { return }
             let server = node.raftServer()
             let address = server.peers[node.node] ?? server.advertised ?? server.listen
             let refounding = Refounding(
-                node: node.node, name: node.name, peerAddress: "\(address)", generation: generation)
+                node: node.node, name: node.name, peerAddress: "\(address)", generation: findings.generation,
+                wallTimeMicroseconds: UInt64(time(nil)) * 1_000_000)
             try CommandFailure.reporting {
                 try QuorumRecovery.restore(server, from: state, payloads: payloads, by: refounding)
             }
-            Terminal.output(BackupSummary(state: state).text(.table, file: file))
-            try await target.cancelStrandedTasks()
             Terminal.error(
-                "node \(node.node) is the only voter of generation \(generation): start it, then add the others with empty folders"
-            )
+                "node \(node.node) is the only voter of generation \(findings.generation): start it, then add the others "
+                    + "with empty folders")
         }
     }
 

@@ -25,6 +25,8 @@ struct BackupCommandTests {
         #expect(try await Binary.run(restore).error.contains("already is that of node 2"))
         try FileManager.default.removeItem(atPath: nodes.folder + "/data2")
         #expect(try await Binary.run(restore + ["--set", "cluster.id=other"]).error.contains("cluster.id is other"))
+        #expect(try await Binary.run(restore + ["--dry-run"]).code == 0)
+        #expect(!FileManager.default.fileExists(atPath: nodes.folder + "/data2"))
         first.signal(SIGKILL)
         let restored = try await Binary.run(restore)
         try #require(restored.code == 0, "\(restored)")
