@@ -4,7 +4,7 @@
 /// |---|---|---|
 /// | `batchTasks`, `batchStatements`, `batchBytes` | count, bytes | `write` takes fewer tasks, at least one |
 /// | `batchRecords`, `batchEvents`, `batchHistoryBytes` | count, bytes | a `HistoryBatch` has fewer |
-/// | `unfinishedRows` | rows | `cancelStranded` reads on |
+/// | `unfinishedRows` | rows | `endStranded` reads on |
 /// | `pipelineBytes` | bytes | one task goes in several round trips of its transaction |
 /// | `writeDeadline`, `readDeadline`, `figuresDeadline` | time | `StorageError.unavailable` |
 /// | `pageTasks`, `offset` | tasks | `StorageError.invalidQuery` |

@@ -206,7 +206,7 @@ struct ProjectorTests {
         }
     }
 
-    @Test("a task that an old dump has as unfinished, and the state has let go of, is not waited for for ever")
+    @Test("a task that an old dump has as unfinished, and the state has let go of, ends as its tombstone says")
     func stranded() async throws {
         var options = Nodes.Options()
         options.settings.retainedLimitBytes = 1
@@ -218,7 +218,10 @@ struct ProjectorTests {
                 PostgresStatement("UPDATE tasks SET status = 'executing', revision = revision - 1"),
             ])
             _ = try await nodes.submit([("one", [])])
-            try await eventually("it is cancelled") { try await Rows(pool).tasks[key.id]?.status == "cancelled" }
+            let revision = try #require(nodes.members[0].cluster.state.tombstone(key)?.revision)
+            try await eventually("it has ended") {
+                try await Rows(pool).tasks[key.id] == Rows.Row(status: "completed", revision: Int64(revision.rawValue))
+            }
         }
     }
 

@@ -209,6 +209,7 @@ struct AuditChainTests {
     func recovered() async throws {
         var lost = try log(records: 10)
         var survivor = lost
+        let backup = lost.state
         try lost.act(4)
         try survivor.propose(.generationRaised(.with { $0.generation = 2 }))
         try await Database.with { database in
@@ -225,6 +226,11 @@ struct AuditChainTests {
                 #expect(records.map(\.number).sorted() == Array(1...12))
             }
             #expect(try await database.count("SELECT count(*) FROM audit_logs") == 16)
+            var limits = StorageLimits().patient
+            limits.pageRecords = 2
+            let since = try await AuditQueries(pool: database.pool, limits: limits)
+                .lines(ofActions: ["audit.export"], after: backup, of: cluster)
+            #expect(since.map { AuditLine.member("number", of: $0) } == ["12", "14", "12"])
         }
     }
 

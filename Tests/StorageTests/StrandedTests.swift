@@ -7,10 +7,10 @@ import Testing
 
 @Suite("Tasks that only PostgreSQL has as unfinished")
 struct StrandedTests {
-    private func cancelStranded(
+    private func endStranded(
         _ database: Database, _ log: LoggedState, limits: StorageLimits = StorageLimits()
     ) async throws -> [String] {
-        try await database.projection(limits).cancelStranded(in: log.state).map(\.id).sorted()
+        try await database.projection(limits).endStranded(in: log.state).map(\.id).sorted()
     }
 
     @Test("what a former generation had accepted or run again is cancelled, page by page", arguments: [1, 2, 5, 6])
@@ -26,11 +26,11 @@ struct StrandedTests {
         for id in ["a", "b"] { try lost.submit(id, tenant: id) }
         try survivor.propose(.generationRaised(.with { $0.generation = 2 }))
         var limits = StorageLimits()
-        limits.unfinishedRows = pageRows
+        (limits.unfinishedRows, limits.batchTasks) = (pageRows, 3)
         try await Database.with { database in
             try await database.project(lost)
-            #expect(try await cancelStranded(database, survivor, limits: limits) == ["a", "again", "b", "later"])
-            #expect(try await cancelStranded(database, survivor, limits: limits) == [])
+            #expect(try await endStranded(database, survivor, limits: limits) == ["a", "again", "b", "later"])
+            #expect(try await endStranded(database, survivor, limits: limits) == [])
             let cluster = try #require(ClusterIdentity(survivor.state))
             let task = try #require(try await database.queries.task(key("later"), of: cluster))
             #expect(task.status == .cancelled && task.failure?.reason == "lost_in_recovery")
@@ -47,9 +47,9 @@ struct StrandedTests {
         try log.submit("later")
         try await Database.with { database in
             try await database.project(log)
-            #expect(try await cancelStranded(database, earlier) == [])
+            #expect(try await endStranded(database, earlier) == [])
             try log.run("ends")
-            #expect(try await cancelStranded(database, log) == [])
+            #expect(try await endStranded(database, log) == [])
         }
     }
 

@@ -49,20 +49,22 @@ write_backup() (
 
 # usage: restore_backup FOLDER [FLAG_OF_AMAS...]
 restore_backup() {
-  local table restore=(on_first_node backup restore - --config /etc/amas/amas.yaml "${@:2}")
+  local table findings restore=(on_first_node backup restore - --config /etc/amas/amas.yaml "${@:2}")
   eventually "PostgreSQL answers" as_owner psql -Xc SELECT </dev/null
   # Before the dump can take the place of anything: is the backup sound, and the database this cluster's and out of use?
-  "${restore[@]}" --dry-run --allow-missing-history <"$1/state.backup"
+  findings=$("${restore[@]}" --dry-run --allow-missing-history <"$1/state.backup")
   table=$(as_owner psql -XAtc "SELECT to_regclass('projection')" </dev/null)
   # Nodes make the tables anew in an empty database, so these do not show that the history is there.
   [ -z "$table" ] || [ -n "$database" ] ||
     fail "PostgreSQL has tables. Say --database keep if it has survived, or --database replace to put the dump in their place"
   if [ -z "$table" ] || [ "$database" = replace ]; then
+    # The dump may not know of these.
+    grep '^undone' <<<"$findings" || true
     step "loading the dump"
     as_owner pg_restore --clean --if-exists --single-transaction <"$1/postgres.dump"
   fi
   step "restoring the state"
-  "${restore[@]}" <"$1/state.backup" >/dev/null
+  "${restore[@]}" <"$1/state.backup"
 }
 
 # usage: has_three_voters CLIENT

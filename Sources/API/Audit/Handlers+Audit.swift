@@ -57,6 +57,10 @@ extension Handlers {
         guard let auditStore, let identity = ClusterIdentity(cluster.state) else {
             throw Problem(.wrongState, "the chain is verified in PostgreSQL, and this node has none")
         }
+        // A slip of the operator is no broken chain.
+        guard after <= cluster.state.auditHead.persistedNumber else {
+            throw Problem(.wrongState, "PostgreSQL has not been given a record \(after) yet")
+        }
         // The chain publishes the keys of its checkpoints itself.
         let checkpoints = CheckpointReader()
         let verdict: AuditVerdict

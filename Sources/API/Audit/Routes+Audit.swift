@@ -17,7 +17,7 @@ extension Handlers {
                 query: Self.verificationParameters,
                 responses: [
                     .init(200, "What came of it.", schema: "AuditVerdict"),
-                    .init(409, "The node has no PostgreSQL.", schema: "Problem"),
+                    .init(409, "The node has no PostgreSQL, or the chain no such record yet.", schema: "Problem"),
                 ], handler: verifyAudit),
         ]
     }

@@ -32,6 +32,8 @@ public final class Projector: Sendable {
         public var gatheringPause = Duration.milliseconds(200)
         /// A `Persisted` that has not shown after this is proposed again by writing again.
         public var confirmationPause = Duration.seconds(2)
+        /// Until a search for stranded tasks that has failed is repeated.
+        public var strandedPause = Duration.seconds(120)
         public var batchTasks = 400
         public var batchBytes: UInt64 = 4 << 20
         /// The most tasks that one line of the log names.
@@ -145,14 +147,16 @@ public final class Projector: Sendable {
         /// What was confirmed at the last look.
         var settled = LogIndex.zero
         /// Waits for its confirmation: a state that has diverged would strand what is sound.
-        var uncompared: ClusterState? = cluster.state
+        var uncompared: ClusterState?
+        var comparisonAt: ContinuousClock.Instant? = .now
         while leads, !Task.isCancelled {
             let state = cluster.state
             guard state.machineVersion == version, state.generation == identity.generation else { return }
             let confirmed = cluster.confirmedIndex
-            if let first = uncompared, first.index <= confirmed {
-                report(stranded: try await projection.cancelStranded(in: first))
+            if let due = comparisonAt, due <= .now { (uncompared, comparisonAt) = (state, nil) }
+            if let compared = uncompared, compared.index <= confirmed {
                 uncompared = nil
+                if await !endStranded(in: compared) { comparisonAt = .now + limits.strandedPause }
             }
             let items = due(state, through: confirmed, settled: settled, written: &written)
             settled = confirmed
@@ -199,14 +203,22 @@ public final class Projector: Sendable {
                 }))
     }
 
-    private func report(stranded tasks: [TaskKey]) {
-        guard !tasks.isEmpty else { return }
-        logger.warning(
-            "tasks that PostgreSQL had as unfinished were lost in a recovery, and are cancelled",
-            metadata: [
-                "tasks": .array(tasks.prefix(limits.namedTasks).map { "\($0.tenant)/\($0.id)" }),
-                "count": "\(tasks.count)",
-            ])
+    /// False after a failure, which must not keep what is new from being written.
+    private func endStranded(in state: ClusterState) async -> Bool {
+        do throws(StorageError) {
+            let tasks = try await projection.endStranded(in: state)
+            guard !tasks.isEmpty else { return true }
+            logger.warning(
+                "tasks that PostgreSQL had as unfinished were lost in a recovery, and are ended",
+                metadata: [
+                    "tasks": .array(tasks.prefix(limits.namedTasks).map { "\($0.tenant)/\($0.id)" }),
+                    "count": "\(tasks.count)",
+                ])
+            return true
+        } catch {
+            logger.info("PostgreSQL is searched for lost tasks later", metadata: ["reason": "\(error)"])
+            return false
+        }
     }
 
     /// What is missing in the history for good. Once: the next batch goes on behind it.

@@ -19,59 +19,74 @@ extension TaskProjection {
         """
 
     /// The new revision tells whoever polls with an ETag, and spares a row that another projector has written meanwhile.
-    private static let cancellation = """
-        WITH cancelled AS (
-            UPDATE tasks SET status = 'cancelled', revision = $2, completed_at = now(), updated_at = now(),
+    private static let ending = """
+        WITH ended AS (
+            UPDATE tasks t SET status = s.status, revision = s.revision, completed_at = now(), updated_at = now(),
                 error_details = jsonb_build_object('reason', 'lost_in_recovery',
-                    'message', 'the cluster or its database was recovered without this task or its end; it may have run')
-            WHERE id = ANY ($1) AND revision < $2 RETURNING tenant, task_id
+                    'message', 'the cluster or its database was recovered without this task or its result; it may have run')
+            FROM unnest($1::bigint[], $2::text[], $3::bigint[]) AS s (id, status, revision)
+            WHERE t.id = s.id AND t.revision < s.revision RETURNING t.tenant, t.task_id
         )
-        UPDATE task_executions e SET status = 'interrupted', completed_at = now() FROM cancelled c
-        WHERE (e.tenant, e.task_id) = (c.tenant, c.task_id) AND e.status = 'running'
+        UPDATE task_executions e SET status = 'interrupted', completed_at = now() FROM ended
+        WHERE (e.tenant, e.task_id) = (ended.tenant, ended.task_id) AND e.status = 'running'
         """
 
-    /// Cancels the stranded rows, so that nobody waits for them for ever. May be repeated, and finds none in a sound database.
+    private struct Stranded {
+        let id: Int64
+        let key: TaskKey
+        let status: TaskStatus
+        let revision: Revision
+
+        /// Nil if the log will write the row again.
+        init?(_ row: PostgresRow, in state: ClusterState) throws(PostgresError) {
+            guard let key = TaskKey(tenant: try row.decode("tenant"), id: try row.decode("task_id")) else { return nil }
+            let written = Revision(rawValue: try row.unsigned("revision"))
+            // One that has ended before its row was written has been run again by a former generation.
+            if let task = state.task(key), !task.status.isTerminal || task.revision >= written { return nil }
+            let known = state.tombstone(key).flatMap { $0.revision > written ? $0 : nil }
+            (id, self.key) = (try row.decode("id"), key)
+            (status, revision) = (known?.status ?? .cancelled, known?.revision ?? state.revision)
+        }
+    }
+
+    /// Ends the stranded rows, so that nobody waits for them for ever: as their tombstones say, or else as cancelled. Finds none in
+    /// a sound database. After a failure some may be ended; a repetition does the rest.
     ///
     /// - Parameter state: one that a quorum has confirmed. Rows that are newer than it are left alone.
     /// - Returns: their tasks, once that is committed.
     /// - Throws: what `watermark` throws.
-    public func cancelStranded(in state: ClusterState) async throws(StorageError) -> [TaskKey] {
+    public func endStranded(in state: ClusterState) async throws(StorageError) -> [TaskKey] {
         guard let cluster = ClusterIdentity(state) else { return [] }
-        let revision = PostgresValue.int8(state.revision.stored)
-        var (last, cancelled): (Int64, [TaskKey]) = (0, [])
+        var (last, ended): (Int64, [TaskKey]) = (0, [])
         do throws(PostgresError) {
             while true {
                 let rows = try await pool.query(
-                    Self.unfinished, [.int8(last), revision, .int8(Int64(limits.unfinishedRows))],
+                    Self.unfinished, [.int8(last), .int8(state.revision.stored), .int8(Int64(limits.unfinishedRows))],
                     operation: "projection_stranded", timeout: limits.writeDeadline)
-                var ids: [Int64] = []
+                var stranded: [Stranded] = []
                 for row in rows {
                     last = try row.decode("id")
-                    guard let key = TaskKey(tenant: try row.decode("tenant"), id: try row.decode("task_id")),
-                        state.strands(key, writtenAt: Revision(rawValue: try row.unsigned("revision")))
-                    else { continue }
-                    ids.append(last)
-                    cancelled.append(key)
+                    if let one = try Stranded(row, in: state) { stranded.append(one) }
                 }
-                if !ids.isEmpty {
-                    _ = try await pool.pipeline(
-                        [
-                            PostgresStatement(ProjectionRow.lock, ProjectionRow.lockValues(cluster, expected: nil)),
-                            PostgresStatement(Self.cancellation, [.int8Array(ids), revision]),
-                        ], operation: "projection_stranded", timeout: limits.writeDeadline)
+                for start in stride(from: 0, to: stranded.count, by: limits.batchTasks) {
+                    try await end(stranded[start...].prefix(limits.batchTasks), of: cluster)
                 }
-                if rows.count < limits.unfinishedRows { return cancelled }
+                ended += stranded.map(\.key)
+                if rows.count < limits.unfinishedRows { return ended }
             }
         } catch {
             throw StorageError(error)
         }
     }
-}
 
-extension ClusterState {
-    fileprivate func strands(_ key: TaskKey, writtenAt revision: Revision) -> Bool {
-        guard let task = task(key) else { return true }
-        // It had ended, and a former generation has run it again.
-        return task.status.isTerminal && task.revision < revision
+    private func end(_ rows: ArraySlice<Stranded>, of cluster: ClusterIdentity) async throws(PostgresError) {
+        let values: [PostgresValue] = [
+            .int8Array(rows.map(\.id)), .textArray(rows.map(\.status.name)), .int8Array(rows.map(\.revision.stored)),
+        ]
+        _ = try await pool.pipeline(
+            [
+                PostgresStatement(ProjectionRow.lock, ProjectionRow.lockValues(cluster, expected: nil)),
+                PostgresStatement(Self.ending, values),
+            ], operation: "projection_stranded", timeout: limits.writeDeadline)
     }
 }

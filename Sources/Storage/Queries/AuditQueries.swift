@@ -24,6 +24,32 @@ public final class AuditQueries: Sendable {
         return try rows.decoded { (row) throws(PostgresError) in try StoredAuditRecord(row) }
     }
 
+    /// What was done after a state, by its generation or a later one, oldest first: also what is no part of the chain any more.
+    ///
+    /// - Parameter cluster: as the database has it.
+    /// - Throws: what `records` throws.
+    public func lines(
+        ofActions actions: [String], after state: ClusterState, of cluster: ClusterIdentity
+    ) async throws(StorageError) -> [String] {
+        let sql = """
+            SELECT generation, number, line FROM audit_logs
+            WHERE action = ANY ($1) AND result = 'done' AND number > $2 AND (generation, number) > ($3::integer, $4)
+            ORDER BY generation, number LIMIT $5
+            """
+        var (lines, last): ([String], [PostgresValue]) = ([], [.int8(Int64(state.generation)), .int8(0)])
+        while true {
+            let values: [PostgresValue] = [.textArray(actions), .int8(Int64(clamping: state.auditHead.number))]
+            let rows = try await pool.rows(
+                PostgresStatement(sql, values + last + [.int8(Int64(limits.pageRecords))]), of: cluster,
+                operation: "audit_read", timeout: limits.figuresDeadline)
+            lines += try rows.decoded { (row) throws(PostgresError) -> String in
+                last = [.int8(Int64(try row.decode("generation", as: Int.self))), .int8(try row.decode("number"))]
+                return try row.decode("line")
+            }
+            if rows.count < limits.pageRecords { return lines }
+        }
+    }
+
     /// Reads the chain, a page at a time: from PostgreSQL, and behind that what only the state has yet.
     ///
     /// - Parameters:

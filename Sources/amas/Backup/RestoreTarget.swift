@@ -8,8 +8,8 @@ struct RestoreTarget {
     struct Findings {
         /// In which the cluster goes on. The database may have seen a later one than the backup.
         var generation: UInt16
-        /// What somebody has taken back since the backup, as far as PostgreSQL knows: the restore undoes it.
-        var undone: [StoredAuditRecord] = []
+        /// Lines of the audit chain in which somebody has taken something back since the backup: the restore undoes that.
+        var undone: [String] = []
     }
 
     /// The schema of PostgreSQL ends here.
@@ -74,25 +74,14 @@ struct RestoreTarget {
     }
 
     /// The restored cluster's chain goes on from the backup's, and will not show these.
-    private func undone(
-        in audit: AuditQueries, of cluster: ClusterIdentity
-    ) async throws(StorageError) -> [StoredAuditRecord] {
-        var records: [StoredAuditRecord] = []
+    private func undone(in audit: AuditQueries, of cluster: ClusterIdentity) async throws(StorageError) -> [String] {
         do throws(StorageError) {
-            for action in Self.revocations {
-                var query = AuditQuery(.oldestFirst, after: backup.auditHead.number)
-                (query.action, query.result) = (action, .done)
-                repeat {
-                    let page = try await audit.records(query, of: cluster)
-                    records += page
-                    query.after = page.last?.number
-                } while query.after != nil
-            }
+            return try await audit.lines(ofActions: Self.revocations, after: backup, of: cluster)
         } catch {
             // A cluster of an early machine version has no audit chain.
             guard error == .notMigrated else { throw error }
+            return []
         }
-        return records.sorted { $0.number < $1.number }
     }
 
     private func refusal(_ reason: String) -> CommandFailure { CommandFailure(code: .failed, message: reason) }
@@ -102,8 +91,8 @@ extension RestoreTarget.Findings {
     /// For people; nil if nothing is undone.
     var table: String? {
         guard !undone.isEmpty else { return nil }
-        let rows = undone.map { record in
-            func member(_ name: String) -> String { AuditLine.member(name, of: record.line) ?? "" }
+        let rows = undone.map { line in
+            func member(_ name: String) -> String { AuditLine.member(name, of: line) ?? "" }
             let time = UTCTime.text((Int(member("time_us")) ?? 0) / 1_000_000)
             return ["undone", time] + ["actor", "action", "resource"].map(member)
         }

@@ -68,11 +68,14 @@ struct AuditCommand: ParsableCommand {
 
         private func origin(_ client: ClusterClient) async throws -> AuditPlace {
             guard let after else { return .start }
-            if let place = after.place { return place }
             guard let record = try await Self.records(client, limit: 1, before: after.number + 1).last,
                 let place = KnownRecord(argument: "\(Self.number(record)):\(record["hash"]?.stringValue ?? "")")?.place,
                 place.number == after.number
             else { throw CommandFailure(AuditFault(.missing, at: after.number)) }
+            // A cluster that was restored has gone on otherwise.
+            guard after.place ?? place == place else {
+                throw CommandFailure(AuditFault(.contradicted, at: after.number))
+            }
             Terminal.error("this part follows \(place.number):\(place.hash)")
             return place
         }
@@ -151,6 +154,7 @@ struct AuditCommand: ParsableCommand {
                 Terminal.output(
                     "\(TaskPrinting.plain(records)) records, all as they were written; "
                         + "\(TaskPrinting.plain(checkpoints)) signed checkpoints")
+                if let after { Terminal.output("The records up to \(after.number) were not checked.") }
             }
         }
     }

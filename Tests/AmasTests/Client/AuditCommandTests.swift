@@ -35,6 +35,15 @@ struct AuditCommandTests {
         #expect(forged.code == 1 && forged.output.isEmpty && forged.error.contains("record 1 "), "\(forged)")
     }
 
+    @Test("an export goes on only from a record that the cluster has")
+    func exportAfter() async throws {
+        let other = String(repeating: "0", count: 64)
+        for (after, code) in [("1", Int32(0)), ("1:\(Self.hash)", 0), ("1:\(other)", 1), ("2:\(other)", 1)] {
+            let outcome = try await run(["export", "--after", after], answer: page(Self.line))
+            #expect(outcome.code == code && outcome.output.isEmpty, "\(after): \(outcome)")
+        }
+    }
+
     @Test("an export does not take a gap of more than a page for the chain's end")
     func exportOfGap() async throws {
         let (old, new) = (page(Self.line), page(Self.line.replacing("\"number\":1", with: "\"number\":5000")))
