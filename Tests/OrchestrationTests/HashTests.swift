@@ -236,7 +236,7 @@ struct QuarantineTests {
             try await nodes.replaceFolder(of: odd, because: "a quorum has another state")
             try await nodes.start(odd)
             try await nodes.agree(voters: [1, 2, 3])
-            try await eventually("it serves again") { odd.cluster.status?.unreadyReason == nil }
+            try await eventually("it serves again") { odd.isReady }
             #expect(odd.cluster.state.task(key)?.createdRevision.index == entry)
             #expect(odd.exclusionReason == nil)
         }

@@ -28,7 +28,7 @@ struct MemberChangeTests {
             }
             try await nodes.agree(voters: [1, 2, 3, 4, 5])
             try await eventually("the newcomers are ready") {
-                nodes.members[3...4].allSatisfy { $0.cluster.status?.unreadyReason == nil }
+                nodes.members[3...4].allSatisfy { $0.isReady }
             }
             try await nodes.start(nodes.members[5])
             try await nodes.change(
@@ -73,7 +73,7 @@ struct MemberChangeTests {
             #expect(old.cluster.status?.isLeader == true && old.cluster.state.node(old.id)?.status == .available)
             try await nodes.change(.membersRemoved(.with { $0.nodeIds = [4] }), at: old)
             try await nodes.agree(voters: [1, 2, 3], at: old)
-            #expect(!old.cluster.isDraining && old.cluster.status?.unreadyReason == nil)
+            #expect(!old.cluster.isDraining && old.isReady)
         }
     }
 
@@ -193,7 +193,7 @@ struct MemberChangeTests {
                         $0.newIncarnation = new.rawValue
                     }), at: witness)
             try await nodes.agree(voters: [1, 2, 3], at: witness)
-            try await eventually("it is ready") { victim.cluster.status?.unreadyReason == nil }
+            try await eventually("it is ready") { victim.isReady }
             try await nodes.makeLeader(victim)
             try await nodes.end(of: try await nodes.submit([("one", [])], at: victim), at: victim)
         }
@@ -282,7 +282,7 @@ struct MemberChangeTests {
                     .with {
                         $0.nodeID = lost.id.rawValue; $0.roleCode = .gateway
                     }), at: survivor)
-            try await eventually("with a new folder it is welcome") { lost.cluster.status?.unreadyReason == nil }
+            try await eventually("with a new folder it is welcome") { lost.isReady }
         }
     }
 
@@ -299,7 +299,7 @@ struct MemberChangeTests {
                     .with {
                         $0.nodeID = 2; $0.roleCode = .gateway
                     }))
-            try await eventually("it is ready") { gateway.cluster.status?.unreadyReason == nil }
+            try await eventually("it is ready") { gateway.isReady }
             nodes.script.hold("held")
             for _ in 1...2 { _ = try await nodes.submit([("held", [])], at: gateway) }
             try await eventually("both nodes run one") { nodes.script.runs(of: "held").count == 2 }

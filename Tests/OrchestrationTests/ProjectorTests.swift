@@ -152,7 +152,7 @@ struct ProjectorTests {
                 if case .waiting = nodes.members[0].projector?.condition { true } else { false }
             }
             #expect(nodes.members[0].cluster.state.outboxCount == 5)
-            #expect(nodes.members[0].cluster.status?.unreadyReason == nil)
+            #expect(nodes.members[0].isReady)
             try await server.restart()
             try await eventually("the outbox is empty") { isDrained(nodes) }
             #expect(nodes.members[0].projector?.condition == .writing)
@@ -244,7 +244,7 @@ struct ProjectorTests {
                 return reason.contains(isForeign ? "others" : "2")
             }
             #expect(keys.count == 3)
-            #expect(nodes.members[0].cluster.status?.unreadyReason == nil)
+            #expect(nodes.members[0].isReady)
             #expect(try await pool.query("SELECT 1 FROM tasks").isEmpty)
             #expect(try await pool.query("SELECT revision FROM projection")[0].decode(at: 0, as: Int64.self) == 0)
         }

@@ -75,7 +75,7 @@ final class Nodes: Sendable {
             let first = nodes.founders.filter { $0.id != options.lateFounder }
             for member in first { try await nodes.start(member) }
             try await eventually("every node is a member") {
-                first.allSatisfy { $0.cluster.status?.unreadyReason == nil && $0.cluster.status != nil }
+                first.allSatisfy { $0.isReady }
             }
             // A cluster that begins while one of its members is not heard yet does so with the first version.
             if options.lateFounder == nil {
@@ -251,7 +251,7 @@ final class Nodes: Sendable {
         var leader: Member?
         try await eventually("there is a leader") {
             leader = (candidates ?? members).first {
-                $0.isRunning && $0.cluster.status?.isLeader == true && $0.cluster.status?.unreadyReason == nil
+                $0.isRunning && $0.cluster.status?.isLeader == true && $0.isReady
             }
             return leader != nil
         }
@@ -363,6 +363,9 @@ final class Member: Sendable {
 
     var isRunning: Bool { running.withLock { $0 != nil } }
     /// Of a node that is down: a mistake in the test.
+    /// A node that has just started has no status yet, and so no reason not to be.
+    var isReady: Bool { cluster.status.map { $0.unreadyReason == nil } ?? false }
+
     var cluster: Cluster { current.cluster }
     var executor: Executor { current.executor }
     var projector: Projector? { current.projection?.projector }
