@@ -27,7 +27,7 @@ public struct StorageLimits: Sendable, Equatable {
     public var batchHistoryBytes = 2 << 20
     /// Values of one round trip, in bytes: half of what PostgreSQL's pool takes, since it counts the SQL text too.
     public var pipelineBytes = 8 << 20
-    /// Rows of unfinished tasks that are compared with the state at once: about 4 MB. Each page costs PostgreSQL all of them.
+    /// Rows of unfinished tasks that are compared with the state at once. Each page costs PostgreSQL all of them.
     public var unfinishedRows = 50_000
     /// How long a projection transaction may take.
     public var writeDeadline = Duration.seconds(30)
