@@ -73,7 +73,7 @@ public final class AccessControl: AccessPolicy {
             seconds: configuration.failureSeconds, sources: configuration.countedSources)
     }
 
-    /// A deployment has one tenant (`design/domain.md`).
+    /// A deployment has one tenant (`docs/concepts.md`).
     static var tenant: String { "default" }
     var tenant: String { Self.tenant }
 

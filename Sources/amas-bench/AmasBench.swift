@@ -1,7 +1,7 @@
 import ArgumentParser
 
 /// What `cluster/bench` runs: loads that measure, and the member that the replication benchmark measures. Figures go to the
-/// standard output, one JSON object a line (`design/testing.md`); everything said about them to the standard error.
+/// standard output, one JSON object a line (`docs/performance.md`); everything said about them to the standard error.
 @main
 struct AmasBench: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

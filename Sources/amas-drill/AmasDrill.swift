@@ -8,7 +8,7 @@ import ArgumentParser
 struct AmasDrill: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "amas-drill", abstract: "Breaks a cluster on purpose, under load, and reports what that cost.",
-        discussion: "Begin with: amas-drill run chaos/suites/smoke.yaml. chaos/README.md explains files and figures.",
+        discussion: "Begin with: amas-drill run chaos/suites/smoke.yaml. docs/drills.md explains files and figures.",
         subcommands: [
             ListCommand.self, DescribeCommand.self, RunCommand.self, ReportCommand.self, CompareCommand.self,
             WorkerCommand.self,

@@ -1,4 +1,4 @@
-# AMAS on one machine. Start it with ./up, which makes the secrets and founds the cluster; ../README.md has the rest.
+# AMAS on one machine. Start it with ./up, which makes the secrets and founds the cluster; docs/containers.md has the rest.
 
 x-service: &service
   restart: unless-stopped

@@ -1,4 +1,4 @@
-# The steps of "Restore" in runbooks.md, for containers; sourced by `compose/up` and `k8s/recover`.
+# The steps of "Restore" in docs/backup.md, for containers; sourced by `compose/up` and `k8s/recover`.
 #
 # A backup is a folder with state.backup, postgres.dump and SHA256SUMS. The caller defines two commands, which pass their input on:
 #   on_first_node ARGUMENT...   amas, with the configuration and the volume of voter 1, which does not run

@@ -1,4 +1,4 @@
-# "Back up" and "Restore" of cluster/runbooks.md.
+# "Back up" and "Restore" of docs/backup.md.
 require_packages age
 
 results() { read_tasks "$1" | jq -cS '{task_id, status, result, completed_at}'; }

@@ -1,4 +1,4 @@
-# "Upgrade" and "Roll back" of cluster/runbooks.md.
+# "Upgrade" and "Roll back" of docs/upgrades.md.
 
 if [ -z "$previous" ]; then
   # The list travels with every copy of the repository; its tags may not.

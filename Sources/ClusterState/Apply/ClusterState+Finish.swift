@@ -20,7 +20,7 @@ extension ClusterState {
     ) -> Rejection? {
         switch finish.outcomeCode {
         case .completed:
-            // A task all of whose agents failed is failed, never completed (`design/api.md`).
+            // A task all of whose agents failed is failed, never completed (`docs/concepts.md`).
             guard record.stepsCompleted > 0 || completing?.outcomeCode == .completed else {
                 return .invalid(field: "finish.outcome_code")
             }

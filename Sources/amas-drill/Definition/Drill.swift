@@ -1,6 +1,6 @@
 import Foundation
 
-/// One experiment, as its file says it. `chaos/README.md` lists the keys.
+/// One experiment, as its file says it. `docs/drills.md` lists the keys.
 struct Drill: Sendable {
     var file: String
     var hypothesis: String

@@ -82,7 +82,7 @@ struct BackupCommand: ParsableCommand {
                 after the backup is lost, so if a voter's folder is left use `amas recover-quorum` instead. The former members \
                 must never run again with the folders that they have. Lists as `undone` the users, keys, logins and \
                 tasks that PostgreSQL knows to have been changed, removed or cancelled since: do that again. PostgreSQL is only \
-                read. All steps, and how to try a backup: cluster/runbooks.md.
+                read. All steps, and how to try a backup: docs/backup.md.
                 """)
         @Argument(help: "The backup, or - for the standard input.") var file: String
         @OptionGroup var options: ConfigurationOptions

@@ -6,7 +6,7 @@ import RaftServer
 import Telemetry
 
 /// The node's own figures that no room declares for itself: Raft, tasks, members and the outbox. Names are those of
-/// `reference/observability.md`. Most are read at each scrape, from what the rooms publish anyway.
+/// `observability/metrics.md`. Most are read at each scrape, from what the rooms publish anyway.
 struct NodeMetrics: Sendable {
     let logSync: Histogram
     let apply: Histogram

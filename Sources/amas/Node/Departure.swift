@@ -1,6 +1,6 @@
 /// How a node leaves, as a value: what it does in which order, and how long each part may take.
 ///
-/// The order is the one in which nothing is refused that could still be served (`reference/kubernetes.md` §3.3): balancers look
+/// The order is the one in which nothing is refused that could still be served (`docs/operations.md`): balancers look
 /// away first, then leadership goes, so that the cluster waits for nothing that follows, then the tasks end while clients are still
 /// answered, then clients go, and the links to the other members last, because everything before needs them.
 struct Departure: Equatable, Sendable {
