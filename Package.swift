@@ -63,7 +63,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
         .package(url: "https://github.com/vapor/jwt-kit", exact: "5.7.1"),
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
-        .package(url: "https://github.com/hummingbird-project/hummingbird", exact: "2.28.1"),
+        .package(url: "https://github.com/hummingbird-project/hummingbird", exact: "2.28.1", traits: []),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
         .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
         .package(url: "https://github.com/swiftcsv/SwiftCSV", exact: "0.10.0"),
@@ -138,7 +138,7 @@ let package = Package(
             imports: [
                 "Raft", "ClusterState", "RaftServer", "Egress", "SecretFormats", "TextEncoding", "Threads",
                 "COpenSSL", "CPlatform", logging, protobuf,
-            ] + tokens, exclude: ["Policy/Rego"]),
+            ], exclude: ["Policy/Rego"]),
         // 5
         room(
             "Orchestration",

@@ -1,5 +1,4 @@
 public import ClusterState
-import Crypto
 import FoundationEssentials
 import Synchronization
 
@@ -11,7 +10,7 @@ public final class CheckpointReader: Sendable {
         var kid: String
     }
 
-    private let keys = Mutex<[String: P256.Signing.PublicKey]>([:])
+    private let keys = Mutex<[String: VerificationKey]>([:])
 
     public init() {}
 
@@ -19,7 +18,7 @@ public final class CheckpointReader: Sendable {
         switch AuditLine.member("action", of: line) {
         case Act.signingKeyAction:
             if let jwk = AuditLine.member("details", of: line), let id = keyID(in: Array(jwk.utf8)),
-                let key = P256.Signing.PublicKey(jwk: jwk)
+                let key = VerificationKey(jwk: jwk)
             {
                 keys.withLock { $0[id] = key }
             }

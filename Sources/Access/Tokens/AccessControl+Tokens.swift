@@ -1,5 +1,4 @@
 import ClusterState
-import Crypto
 import Synchronization
 
 /// Access tokens: whoever has logged in shows one with each request, on any node.
@@ -57,7 +56,7 @@ extension AccessControl {
         _ text: Substring, for purpose: TokenPurpose, in state: ClusterState
     ) throws(AccessRefusal) -> VerifiedTokens.Token {
         guard let token = SignedToken(text, for: purpose), let jwk = publicKey(token.keyID, in: state),
-            let key = P256.Signing.PublicKey(jwk: jwk), let claims = token.claims(signedWith: key),
+            let key = VerificationKey(jwk: jwk), let claims = token.claims(signedWith: key),
             claims.issuer == configuration.issuer, claims.audience == configuration.audience
         else { throw .invalid }
         try checkTime(of: claims)

@@ -1,6 +1,3 @@
-import Crypto
-import FoundationEssentials
-
 /// A signed JSON Web Token taken apart (RFC 7515 §7.1), whoever has made it. Nothing of it has been believed yet.
 struct CompactToken {
     let header: [UInt8]
@@ -22,8 +19,7 @@ struct CompactToken {
     }
 
     /// Whether the signature is the key's, by ES256.
-    func isSigned(by key: P256.Signing.PublicKey) -> Bool {
-        guard let signature = try? P256.Signing.ECDSASignature(rawRepresentation: self.signature) else { return false }
-        return key.isValidSignature(signature, for: signedBytes)
+    func isSigned(by key: VerificationKey) -> Bool {
+        key.verifies(signature, of: signedBytes, algorithm: .es256)
     }
 }

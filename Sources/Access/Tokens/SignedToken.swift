@@ -1,4 +1,3 @@
-import Crypto
 import FoundationEssentials
 
 /// A JSON Web Token as the nodes of a cluster make them for each other: ES256, in compact form (RFC 7515 §7.1).
@@ -23,7 +22,7 @@ struct SignedToken {
     }
 
     /// What it says, if the key has signed it.
-    func claims(signedWith key: P256.Signing.PublicKey) -> TokenClaims? {
+    func claims(signedWith key: VerificationKey) -> TokenClaims? {
         guard token.isSigned(by: key),
             let claims = try? JSONDecoder().decode(TokenClaims.self, from: Data(token.payload)),
             Self.payload(of: claims) == token.payload

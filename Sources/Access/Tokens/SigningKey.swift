@@ -1,4 +1,3 @@
-import Crypto
 import FoundationEssentials
 
 /// A P-256 key of this node. The private half never leaves its memory.
@@ -7,13 +6,13 @@ struct SigningKey: Sendable {
     let id = "signer-\(Base62.random(length: 22))"
     /// Microseconds since 1970.
     let madeAt: UInt64
-    private let key = P256.Signing.PrivateKey(compactRepresentable: false)
+    private let key = P256PrivateKey()
 
     init(madeAt: UInt64) { self.madeAt = madeAt }
 
     /// ES256 (RFC 7518 §3.4). Nil if there is no memory for it.
     func signature(of bytes: [UInt8]) -> [UInt8]? {
-        (try? key.signature(for: bytes)).map { [UInt8]($0.rawRepresentation) }
+        key.signature(of: bytes)
     }
 
     /// A JSON Web Signature in compact form (RFC 7515 §7.1). Nil if there is no memory for it.
@@ -25,13 +24,12 @@ struct SigningKey: Sendable {
 
     /// The public half as a JSON Web Key (RFC 7517).
     var jwk: String {
-        let point = [UInt8](key.publicKey.rawRepresentation)
-        let (x, y) = (Base64.urlText(point.prefix(32)), Base64.urlText(point.suffix(32)))
+        let (x, y) = (Base64.urlText(key.point.prefix(32)), Base64.urlText(key.point.suffix(32)))
         return #"{"kty":"EC","crv":"P-256","alg":"ES256","use":"sig","kid":"\#(id)","x":"\#(x)","y":"\#(y)"}"#
     }
 }
 
-extension P256.Signing.PublicKey {
+extension VerificationKey {
     private struct Coordinates: Decodable {
         let x: String
         let y: String
@@ -41,7 +39,7 @@ extension P256.Signing.PublicKey {
     init?(jwk: String) {
         guard let point = try? JSONDecoder().decode(Coordinates.self, from: Data(jwk.utf8)),
             let x = Base64.bytes(urlText: point.x.utf8), let y = Base64.bytes(urlText: point.y.utf8),
-            let key = try? P256.Signing.PublicKey(rawRepresentation: x + y)
+            let key = VerificationKey(curve: .p256, point: x + y)
         else { return nil }
         self = key
     }
