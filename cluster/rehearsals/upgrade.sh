@@ -6,12 +6,12 @@ if [ -z "$previous" ]; then
   tree="$project/.build/previous/$tag"
   mkdir -p "$tree"
   git -C "$project" archive "$commit" | tar -xf - -C "$tree" ||
-    fail "$tag is commit $commit, which is not here; run: git fetch --unshallow"
+    fail "release $tag is not in this clone; run: git fetch --unshallow"
   previous=$(build_amas "$tree" debug)
 fi
 ! cmp -s "$previous" "$current" || fail "$previous and $current are the same program"
 
-machine_version() { "$1" version | sed 's/.*machine version \([0-9]*\).*/\1/'; }
+machine_version() { "$1" version | sed -n '1s/.*machine version \([0-9]*\).*/\1/p'; }
 old=$(machine_version "$previous") new=$(machine_version "$current")
 
 # Fills the log until every node has a snapshot beyond this index: each program must start from those of the other.
