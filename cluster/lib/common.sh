@@ -15,6 +15,9 @@ flag_value() {
   value=$2
 }
 
+# Prints the absolute path of a binary named on the command line.
+program_at() { [ -f "$1" ] && [ -x "$1" ] || usage_error "$1 is not an executable file"; realpath -- "$1"; }
+
 # The folder need not exist: only `up` makes it.
 use_data() { data=$(realpath -m -- "$1"); }
 
