@@ -29,7 +29,7 @@ struct HTTPLoad: Sendable {
         let output = try await Shell.run("wrk -t1 -c\(clients) -d\(seconds)s --timeout 30s -s '\(file)' '\(url)' 2>&1")
         let share = (Report.childrenProcessorSeconds - usage) / Double(seconds)
         guard let line = output.split(separator: "\n").last(where: { $0.hasPrefix("measured ") }) else {
-            throw BenchmarkFailure(description: "wrk has measured nothing of \(name): \(output.suffix(400))")
+            throw BenchmarkFailure(description: "wrk returned no result for \(name): \(output.suffix(400))")
         }
         let numbers = line.split(separator: " ").dropFirst().compactMap { Double($0) }
         if numbers.first == 0, numbers.last == 0, seconds < Self.longestSeconds {
@@ -37,7 +37,7 @@ struct HTTPLoad: Sendable {
         }
         guard numbers.count == 5, numbers[0] > 0, mayFail || numbers[4] == 0 else {
             throw BenchmarkFailure(
-                description: "\(name), \(clients) clients: not every request was answered well: \(line)")
+                description: "\(name), \(clients) clients: some requests failed: \(line)")
         }
         return HTTPMeasurement(
             requests: Int(numbers[0]), failures: Int(numbers[4]), perSecond: numbers[0] / (numbers[1] / 1e6),

@@ -19,7 +19,7 @@ struct ResidentMemory {
         let before = try await residentMegabytes()
         let answered = try await answer(requests)
         let after = try await residentMegabytes()
-        Report.say("after \(answered) more requests AMAS holds \(Int(after)) MB instead of \(Int(before)) MB")
+        Report.say("after \(answered) more requests AMAS uses \(Int(after)) MB; before, \(Int(before)) MB")
         try Figure("\(name)_resident_before_64", before, "MB").print()
         try Figure("\(name)_resident_after_64", after, "MB").print()
     }
@@ -35,7 +35,7 @@ struct ResidentMemory {
         let name = "process_resident_memory_bytes "
         guard let line = metrics.split(separator: "\n").first(where: { $0.hasPrefix(name) }),
             let bytes = Double(line.dropFirst(name.count))
-        else { throw BenchmarkFailure(description: "the node does not say how much memory it holds") }
+        else { throw BenchmarkFailure(description: "the node does not report its resident memory") }
         return bytes / 1e6
     }
 }

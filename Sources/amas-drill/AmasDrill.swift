@@ -7,8 +7,8 @@ import ArgumentParser
 @main
 struct AmasDrill: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "amas-drill", abstract: "Breaks a cluster on purpose, under load, and reports what that cost.",
-        discussion: "Begin with: amas-drill run chaos/suites/smoke.yaml. docs/drills.md explains files and figures.",
+        commandName: "amas-drill", abstract: "Injects faults into a cluster under load and reports their impact.",
+        discussion: "Start with: amas-drill run chaos/suites/smoke.yaml. docs/drills.md explains the results.",
         subcommands: [
             ListCommand.self, DescribeCommand.self, RunCommand.self, ReportCommand.self, CompareCommand.self,
             WorkerCommand.self,

@@ -13,7 +13,7 @@ enum DrillError: Error, Equatable, CustomStringConvertible {
         switch self {
         case .invalid(let file, let line, let problem): "\(file)\(line.map { ":\($0)" } ?? ""): \(problem)"
         case .refused(let reason), .failed(let reason): reason
-        case .timedOut(let what, let limit): "waited \(limit.components.seconds) s in vain for \(what)"
+        case .timedOut(let what, let limit): "timed out after \(limit.components.seconds) s waiting for \(what)"
         }
     }
 }

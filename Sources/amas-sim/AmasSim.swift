@@ -4,7 +4,7 @@ import ArgumentParser
 @main
 struct AmasSim: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "amas-sim", abstract: "Plays clusters of AMAS in a virtual world, each from one seed.",
+        commandName: "amas-sim", abstract: "Runs deterministic simulations of AMAS clusters, one per seed.",
         subcommands: [
             RunCommand.self, ReplayCommand.self, MutantsCommand.self, ExploreCommand.self, WorkerCommand.self,
         ],

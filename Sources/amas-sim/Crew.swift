@@ -57,7 +57,7 @@ struct Crew {
     private mutating func hire(for seeds: Range<UInt64>) -> Bool {
         guard let worker = hireWorker(seeds) else {
             let reason = String(cString: strerror(errno))
-            tally.stopped("no process can be started from seed \(seeds.lowerBound) on: \(reason)")
+            tally.stopped("cannot start a process for seed \(seeds.lowerBound) and later: \(reason)")
             return false
         }
         workers.append(worker)
@@ -99,15 +99,15 @@ struct Crew {
     /// A worker that died in the middle of a seed has most likely met a broken assertion; the seeds after it are another's. One
     /// that died between two seeds was ended by something else, which would end the next as well.
     private mutating func ended(_ worker: Worker) {
-        let end = worker.reap().map { "died of signal \($0)" } ?? "ended"
+        let end = worker.reap().map { "was killed by signal \($0)" } ?? "exited"
         if let seed = worker.current {
-            let reason = "the process \(end) in the midst of it: does an assertion of the product not hold?"
+            let reason = "the process \(end) during this seed; a product assertion may have failed"
             Terminal.say("FAILED seed \(seed): \(reason)")
             tally.died(seed, reason)
             let rest = (seed + 1)..<max(seed + 1, worker.seeds.upperBound)
             if !rest.isEmpty { _ = hire(for: rest) }
         } else if !worker.seeds.isEmpty {
-            tally.stopped("a process \(end) before seed \(worker.seeds.lowerBound), which it was to play")
+            tally.stopped("a process \(end) before seed \(worker.seeds.lowerBound), which was assigned to it")
         }
     }
 }

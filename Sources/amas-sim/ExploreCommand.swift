@@ -3,28 +3,28 @@ import RaftSimulation
 
 struct ExploreCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "explore", abstract: "Tries every order of events of three nodes, within bounds.",
+        commandName: "explore", abstract: "Explores every event order of three nodes, within bounds.",
         discussion: """
-            Without bounds it goes through several small ones, each of which it sees whole. A search that is given up before it \
-            has seen everything fails, and says how much was left.
+            Without bounds it runs several small exhaustive searches. A search that reaches the state limit \
+            fails and reports the number of unexplored states.
             """)
 
-    @Flag(help: "Begin when node 1 leads and all are up to date; otherwise when no node has ever run.")
+    @Flag(help: "Start with node 1 as leader and all nodes up to date (default: new nodes).")
     var settled = false
 
-    @Option(help: "Election timeouts, of all nodes together.")
+    @Option(help: "Total election timeouts across all nodes.")
     var timeouts: Int?
 
-    @Option(help: "Commands that are proposed.")
+    @Option(help: "Number of proposed commands.")
     var proposals: Int?
 
-    @Option(help: "Crashes, of all nodes together.")
+    @Option(help: "Total crashes across all nodes.")
     var crashes: Int?
 
-    @Option(help: "States after which a search is given up.")
+    @Option(help: "Maximum states per search.")
     var states = 10_000_000
 
-    @Option(help: "A bug to bring back, in a build that has them.")
+    @Option(help: "A known bug to enable; requires a mutant build.")
     var mutant: String?
 
     var searches: [ExplorationBounds] {
@@ -36,13 +36,13 @@ struct ExploreCommand: ParsableCommand {
     }
 
     func validate() throws {
-        guard states > 0 else { throw ValidationError("--states is above zero.") }
+        guard states > 0 else { throw ValidationError("--states must be positive.") }
         for bounds in searches {
             guard bounds.timeouts >= 0, bounds.proposals >= 0, bounds.crashes >= 0 else {
-                throw ValidationError("--timeouts, --proposals and --crashes are not below zero.")
+                throw ValidationError("--timeouts, --proposals and --crashes must not be negative.")
             }
             guard bounds.timeouts > 0 || bounds.isSettled && bounds.proposals > 0 else {
-                throw ValidationError("Without a timeout, or a proposal to a settled cluster, nothing is shown.")
+                throw ValidationError("The search needs a timeout, or a proposal to a settled cluster.")
             }
         }
     }
@@ -67,7 +67,7 @@ extension Exploration.Report {
             return (["\(extent), VIOLATION \(violation)"] + way.map { "  \($0)" }).joined(separator: "\n")
         }
         return isComplete
-            ? "\(extent), all there are"
-            : "INCOMPLETE after \(extent): the successors of \(left) states were not looked at"
+            ? "\(extent), exhaustive"
+            : "INCOMPLETE after \(extent): the successors of \(left) states were not explored"
     }
 }

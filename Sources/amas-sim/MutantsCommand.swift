@@ -5,21 +5,21 @@ import RaftSimulation
 /// Shows that the simulator finds bugs: it brings back known ones, one at a time, and counts the seeds until each is found.
 struct MutantsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "mutants", abstract: "Brings back known bugs and counts the seeds until each is found.")
+        commandName: "mutants", abstract: "Enables known bugs and counts the seeds needed to find each.")
 
-    @Flag(help: "Every bug; three otherwise.")
+    @Flag(help: "Test every bug (default: three).")
     var all = false
 
-    @Option(help: "Only this one; --list names them.")
+    @Option(help: "Test only this bug; see --list.")
     var only: String?
 
-    @Flag(help: "Print the names of all bugs, and play nothing.")
+    @Flag(help: "Print the names of all bugs and exit.")
     var list = false
 
-    @Option(help: "Seeds within which each must be found.")
+    @Option(help: "Maximum seeds to find each bug.")
     var budget: UInt64 = 2000
 
-    @Option(help: "How often each is searched, from different seeds; the median counts.")
+    @Option(help: "Searches per bug, from different seeds; the median is reported.")
     var trials = 5
 
     @Flag(help: .hidden)
@@ -35,10 +35,10 @@ struct MutantsCommand: ParsableCommand {
 
     func validate() throws {
         if let only { try Simulation.requireMutant(only) }
-        guard only == nil || !all else { throw ValidationError("Either --all or --only.") }
-        guard (1...1000).contains(trials) else { throw ValidationError("--trials is from 1 to 1000.") }
+        guard only == nil || !all else { throw ValidationError("Use either --all or --only.") }
+        guard (1...1000).contains(trials) else { throw ValidationError("--trials must be from 1 to 1000.") }
         guard (1...Self.seedsApart).contains(budget) else {
-            throw ValidationError("--budget is from 1 to \(Self.seedsApart).")
+            throw ValidationError("--budget must be from 1 to \(Self.seedsApart).")
         }
     }
 
@@ -86,7 +86,7 @@ struct MutantsCommand: ParsableCommand {
         _ mutant: String, from first: UInt64, budget: UInt64
     ) throws -> (seeds: UInt64, checker: String)? {
         guard var worker = Worker.ofThisProgram(first..<(first + budget), ["--mutant", mutant]) else {
-            throw ValidationError("No process can be started: \(String(cString: strerror(errno))).")
+            throw ValidationError("Cannot start a process: \(String(cString: strerror(errno))).")
         }
         while let lines = worker.lines() {
             for line in lines {

@@ -4,27 +4,27 @@ import RaftSimulation
 
 struct RunCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "run", abstract: "Plays many seeds, in several processes.")
+        commandName: "run", abstract: "Runs many seeds in several processes.")
 
-    @Option(help: "How many seeds; 1000 if neither they nor minutes are given.")
+    @Option(help: "Number of seeds (default: 1000, unless --minutes is given).")
     var seeds: UInt64?
 
-    @Option(help: "For how long, instead of a number of seeds.")
+    @Option(help: "Run for this long instead of a number of seeds.")
     var minutes: Double?
 
     @Option(help: "The first seed.")
     var from: UInt64 = 1
 
-    @Option(help: "Processes at once; one a core if not given.")
+    @Option(help: "Parallel processes (default: one per core).")
     var jobs: Int?
 
     private static let defaultSeeds: UInt64 = 1000
 
     func validate() throws {
-        guard seeds == nil || minutes == nil else { throw ValidationError("Either --seeds or --minutes.") }
-        guard (1...1024).contains(jobs ?? 1) else { throw ValidationError("--jobs is from 1 to 1024.") }
+        guard seeds == nil || minutes == nil else { throw ValidationError("Use either --seeds or --minutes.") }
+        guard (1...1024).contains(jobs ?? 1) else { throw ValidationError("--jobs must be from 1 to 1024.") }
         if let minutes {
-            guard minutes > 0 else { throw ValidationError("--minutes is above zero, or nothing is shown.") }
+            guard minutes > 0 else { throw ValidationError("--minutes must be positive.") }
             try requireSeeds(1, from: from)
         } else {
             try requireSeeds(seeds ?? Self.defaultSeeds, from: from)

@@ -49,9 +49,9 @@ struct Tally {
     /// What speaks against the run, in the order in which it is said. A run that played less than it was to shows nothing.
     private var complaints: [String] {
         var complaints = stops
-        if let asked, seeds != asked { complaints.append("\(seeds) of \(asked) seeds were played") }
-        if seeds == 0 { complaints.append("no seed was played to its end") }
-        if void * 10 > seeds { complaints.append("more than a tenth of the seeds did too little to show anything") }
+        if let asked, seeds != asked { complaints.append("\(seeds) of \(asked) seeds were run") }
+        if seeds == 0 { complaints.append("no seed ran to completion") }
+        if void * 10 > seeds { complaints.append("more than a tenth of the seeds made too little progress to count") }
         if !failures.isEmpty { complaints.append("\(failures.count) of \(seeds) seeds failed") }
         return complaints
     }

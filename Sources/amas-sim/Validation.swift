@@ -6,7 +6,7 @@ extension Simulation {
     static func requireMutant(_ name: String) throws {
         guard !mutants.contains(name) else { return }
         let names = mutants.map { "  \($0)" }.joined(separator: "\n")
-        throw ValidationError("There is no bug \(name). These are known:\n\(names)")
+        throw ValidationError("Unknown bug \(name). Known bugs:\n\(names)")
     }
 
     /// - Throws: in a build without bugs.
@@ -20,7 +20,7 @@ extension Simulation {
 
 /// - Throws: if there is no seed to play, or one past the last.
 func requireSeeds(_ count: UInt64, from first: UInt64) throws {
-    guard count > 0 else { throw ValidationError("At least one seed, or nothing is shown.") }
+    guard count > 0 else { throw ValidationError("At least one seed is required.") }
     guard !first.addingReportingOverflow(count).overflow else {
         throw ValidationError("\(count) seeds from \(first) go past the last one, \(UInt64.max - 1).")
     }

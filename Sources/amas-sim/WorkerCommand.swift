@@ -4,11 +4,11 @@ import RaftSimulation
 /// Plays seeds and tells of each on a line of its own. A process of its own, because a broken assertion ends it.
 struct WorkerCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "worker", abstract: "Plays seeds for the other commands.", shouldDisplay: false)
+        commandName: "worker", abstract: "Runs seeds for the other commands.", shouldDisplay: false)
 
     @Option var from: UInt64
     @Option var count: UInt64
-    @Option(help: "A bug to bring back, in a build that has them.") var mutant: String?
+    @Option(help: "A known bug to enable; requires a mutant build.") var mutant: String?
 
     func validate() throws {
         try requireSeeds(count, from: from)

@@ -5,24 +5,24 @@ import Glibc
 @main
 struct ProviderSim: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "provider-sim", abstract: "Stands in for AI providers: every wire dialect, faults on request.",
+        commandName: "provider-sim", abstract: "Simulates AI providers in every wire dialect, with fault injection.",
         discussion: manual)
 
-    @Option(help: "0 for any that is free.")
+    @Option(help: "Port to listen on; 0 picks a free one.")
     var port: Int
 
     @Option(help: "The address to listen on.")
     var host = "127.0.0.1"
 
-    @Option(help: "Event loops.")
+    @Option(help: "Number of event loops.")
     var threads = 1
 
-    @Option(help: "Of what is left to chance: the same seed gives the same faults to the same calls.")
+    @Option(help: "Random seed: the same seed gives the same faults to the same calls.")
     var seed: UInt64 = 1
 
     func validate() throws {
-        guard 0...65_535 ~= port else { throw ValidationError("--port is from 0 to 65535.") }
-        guard 1...1_024 ~= threads else { throw ValidationError("--threads is from 1 to 1024.") }
+        guard 0...65_535 ~= port else { throw ValidationError("--port must be from 0 to 65535.") }
+        guard 1...1_024 ~= threads else { throw ValidationError("--threads must be from 1 to 1024.") }
     }
 
     func run() throws {

@@ -87,7 +87,7 @@ struct SimulatorCommandTests {
         arguments: ["exit 0", "kill -KILL $$"])
     func deadBetweenSeeds(death: String) {
         let tally = play("seed=1; echo begin 1; echo \"\(Self.end)\"; \(death)")
-        #expect(!tally.isClean && tally.report(seconds: 1).hasSuffix("1 of 10 seeds were played"))
+        #expect(!tally.isClean && tally.report(seconds: 1).hasSuffix("1 of 10 seeds were run"))
         #expect(tally.stops.count == 1)
     }
 

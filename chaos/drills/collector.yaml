@@ -1,4 +1,4 @@
-hypothesis: Without their collector nodes drop spans, no request notices, and the export goes on when it is back.
+hypothesis: While the trace collector is down, nodes drop spans and no request is affected; export resumes when it returns.
 settings: {traces.per_second: 100}
 workload: {task_percent: 80}
 method:

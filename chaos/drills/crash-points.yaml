@@ -1,4 +1,4 @@
-hypothesis: A crash just before the log is written, or synced, or in the midst of a snapshot, loses nothing.
+hypothesis: A crash just before the log is written, or synced, or during a snapshot, loses nothing.
 settings: {cluster.log_entries: 1000}
 rounds: 2
 method:

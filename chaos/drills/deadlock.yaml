@@ -1,4 +1,4 @@
-hypothesis: The cluster goes on when one thread of its leader hangs.
+hypothesis: The cluster keeps serving when one thread of its leader hangs.
 method:
   - {fault: deadlock, targets: leader, thread: log, seconds: 5}
   - {fault: deadlock, targets: leader, thread: raft, seconds: 5}

@@ -1,4 +1,4 @@
-hypothesis: The cluster goes on when its leader is killed, halted, cut off or restarted.
+hypothesis: The cluster keeps serving when its leader is killed, paused, partitioned or restarted.
 method:
   - {fault: kill, targets: leader, seconds: 1}
   - {fault: pause, targets: leader}

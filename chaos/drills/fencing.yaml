@@ -1,4 +1,4 @@
-hypothesis: A result from a node that has lost its task is refused.
+hypothesis: A result from a node that has lost its task is rejected.
 # Each task waits two seconds for its model. A sudden delay makes a follower seem gone, so its tasks begin again elsewhere;
 # its own results arrive while those second attempts still run. For that the others need free slots.
 settings: {executor.slots: 256}

@@ -1,4 +1,4 @@
-hypothesis: A follower that was cut off until it needs a snapshot returns without an election.
+hypothesis: A follower that is partitioned until it needs a snapshot returns without an election.
 settings: {cluster.log_entries: 1000}
 workload: {task_percent: 50}
 method:

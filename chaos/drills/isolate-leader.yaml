@@ -1,4 +1,4 @@
-hypothesis: A leader that is cut off, in both directions or in one, is replaced.
+hypothesis: A leader that is partitioned, in both directions or in one, is replaced.
 method:
   - {fault: partition, targets: leader, seconds: 8}
   - {fault: partition, targets: leader, shape: inbound, seconds: 8}

@@ -1,4 +1,4 @@
-hypothesis: Nobody notices the death of a follower.
+hypothesis: Killing a follower does not affect clients.
 rounds: 5
 method:
   - {fault: kill, targets: follower}

@@ -1,4 +1,4 @@
-hypothesis: When the leader is killed, no request fails and writes go on within 300 ms.
+hypothesis: When the leader is killed, no request fails and writes resume within 300 ms.
 workload: {rate: 100}
 rounds: 30
 method:

@@ -1,4 +1,4 @@
-hypothesis: Five nodes survive the death of the leader and a follower at the same moment.
+hypothesis: Five nodes survive the simultaneous loss of the leader and a follower.
 nodes: 5
 rounds: 3
 method:

@@ -1,4 +1,4 @@
-hypothesis: Of more tasks than the cluster can run, it goes on accepting some, does each of those, and returns to normal.
+hypothesis: An overloaded cluster still accepts some tasks, completes all that it accepted, and recovers.
 workload: {rate: 20}
 method:
   - {fault: overload, rate: 700, seconds: 10, quiet_seconds: 10}

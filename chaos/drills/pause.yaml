@@ -1,4 +1,4 @@
-hypothesis: A node that stands still is replaced, and serves nothing stale when it wakes.
+hypothesis: A paused node is replaced, and serves no stale data when it resumes.
 method:
   - {fault: pause, targets: leader, seconds: 1}
   - {fault: pause, targets: leader, seconds: 10}

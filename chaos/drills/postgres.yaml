@@ -1,4 +1,4 @@
-hypothesis: No request needs PostgreSQL, which gets every task once when it is well again.
+hypothesis: No request needs PostgreSQL, which receives every task exactly once after it recovers.
 method:
   - {fault: postgres_slow, delay_ms: 500, seconds: 8}
   - {fault: postgres_read_only, seconds: 8}

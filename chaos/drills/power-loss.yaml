@@ -1,4 +1,4 @@
-hypothesis: Whatever was acknowledged is there after all nodes lose power at once.
+hypothesis: All acknowledged writes survive a simultaneous power loss on all nodes.
 method:
   # Without PostgreSQL, the logs hold the only copy.
   - fault: postgres_down

@@ -1,4 +1,4 @@
-hypothesis: However the first provider fails, the next one answers.
+hypothesis: However the first provider fails, the next one responds.
 # The breaker closes again between the steps.
 settings: {breaker.first_wait_seconds: 1, breaker.longest_wait_seconds: 1, breaker.probe_seconds: 2}
 workload: {chat_percent: 30, timeout_seconds: 120}

@@ -1,4 +1,4 @@
-hypothesis: WebSocket clients that all reconnect at once fail nobody's request, even while a node dies.
+hypothesis: WebSocket clients that all reconnect at once cause no failed request, even while a node fails.
 method:
   - fault: reconnect_storm
     clients: 300

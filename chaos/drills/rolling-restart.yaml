@@ -1,4 +1,4 @@
-hypothesis: Handing over leadership and restarting every node in turn fails no request.
+hypothesis: Transferring leadership and restarting every node in turn fails no request.
 rounds: 2
 method:
   - {fault: transfer_leadership}

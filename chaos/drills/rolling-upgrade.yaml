@@ -1,4 +1,4 @@
-hypothesis: Moving every node to the next machine version fails no request.
+hypothesis: Moving every node to the next state machine version fails no request.
 # One program plays both versions; ./cluster/rehearse upgrade does the same with two builds.
 settings: {cluster.compat_version: 6}
 method:

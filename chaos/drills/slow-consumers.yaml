@@ -1,4 +1,4 @@
-hypothesis: WebSocket clients that read nothing hold up nobody else.
+hypothesis: WebSocket clients that read nothing do not delay other clients.
 workload: {task_percent: 80}
 method:
   - {fault: slow_consumers, targets: all, clients: 10}

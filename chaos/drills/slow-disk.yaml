@@ -1,4 +1,4 @@
-hypothesis: One slow disk does not hold up the cluster.
+hypothesis: One slow disk does not stall the cluster.
 method:
   - {fault: slow_sync, targets: follower, delay_ms: 1000, seconds: 5}
   - {fault: slow_sync, targets: leader, delay_ms: 100, seconds: 5}

@@ -1,4 +1,4 @@
-hypothesis: When all nodes stand still for a second, as on an overloaded machine, requests wait and none is refused.
+hypothesis: When all nodes pause for a second, as on an overloaded machine, requests wait and none is rejected.
 rounds: 3
 method:
   - {fault: pause, targets: all, seconds: 1, expect: no_writes}

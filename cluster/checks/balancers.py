@@ -42,13 +42,13 @@ def check_protocols(name, url):
         while "subscribed" not in socket.recv(stack.PATIENCE_SECONDS):
             pass
         body, version = run(*submission(url, key(), "--fail-with-body", "-w", "\n%{http_version}")).rsplit("\n", 1)
-        stack.eventually("the task's event comes", lambda: json.loads(body)["task_id"] in socket.recv(1))
-    verify(f"{name}: a task goes in by TLS and HTTP/2, and its event comes out by a WebSocket", {version} - {"2"})
+        stack.eventually("the task's event arrives", lambda: json.loads(body)["task_id"] in socket.recv(1))
+    verify(f"{name}: a task is submitted over TLS and HTTP/2, and its event arrives over a WebSocket", {version} - {"2"})
 
 
 def check_no_administration(name, url):
     paths = ["/api/v1/users", "/api/v1/system/backup", "/api/v1/audit/verify"]
-    verify(f"{name}: clients reach no route of administration, whatever their key",
+    verify(f"{name}: clients cannot reach admin routes with any key",
            [path for path in paths if run(*curl("-o", "/dev/null", "-w", "%{http_code}", url + path)) != "404"])
 
 
@@ -101,7 +101,7 @@ def check_rolling_restart():
         for node in stack.NODES:
             run("podman", "stop", "--time", "60", stack.container(node))
             codes.append(stack.state(node)["ExitCode"])
-            stack.eventually(f"HAProxy misses {node}", lambda: not weight(node))
+            stack.eventually(f"HAProxy marks {node} as down", lambda: not weight(node))
             weights.append(bring_back(node))
             await_tasks()
     verify("each container stopped with exit code 0", [str(code) for code in codes if code])
@@ -150,7 +150,7 @@ def status_after_reset(request):
 def check_retries(name, url):
     requests = [lambda: curl(f"{url}/api/v1/agents"), lambda: submission(url, key()), lambda: submission(url)]
     statuses = [status_after_reset(request) for request in requests]
-    verify(f"{name}: a GET and a keyed POST that lose their node are answered by another; a POST without a key is not repeated",
+    verify(f"{name}: a GET and a keyed POST that lose their node are retried on another; a POST without a key is not repeated",
            [] if statuses == ["200", "201", "502"] else [str(statuses)])
 
 

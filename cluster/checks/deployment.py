@@ -20,13 +20,13 @@ def prometheus(expression):
 def check_monitoring():
     for expression in ['sum(up{job="amas"}) == 3', 'up{job="haproxy"} == 1', "node_load1", "pg_up == 1", "redis_up == 1"]:
         stack.eventually(f"Prometheus has {expression}", lambda: prometheus(expression))
-    verify("Prometheus scrapes the nodes with a key of its own, HAProxy, the machine, PostgreSQL and Redis")
+    verify("Prometheus scrapes the nodes with its own key, HAProxy, the machine, PostgreSQL and Redis")
 
 
 try:
     image.build(DEBUG)
     stack.start()
-    verify("compose/up founds a cluster of three containers")
+    verify("compose/up bootstraps a cluster of three containers")
     tasks = image.check_tasks()
     image.check_confinement()
     for name, url in stack.BALANCERS.items():

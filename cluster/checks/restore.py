@@ -36,13 +36,13 @@ def check_secrets_stay():
 def check_beside_database(tasks):
     later = image.submit(image.TASKS[-1])
     stack.eventually("PostgreSQL has all tasks", lambda: not stack.cluster()["tasks"]["unpersisted"])
-    refuses("no backup is restored over nodes that run", "still there", *RESTORE)
+    refuses("a backup is not restored over running nodes", "still there", *RESTORE)
     run("docker-compose", "down", "--timeout", "0")
     refuses("nor over their volumes", "node1 is not lost", *RESTORE)
     run("podman", "volume", "rm", *(name for name in run("podman", "volume", "ls", "-q").split() if "_node" in name))
     shutil.rmtree("secrets")
-    refuses("nor beside a database of which nobody says whether it is whole", "--database keep", *RESTORE)
-    refuses("a failed restore is followed by no new cluster", "has not ended")
+    refuses("nor with a non-empty database unless --database is given", "--database keep", *RESTORE)
+    refuses("a failed restore does not lead to a new cluster", "has not finished")
     stack.up(*RESTORE, "--database", "keep")
     verify("nodes and secrets are lost: a restore keeps what PostgreSQL got after the backup", losses([*tasks, later]))
 

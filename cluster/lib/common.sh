@@ -27,7 +27,7 @@ is_cluster_folder() { [ -f "$data/lock" ]; }
 # For those that change what runs: one at a time. The lock ends with this script; what it starts must not inherit it (9>&-).
 lock_data() {
   exec 9<>"$data/lock"
-  flock -n 9 || fail "another script is at work in $data"
+  flock -n 9 || fail "another script is running in $data"
 }
 
 load_cluster() {
@@ -108,11 +108,11 @@ await_departure() {
     answer=0
     is_ending "$folder" || answer=$?
     [ "$answer" -ne 1 ] || return 0
-    [ "$SECONDS" -lt "$end" ] || fail "$name runs, and neither answers nor ends; see ./cluster/logs $name"
+    [ "$SECONDS" -lt "$end" ] || fail "$name is running but neither responds nor exits; see ./cluster/logs $name"
     if [ "$answer" != "$said" ]; then
       case $answer in
-        0) step "$name is ending; it is started again when it is gone" ;;
-        *) step "$name runs and does not answer: waiting for a minute at most; a halted one goes on with ./cluster/kill $name CONT" ;;
+        0) step "$name is shutting down; it will restart after it exits" ;;
+        *) step "$name is not responding; waiting up to a minute. Resume a paused node with ./cluster/kill $name CONT" ;;
       esac
       said=$answer
     fi
@@ -143,7 +143,7 @@ node_names() { sed -n 's/^name=//p' "$data"/nodes/*/node.env 2>/dev/null || true
 # Starts one node as its folder says. It is up when its port answers, not when this returns.
 start_node() {
   local name=$1 folder="$data/nodes/$1"
-  [ -d "$folder" ] || fail "no node $name in $data; there are: $(node_names | tr '\n' ' ')"
+  [ -d "$folder" ] || fail "no node $name in $data; the nodes are: $(node_names | tr '\n' ' ')"
   alive "$folder/pid" && return 0
   await_end "$folder/pid"
   ulimit -n "$(ulimit -Hn)" 2>/dev/null || true
@@ -181,7 +181,7 @@ patience_seconds=180
 eventually() {
   local end=$((SECONDS + patience_seconds)) said
   until said=$("${@:2}" 2>&1); do
-    [ "$SECONDS" -lt "$end" ] || fail "waited in vain until $1: $(tail -n 5 <<<"$said")"
+    [ "$SECONDS" -lt "$end" ] || fail "timed out waiting until $1: $(tail -n 5 <<<"$said")"
     sleep 0.2
   done
 }
@@ -192,7 +192,7 @@ build_amas() {
   require_swift
   # shellcheck disable=SC2086
   require_packages $swift_packages
-  step "building $product in $1 ($2); the first time takes some minutes"
+  step "building $product in $1 ($2); the first build takes several minutes"
   (cd "$1" && swift build -c "$2" --product "$product" 2>&1) | "$project/cluster/lib/progress" >&2 ||
     fail "the build failed; run: cd $1 && swift build -c $2 --product $product"
   realpath "$1/.build/$2/$product"

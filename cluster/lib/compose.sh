@@ -33,7 +33,7 @@ make_secrets() {
   if [ ! -s secrets/site.pem ]; then
     openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days "$site_certificate_days" -subj /CN=localhost \
       -addext subjectAltName=DNS:localhost,IP:127.0.0.1 -keyout secrets/site.pem -out secrets/site.crt 2>/dev/null ||
-      fail "openssl makes no certificate for localhost"
+      fail "openssl failed to create a certificate for localhost"
     cat secrets/site.crt >>secrets/site.pem
   fi
   "$@" certs authority --force --cluster amas-compose --directory "$certificates" >/dev/null

@@ -49,7 +49,7 @@ start_milliseconds() {
     for id in "$@"; do "${kind}_member_start" "$id"; done
     for id in "$@"; do
       until "${kind}_member_ready" "$id"; do
-        [ "$SECONDS" -lt "$end" ] || fail "member $id of $kind does not become ready"
+        [ "$SECONDS" -lt "$end" ] || fail "member $id of $kind did not become ready"
         sleep 0.01
       done
     done
@@ -77,7 +77,7 @@ footprint_under_load() {
   for minute in $(seq "$minutes"); do
     # A request that failed is told, and is no reason to lose the hour: only accepted tasks are counted.
     "$project/cluster/lib/load" "$AMAS_URL" --rate "$rate" --seconds 60 --accepted "$folder/accepted" >/dev/null || true
-    ours=$(resident_mebibytes "$data"/nodes/*/pid) || fail "a node has ended under the load"
+    ours=$(resident_mebibytes "$data"/nodes/*/pid) || fail "a node exited under load"
     say "minute $minute of $minutes: $(wc -l <"$folder/accepted") tasks, $ours MiB"
   done
   [ -s "$folder/accepted" ] || fail "no task was accepted"

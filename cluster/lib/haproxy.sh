@@ -87,7 +87,7 @@ CONFIG
 start_haproxy() {
   alive "$data/haproxy.pid" && return 0
   write_haproxy_configuration
-  haproxy -c -q -f "$data/haproxy.cfg" || fail "HAProxy refuses $data/haproxy.cfg"
+  haproxy -c -q -f "$data/haproxy.cfg" || fail "HAProxy rejected $data/haproxy.cfg"
   setsid haproxy -db -f "$data/haproxy.cfg" >>"$data/haproxy.log" 2>&1 </dev/null 9>&- &
   printf '%s' "$!" >"$data/haproxy.pid"
   await_start "$data/haproxy.pid"

@@ -33,7 +33,7 @@ start_observer() {
   setsid "$@" --config.file "$files.yml" --web.listen-address "$address" >>"$files.log" 2>&1 </dev/null 9>&- &
   printf '%s' "$!" >"$files.pid"
   until curl -sf -m 2 -o /dev/null "http://$address/-/ready"; do
-    ! is_over "$!" && [ "$SECONDS" -lt "$end" ] || fail "$name does not start; see $files.log"
+    ! is_over "$!" && [ "$SECONDS" -lt "$end" ] || fail "$name did not start; see $files.log"
     sleep 0.1
   done
 }

@@ -20,5 +20,5 @@ await_peer() {
     sleep 0.2
   done
   tail -n 5 "$own/log" >&2
-  fail "${own##*/}: what is measured beside ours did not start"
+  fail "${own##*/}: the benchmark peer did not start"
 }

@@ -24,10 +24,10 @@ start_postgres() {
   local port=$1 password_file=$2 programs home
   programs=$(postgres_programs)
   if [ -L "$data/pg" ] && [ ! -e "$data/pg" ]; then
-    fail "PostgreSQL's folder $(readlink "$data/pg") is gone; remove what is left with ./cluster/down --purge"
+    fail "the PostgreSQL directory $(readlink "$data/pg") is missing; clean up with ./cluster/down --purge"
   fi
   if [ ! -e "$data/pg" ]; then
-    step "making a private PostgreSQL"
+    step "creating a private PostgreSQL"
     if [ "$(id -u)" -eq 0 ]; then
       home=$(mktemp -d "$postgres_parent/amas-pg.XXXXXXXX")
       chown postgres: "$home"
@@ -60,7 +60,7 @@ start_postgres() {
 make_service_role() {
   [ -f "$3" ] || return 0
   PGPASSWORD=$(cat "$2") "$(postgres_programs)/psql" -X -q -v ON_ERROR_STOP=1 -h "$(host_of 254)" -p "$1" -U amas \
-    -d postgres >>"$data/pg.log" 2>&1 <<SQL || fail "PostgreSQL has no role for the nodes; see $data/pg.log"
+    -d postgres >>"$data/pg.log" 2>&1 <<SQL || fail "cannot create the PostgreSQL role for the nodes; see $data/pg.log"
 DO \$\$ BEGIN
   IF NOT EXISTS (SELECT FROM pg_roles WHERE rolname = 'amas_service') THEN
     CREATE ROLE amas_service LOGIN PASSWORD '$(cat "$3")';

@@ -14,7 +14,7 @@ install_python() {
   rm -rf "$made" "$made.new"
   mkdir -p "${made%/*}"
   python3 -m venv "$made.new" && "$made.new/bin/python" -m pip install -q --disable-pip-version-check -c "$pins" "$@" >&2 ||
-    fail "not to be had from the Python package index: $*"
+    fail "cannot install from the Python package index: $*"
   printf '%s' "$wanted" >"$made.new/packages"
   mv "$made.new" "$made"
 }

@@ -75,7 +75,7 @@ def main():
     server.config_set("appendonly", {"always": "yes", "never": "no"}[syncs])
     submit, result, queue = libraries[library]
     code = sys.stdin.read()
-    assert len(result(submit(code))) == 2, "the task does not do what it shall"
+    assert len(result(submit(code))) == 2, "the task returned an unexpected result"
     if clients == 1:
         figures = one_after_the_other(submit, result, code, seconds)
     else:

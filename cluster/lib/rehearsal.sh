@@ -20,7 +20,7 @@ end_rehearsal() {
   local code=$? name
   [ -z "$load_pid" ] || { kill -KILL "$load_pid" && wait "$load_pid"; } 2>/dev/null || true
   if [ "$code" -ne 0 ]; then
-    say "the rehearsal failed; the nodes' last complaints:"
+    say "the rehearsal failed; the nodes' last warnings and errors:"
     for name in $(node_names); do grep -vE '"level":"(info|notice)"' "$data/nodes/$name/log" | tail -n 5 >&2 || true; done
   fi
   destroy_cluster
@@ -44,7 +44,7 @@ prepare_cluster() {
   ln -s "$1" "$data/amas"
   # Below the ports that the kernel gives to outgoing connections.
   until port=$((10000 + RANDOM % 90 * 100)) && "$project/cluster/lib/prepare" "$data" 3 "$port" "${2-}" 2>"$work/said"; do
-    ((--tries)) || fail "no cluster could be prepared: $(<"$work/said")"
+    ((--tries)) || fail "cannot prepare a cluster: $(<"$work/said")"
   done
   start_postgres "$(<"$data/pg.port")" "$data/pg.password"
   make_service_role "$(<"$data/pg.port")" "$data/pg.password" "$data/pg.service.password"
@@ -128,9 +128,9 @@ is_projected() { [ -z "$(comm -23 <(sort "$1") <(sql "SELECT task_id FROM tasks 
 verify_tasks() {
   eventually "every acknowledged task is completed" are_completed "$1"
   eventually "PostgreSQL has them" is_projected "$1"
-  eventually "the nodes have one state" have_one_state
+  eventually "all nodes have the same state hash" have_one_state
   # A node that differs from the others mends itself, and would agree by now.
-  ! compgen -G "$data/nodes/*/data/set-aside" || fail "a node has put its data folder aside"
-  eventually "the audit chain is sound" holds /audit/verify .sound
-  say "✓ all $(wc -l <"$1") acknowledged tasks are completed and in PostgreSQL; one state hash; the audit chain is sound"
+  ! compgen -G "$data/nodes/*/data/set-aside" || fail "a node has set its data directory aside"
+  eventually "the audit chain is valid" holds /audit/verify .sound
+  say "✓ all $(wc -l <"$1") acknowledged tasks are completed and in PostgreSQL; one state hash; the audit chain is valid"
 }

@@ -9,7 +9,7 @@ database=""
 
 # usage: choose_database keep|replace
 choose_database() {
-  [[ $1 =~ ^(keep|replace)$ ]] || usage_error "--database is keep or replace"
+  [[ $1 =~ ^(keep|replace)$ ]] || usage_error "--database must be keep or replace"
   database=$1
 }
 
@@ -17,8 +17,8 @@ checksums() { (cd "$1" && sha256sum "${parts[@]}"); }
 
 require_backup() {
   local name
-  for name in "${parts[@]}" SHA256SUMS; do [ -s "$1/$name" ] || usage_error "$1 is no backup: it has no $name"; done
-  [ "$(checksums "$1")" = "$(<"$1/SHA256SUMS")" ] || fail "the backup is damaged: it does not fit its SHA256SUMS"
+  for name in "${parts[@]}" SHA256SUMS; do [ -s "$1/$name" ] || usage_error "$1 is not a backup: $name is missing"; done
+  [ "$(checksums "$1")" = "$(<"$1/SHA256SUMS")" ] || fail "the backup is damaged: it does not match its SHA256SUMS"
 }
 
 # Whether a stopped node has no data. Sets `said` to what it says of that. usage: is_empty AMAS_COMMAND...
@@ -28,12 +28,12 @@ is_empty() {
 }
 
 # A log that is left would go on beside the new one. usage: require_empty_folder NODE ADVICE AMAS_COMMAND...
-require_empty_folder() { is_empty "${@:3}" || fail "$1 is not lost; to give its data up, $2. It says:"$'\n'"$said"; }
+require_empty_folder() { is_empty "${@:3}" || fail "$1 is not lost; to discard its data, $2. Details:"$'\n'"$said"; }
 
 # Makes a backup that is there whole or not at all.
 # usage: write_backup FOLDER COMMAND, which is told the name of a file and the draft folder, and prints that file
 write_backup() (
-  [ ! -e "$1" ] || usage_error "$1 exists already"
+  [ ! -e "$1" ] || usage_error "$1 already exists"
   umask 077
   mkdir -p "$(dirname "$1")"
   draft=$(mktemp -d "$1.XXXXXX")
@@ -50,13 +50,13 @@ write_backup() (
 # usage: restore_backup FOLDER [FLAG_OF_AMAS...]
 restore_backup() {
   local table findings restore=(on_first_node backup restore - --config /etc/amas/amas.yaml "${@:2}")
-  eventually "PostgreSQL answers" as_owner psql -Xc SELECT </dev/null
+  eventually "PostgreSQL responds" as_owner psql -Xc SELECT </dev/null
   # Before the dump can take the place of anything: is the backup sound, and the database this cluster's and out of use?
   findings=$("${restore[@]}" --dry-run --allow-missing-history <"$1/state.backup")
   table=$(as_owner psql -XAtc "SELECT to_regclass('projection')" </dev/null)
   # Nodes make the tables anew in an empty database, so these do not show that the history is there.
   [ -z "$table" ] || [ -n "$database" ] ||
-    fail "PostgreSQL has tables. Say --database keep if it has survived, or --database replace to put the dump in their place"
+    fail "PostgreSQL has tables. Use --database keep if they are intact, or --database replace to load the dump instead"
   if [ -z "$table" ] || [ "$database" = replace ]; then
     # The dump may not know of these.
     grep '^undone' <<<"$findings" || true

@@ -23,8 +23,8 @@ renew() {
   amas certs node --force --directory "$2" --id "$1" --name 127.0.0.1 >/dev/null
   cp "$2/node-$1".{key,crt} "$data/certs"
   kill -HUP "$(pid_of "node$1")"
-  eventually "node$1 shows its peers the new certificate" shows $((port + 20 + $1)) "$2/node-$1.crt"
-  eventually "node$1 shows its clients the new certificate" shows $((port + $1)) "$2/node-$1.crt"
+  eventually "node$1 presents the new certificate to peers" shows $((port + 20 + $1)) "$2/node-$1.crt"
+  eventually "node$1 presents the new certificate to clients" shows $((port + $1)) "$2/node-$1.crt"
 }
 
 # Links that stand prove nothing about new certificates: a follower is halted until the others have given up theirs, which they
@@ -38,8 +38,8 @@ has_relinked() {
   [ "$(links_made)" -ge $(($1 + 2)) ]
 }
 reconnect() {
-  eventually "node1 leads" api /cluster/transfer-leadership --json '{"member_id": 1}'
-  eventually "node3 has new links" has_relinked "$(links_made)"
+  eventually "node1 is leader" api /cluster/transfer-leadership --json '{"member_id": 1}'
+  eventually "node3 has reconnected" has_relinked "$(links_made)"
   eventually "node3 has caught up" holds /cluster '.failure_tolerance == 1'
 }
 
@@ -64,18 +64,18 @@ eventually "the cluster is ready" holds /cluster '.ready and .failure_tolerance 
 boots=$(api /cluster | jq -c '[.members[].boot_id]')
 start_load
 
-step "a broken certificate is refused, and the former one stays"
+step "an invalid certificate is rejected and the previous one stays in use"
 echo broken >"$data/certs/node-1.crt"
 kill -HUP "$(pid_of node1)"
-eventually "node1 says so" grep "certificates not reloaded" "$data/nodes/node1/log"
-for offset in 1 21; do eventually "node1 shows the former one" shows $((port + offset)) "$work/old/node-1.crt"; done
+eventually "node1 logs the failed reload" grep "certificates not reloaded" "$data/nodes/node1/log"
+for offset in 1 21; do eventually "node1 presents the previous certificate" shows $((port + offset)) "$work/old/node-1.crt"; done
 
 step "renewing the nodes' certificates"
 for number in 1 2 3; do renew "$number" "$work/old"; done
 await_tasks
 
 step "changing the authority: trust both, renew, trust the new one"
-eventually "node1 refuses the new authority so far" distrusts 1 "$work/new"
+eventually "node1 still rejects the new authority" distrusts 1 "$work/new"
 trust "$work"/{old,new}/ca.crt
 for number in 1 2 3; do
   for authority in new old; do eventually "node$number trusts the $authority authority" trusts "$number" "$work/$authority"; done
@@ -84,21 +84,21 @@ renew 3 "$work/new"
 reconnect
 for number in 1 2; do renew "$number" "$work/new"; done
 trust "$work/new/ca.crt"
-for number in 1 2 3; do eventually "node$number refuses the old authority" distrusts "$number" "$work/old"; done
+for number in 1 2 3; do eventually "node$number rejects the old authority" distrusts "$number" "$work/old"; done
 reconnect
 
 stop_load
-holds /cluster "[.members[].boot_id] == $boots" || fail "a node has started anew"
-say "✓ new certificates on every port, the old authority refused, links made anew, no node restarted"
+holds /cluster "[.members[].boot_id] == $boots" || fail "a node has restarted"
+say "✓ new certificates on every port, the old authority rejected, peers reconnected, no node restarted"
 verify_tasks "$work/accepted"
 
-step "changing the nodes' key"
+step "rotating the API key"
 former_key=$AMAS_TOKEN AMAS_TOKEN=amas_$(openssl rand -hex 32)
 printf '%s' "$AMAS_TOKEN" >"$data/api-key"
 number=0
 for AMAS_URL in ${AMAS_NODES//,/ }; do
   stop_process "$data/nodes/node$((++number))/pid" "$patience_seconds"
   launch_with_tls "$number"
-  eventually "node$number takes the new key" holds /cluster '.ready and .failure_tolerance == 1'
+  eventually "node$number accepts the new key" holds /cluster '.ready and .failure_tolerance == 1'
   AMAS_TOKEN=$former_key refuses 401 api /cluster
 done

@@ -25,7 +25,7 @@ amas cluster settings retained_limit_bytes=1 >/dev/null
 for number in 1 2 3 4 5; do submit "old-$number"; done >"$work/old"
 eventually "the first tasks are completed" are_completed "$work/old"
 results "$work/old" >"$work/results"
-eventually "they have left the state" has_only_held_task
+eventually "they are evicted from the replicated state" has_only_held_task
 amas cluster settings retained_limit_bytes=default >/dev/null
 
 step "backing up under load: the state, then PostgreSQL"
@@ -46,7 +46,7 @@ amas backup verify "$work/plain" -o json | jq -e '.payloads > 0' >/dev/null || f
 truncate -s -1 "$work/plain"
 refuses "ends too early" amas backup verify "$work/plain"
 
-step "losing every node, the database, the certificates and the nodes' key"
+step "deleting all nodes, the database, the certificates and the API key"
 destroy_cluster
 began=$SECONDS
 prepare_cluster "$current" "$cluster_id"
@@ -56,7 +56,7 @@ step "restoring"
 refuses "first restore a dump" restore
 restore --allow-missing-history --set "cluster.data_folder=$work/without-history" >/dev/null 2>&1
 unseal postgres | "$(postgres_programs)/pg_restore" --single-transaction --dbname "$AMAS_PG"
-says "^undone .* user.delete .*leaver" restore >/dev/null || fail "nobody is told that a removed user is back"
+says "^undone .* user.delete .*leaver" restore >/dev/null || fail "the restore did not report that a deleted user exists again"
 for name in node2 node3; do amas init --config "$data/nodes/$name/amas.yaml" >/dev/null; done
 launch node1 node2 node3
 (start_haproxy)
@@ -67,7 +67,7 @@ done
 await_cluster
 say "✓ three voters again, $((SECONDS - began)) s after the loss"
 
-step "looking for what was acknowledged before the backup"
+step "verifying data acknowledged before the backup"
 results "$work/old" | diff - "$work/results" || fail "results have changed"
 [ "$(submit held "$large")" = "$held" ] || fail "an idempotency key was forgotten"
 eventually "the user logs in as before" log_in
@@ -77,13 +77,13 @@ amas backup create "$work" --token-file "$work/backup.key" --url "${AMAS_NODES##
 api "/tasks/$held/execute" -X POST -H "Idempotency-Key: execute" >/dev/null
 { echo "$held"; submit new; } >>"$work/promised"
 verify_tasks "$work/promised"
-say "✓ results, payloads, idempotency keys, passwords and users' keys are as they were"
+say "✓ results, payloads, idempotency keys, passwords and users' keys are unchanged"
 
-step "looking at what came after the backup"
+step "checking changes made after the backup"
 refuses 404 api "/tasks/$lost"
-eventually "a task that only the dump knows is ended" holds "/tasks/$stranded" '.error_details.reason == "lost_in_recovery"'
+eventually "a task that exists only in the dump is marked as lost" holds "/tasks/$stranded" '.error_details.reason == "lost_in_recovery"'
 
-step "restoring the same backup once more, beside a database that has gone on"
+step "restoring the same backup again, with a database that has newer data"
 again=(restore --set "cluster.data_folder=$work/again")
 refuses "--allow-connected-nodes" "${again[@]}"
 "${again[@]}" --allow-connected-nodes 2>&1 | grep -F "generation 3" >/dev/null || fail "a generation would be used twice"

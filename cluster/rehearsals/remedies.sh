@@ -17,7 +17,7 @@ done
 
 step "AmasTaskBacklog: drained members hold tasks back"
 for number in 1 2 3; do amas cluster drain "$number" >/dev/null; done
-eventually "nobody takes tasks" holds /cluster 'all(.members[]; .availability == "suspended")'
+eventually "no node accepts tasks" holds /cluster 'all(.members[]; .availability == "suspended")'
 submit waiting >"$work/accepted"
 eventually "the task is queued" measures amas_task_queue_depth "> 0"
 amas cluster drain 1 --off >/dev/null
@@ -40,7 +40,7 @@ is_loss_counted() {
   return 1
 }
 amas cluster settings retained_limit_bytes=1 >/dev/null
-eventually "the completed task has left the state" holds /cluster '.tasks.completed == 0'
+eventually "the completed task is evicted from the replicated state" holds /cluster '.tasks.completed == 0'
 amas cluster settings retained_limit_bytes=default >/dev/null
 "$(postgres_programs)/pg_dump" --format custom --file "$work/dump" "$AMAS_PG"
 ! (is_loss_counted) || fail "a loss is counted before there is one"
@@ -59,7 +59,7 @@ sql "UPDATE audit_logs SET line = replace(line::text, '\"actor\":\"', '\"actor\"
 refuses "record 2" amas audit verify
 eventually "the failure is counted" measures amas_audit_verify_failures_total "> 0"
 
-step "AmasPostgresLostHistory: behind records that are lost for good, the chain is verified and exported"
+step "AmasPostgresLostHistory: after permanently lost records, the chain is verified and exported"
 eventually "PostgreSQL has more of the chain" says 5 sql "SELECT number FROM audit_logs WHERE number = 5"
 sql "DELETE FROM audit_logs WHERE number IN (2, 3)"
 refuses "--after 4" amas audit verify

@@ -9,7 +9,7 @@ if [ -z "$previous" ]; then
     fail "release $tag is not in this clone; run: git fetch --unshallow"
   previous=$(build_amas "$tree" debug)
 fi
-! cmp -s "$previous" "$current" || fail "$previous and $current are the same program"
+! cmp -s "$previous" "$current" || fail "$previous and $current are the same binary"
 
 machine_version() { "$1" version | sed -n '1s/.*machine version \([0-9]*\).*/\1/p'; }
 old=$(machine_version "$previous") new=$(machine_version "$current")
@@ -32,27 +32,27 @@ roll_to() {
     launch "node$number"
     await_cluster
     [ "/proc/$(pid_of "node$number")/exe" -ef "$1" ] || fail "node$number does not run $1"
-    eventually "node$number leads" amas cluster transfer-leadership "$number"
+    eventually "node$number is leader" amas cluster transfer-leadership "$number"
     await_tasks
   done
 }
 
-step "starting the previous release (machine version $old)"
+step "starting the previous release (state machine version $old)"
 export AMAS_CLUSTER_LOG_MEGABYTES=1
 prepare_cluster "$previous"
 start_cluster
 start_load
 
-step "upgrading, with the way back kept open"
+step "upgrading with rollback still possible"
 AMAS_CLUSTER_COMPAT_VERSION=$old roll_to "$current"
-holds /cluster ".machine_version == $old" || fail "the way back is shut"
+holds /cluster ".machine_version == $old" || fail "the state machine version changed, so rollback is impossible"
 
 step "rolling back"
 roll_to "$previous"
 
-step "upgrading for good (machine version $new)"
+step "finalizing the upgrade (state machine version $new)"
 roll_to "$current"
-eventually "the new version is in force" holds /cluster ".machine_version == $new"
+eventually "the new version is active" holds /cluster ".machine_version == $new"
 await_tasks
 stop_load
 verify_tasks "$work/accepted"

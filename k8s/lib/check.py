@@ -51,7 +51,7 @@ def problems(objects):
     result = subprocess.run(command, input=yaml.safe_dump_all(built_in(objects)), capture_output=True, text=True)
     # Its exit code is 0 for an object without a schema.
     if result.stdout.count(" passed for ") != len(built_in(objects)):
-        yield "the schemas are not met"
+        yield "schema validation failed"
         yield from (line for line in (result.stdout + result.stderr).splitlines() if not line.startswith("INFO"))
     yield from (f"{name} breaks {rule}" for name, rule, kept in verdicts(objects) if not kept)
 
@@ -81,10 +81,10 @@ def main():
         if found := list(problems(objects)):
             sys.exit("\n  ".join([f"error: {name}:"] + found))
         rules = {rule for _, rule, _ in verdicts(objects)}
-        print(f"✓ {name}: {len(objects)} objects keep {len(rules)} rules; {len(built_in(objects))} have a schema and meet it")
+        print(f"✓ {name}: {len(objects)} objects pass {len(rules)} rules; {len(built_in(objects))} pass schema validation")
     if missed := [fault[0] for fault in PLANTED_FAULTS if not is_found(rendered["prod"], *fault)]:
-        sys.exit(f"error: these rules miss their planted fault: {', '.join(missed)}")
-    print(f"✓ {len(PLANTED_FAULTS)} planted faults are found")
+        sys.exit(f"error: these rules miss their injected fault: {', '.join(missed)}")
+    print(f"✓ {len(PLANTED_FAULTS)} injected faults are detected")
     check_backup_alert(rendered["prod"])
 
 

@@ -17,7 +17,7 @@ CUSTOM_GROUPS = ("cert-manager.io/", "monitoring.coreos.com/", "chaos-mesh.org/"
 def render(folder):
     result = subprocess.run(["kubectl", "kustomize", folder], capture_output=True, text=True)
     if result.returncode:
-        sys.exit(f"error: {folder} does not render: {result.stderr}")
+        sys.exit(f"error: {folder} cannot be rendered: {result.stderr}")
     return list(yaml.safe_load_all(result.stdout))
 
 

@@ -67,7 +67,7 @@ class Cluster:
         with ThreadPoolExecutor(len(self.pods)) as threads:
             list(threads.map(lambda pod: pod.delete(gracefully), pods))
         for pod in pods:
-            require(pod.exits == [0] or not gracefully, f"{pod.name} has ended with {pod.exits}")
+            require(pod.exits == [0] or not gracefully, f"{pod.name} exited with {pod.exits}")
             self.network.detach(pod)
 
     def reconcile(self):
@@ -94,7 +94,7 @@ class Cluster:
 
     def expect_waiting(self, pods):
         until("the pods wait", lambda: all("waits to be taken in" in pod.log.read_text() for pod in pods))
-        require(not any(list(pod.claims.glob("data/*")) for pod in pods), "a voter has made a folder without a cluster")
+        require(not any(list(pod.claims.glob("data/*")) for pod in pods), "a voter created a data directory without a cluster")
 
 
 def found(cluster):
@@ -108,7 +108,7 @@ def found(cluster):
 
 def change(cluster):
     cluster.settle("scaled to 6 gateways", gateway=6)
-    cluster.settle("scaled to 3 gateways: the others are members no more", gateway=3)
+    cluster.settle("scaled to 3 gateways: the others left the cluster", gateway=3)
     cluster.delete([cluster.leader(), cluster.pods["amas-gateway-101"]])
     cluster.settle("the leader and a gateway were evicted, and came back at other addresses")
     leader = cluster.leader()
@@ -116,7 +116,7 @@ def change(cluster):
     shutil.rmtree(leader.claims)
     cluster.settle("the leader was killed and lost its volume: it was replaced, and votes again")
     restarted = {pod.name: pod.exits for pod in cluster.pods.values() if pod.exits}
-    require(not restarted, f"containers have ended by themselves: {restarted}")
+    require(not restarted, f"containers exited unexpectedly: {restarted}")
 
 
 def change_under_load(cluster):
@@ -136,7 +136,7 @@ def change_under_load(cluster):
 def cut_power(cluster, tasks):
     for pod in cluster.pods.values():
         pod.send(signal.SIGKILL)
-    until("all containers have ended", lambda: all(pod.exits for pod in cluster.pods.values()))
+    until("all containers have exited", lambda: all(pod.exits for pod in cluster.pods.values()))
     cluster.settle("all containers were killed at once, and came back")
     for task in tasks:
         until(f"{task} is completed", lambda: cluster.get(f"/api/v1/tasks/{task}")["status"] == "completed")

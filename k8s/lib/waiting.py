@@ -17,4 +17,4 @@ def until(what, condition):
         except OSError:
             pass
         time.sleep(0.25)
-    sys.exit(f"error: waited in vain until {what}")
+    sys.exit(f"error: timed out waiting until {what}")

@@ -6,11 +6,11 @@ import NIOPosix
 /// Thousands of WebSocket clients that all hear of every task, on the nodes of a cluster that `cluster/up` made.
 struct EventsLoad: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "events", abstract: "Measures how events reach WebSocket clients, and what a client costs a node.")
-    @Option(help: "The folder of the cluster.") var data: String
+        commandName: "events", abstract: "Measures WebSocket event latency and node memory per client.")
+    @Option(help: "The cluster directory.") var data: String
     @Option(help: "WebSocket clients.") var clients: Int = 5_000
     @Option(help: "Seconds of each steady load.") var seconds: Int = 10
-    @Option(help: "How often each load is measured; medians are printed.") var rounds: Int = 3
+    @Option(help: "Repetitions of each load; medians are printed.") var rounds: Int = 3
 
     private static let eventsPerSecond = 5
     private static let eventsPerBurst = 10
@@ -44,12 +44,12 @@ struct EventsLoad: AsyncParsableCommand {
         let after = try (cluster.residentBytes() - before) / 1024 / Double(clients)
         Report.say(
             """
-            \(clients) clients heard of \(Self.eventsPerSecond) tasks a second, then of \(Self.eventsPerBurst) at \
-            once, and none missed one. Times are from when the leader wrote the event down: its way to a quorum's \
-            disks is in them. A client costs its node \(Int(kibibytes)) KiB, after the load \(Int(after)) KiB, beside \
-            what the kernel keeps for its connection. All clients together used \
-            \(Int(steady.median(\.generatorShare) * 100)) % of a core; the host took \(Int(stolen.percent)) % of the \
-            machine meanwhile
+            \(clients) clients received events of \(Self.eventsPerSecond) tasks a second, then of \(Self.eventsPerBurst) at \
+            once, and none missed one. Times are from when the leader created the event and include the quorum's \
+            disk syncs. Node memory per client is \(Int(kibibytes)) KiB, after the load \(Int(after)) KiB, excluding \
+            kernel socket buffers. All clients together used \
+            \(Int(steady.median(\.generatorShare) * 100)) % of a core; CPU steal \(Int(stolen.percent)) % during the \
+            measurement
             """)
         try await group.shutdownGracefully()
     }
@@ -77,7 +77,7 @@ struct EventsLoad: AsyncParsableCommand {
             _ = try await bootstrap.connect(host: "127.0.0.1", port: port).get()
             try await Task.sleep(until: begun + .microseconds(number * 1_000_000 / Self.clientsPerSecond))
         }
-        try await wait("\(clients) clients were not let in") { arrivals.subscribed == clients }
+        try await wait("\(clients) clients did not connect") { arrivals.subscribed == clients }
     }
 
     /// - Parameter event: makes the event with that number; all begin at once.
@@ -122,7 +122,7 @@ struct EventsLoad: AsyncParsableCommand {
             .post, cluster.nodes[0], "/api/v1/tasks", headers: [HTTPHeader("content-type", "application/json")],
             body: Array(body.utf8))
         guard reply.status == 201 else {
-            throw BenchmarkFailure(description: "a task was answered with \(reply.status)")
+            throw BenchmarkFailure(description: "a task submission returned \(reply.status)")
         }
     }
 }

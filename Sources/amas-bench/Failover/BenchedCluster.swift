@@ -94,7 +94,7 @@ struct BenchedCluster: Sendable {
     func residentBytes(of node: String) throws -> Double {
         let text = try String(contentsOfFile: "/proc/\(process(of: node))/statm", encoding: .utf8)
         guard let pages = text.split(separator: " ").dropFirst().first.flatMap({ Double($0) }) else {
-            throw BenchmarkFailure(description: "\(node) does not say how much memory it holds")
+            throw BenchmarkFailure(description: "\(node) does not report its resident memory")
         }
         return pages * Double(sysconf(Int32(_SC_PAGESIZE)))
     }
@@ -106,7 +106,7 @@ struct BenchedCluster: Sendable {
         let program = "$4 == \(parent) { pages += $24 } END { print pages + 0 }"
         let output = try await Shell.run("cat /proc/[0-9]*/stat 2>/dev/null | awk '\(program)'")
         guard let pages = Double(output.prefix { !$0.isNewline }) else {
-            throw BenchmarkFailure(description: "nobody knows what the tools of \(node) hold: \(output)")
+            throw BenchmarkFailure(description: "cannot read the memory of the tool workers of \(node): \(output)")
         }
         return pages * Double(sysconf(Int32(_SC_PAGESIZE)))
     }
@@ -114,7 +114,7 @@ struct BenchedCluster: Sendable {
     func process(of node: String) throws -> pid_t {
         let text = try String(contentsOfFile: "\(folder)/nodes/\(node)/pid", encoding: .utf8)
         guard let pid = pid_t(text.trimmingPrefix(while: \.isWhitespace)), pid > 1 else {
-            throw BenchmarkFailure(description: "\(node) has left no number")
+            throw BenchmarkFailure(description: "\(node) has no pid file")
         }
         return pid
     }

@@ -20,7 +20,7 @@ extension Etcd {
             try await members.start(leader)
         }
         guard let time = watch.milliseconds else {
-            throw BenchmarkFailure(description: "\(name) answered nothing for ten seconds")
+            throw BenchmarkFailure(description: "\(name) did not respond for ten seconds")
         }
         return time
     }

@@ -6,19 +6,19 @@ import Glibc
 /// with it, from etcd's with its own timers and with ours.
 struct FailoverLoad: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "failover", abstract: "Measures what clients notice when the leader is killed, paused or cut off.")
-    @Option(help: "The folder of the cluster.") var data: String
-    @Option(help: "The script that starts a node again.") var start: String
-    @Option(help: "How often the leader is killed. A p99 takes 300.") var kills: Int = 30
-    @Option(help: "How often it is paused.") var pauses: Int = 5
-    @Option(help: "How often it is cut off from the other members; in a network of the benchmark's own.")
+        commandName: "failover", abstract: "Measures client downtime when the leader is killed, paused or partitioned.")
+    @Option(help: "The cluster directory.") var data: String
+    @Option(help: "The script that restarts a node.") var start: String
+    @Option(help: "Number of leader kills. A p99 needs 300.") var kills: Int = 30
+    @Option(help: "Number of leader pauses.") var pauses: Int = 5
+    @Option(help: "Number of leader partitions; requires a dedicated network namespace.")
     var partitions: Int = 0
     @Option(help: "Clients, each with one request outstanding.") var clients: Int = 8
-    @Option(help: "The folder of etcd's members with its default timers, the port below theirs.") var etcd: String
-    @Option(help: "The port below those of etcd's members with default timers.") var etcdPort: Int
-    @Option(help: "The folder of etcd's members with our timers.") var equal: String
-    @Option(help: "The port below those of etcd's members with our timers.") var equalPort: Int
-    @Option(help: "What etcd calls itself, with its version.") var etcdName: String
+    @Option(help: "Directory of the etcd members with default timeouts.") var etcd: String
+    @Option(help: "Base port of the etcd members with default timeouts.") var etcdPort: Int
+    @Option(help: "Directory of the etcd members with the timeouts of AMAS.") var equal: String
+    @Option(help: "Base port of the etcd members with the timeouts of AMAS.") var equalPort: Int
+    @Option(help: "Name and version of etcd, for the results.") var etcdName: String
 
     private struct Times {
         var firsts: [Double] = []
@@ -59,8 +59,8 @@ struct FailoverLoad: AsyncParsableCommand {
         try Figure("failover_lost_tasks_\(clients)", Double(report.lost), "tasks").print()
         Report.say(
             """
-            \(report.accepted) tasks accepted over \(kills) kills, \(pauses) pauses and \(partitions) partitions; the host took \
-            \(Int(stolen.percent)) % of the machine meanwhile
+            \(report.accepted) tasks accepted over \(kills) kills, \(pauses) pauses and \(partitions) partitions; CPU steal \
+            \(Int(stolen.percent)) %
             """)
         for failure in report.failures.prefix(5) { Report.say("failed: \(failure)") }
     }

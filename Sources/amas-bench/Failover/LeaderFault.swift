@@ -40,7 +40,7 @@ enum LeaderFault: Equatable {
 
     private static func send(_ signal: Int32, to process: pid_t) throws -> ContinuousClock.Instant {
         let moment = ContinuousClock.now
-        guard kill(process, signal) == 0 else { throw BenchmarkFailure(description: "process \(process) does not run") }
+        guard kill(process, signal) == 0 else { throw BenchmarkFailure(description: "no process \(process)") }
         return moment
     }
 }

@@ -108,7 +108,7 @@ final class TaskLoad: Sendable {
         let successes = state.withLock { $0.successes }.filter { $0.answered > death - .milliseconds(500) }
         let answers = successes.map(\.answered).sorted()
         guard let first = successes.filter({ $0.begun > death }).map(\.answered).min() else {
-            throw BenchmarkFailure(description: "no request was answered for two seconds")
+            throw BenchmarkFailure(description: "no response for two seconds")
         }
         let gap = zip(answers, answers.dropFirst()).map { $1 - $0 }.max() ?? .zero
         return ((first - death) / .milliseconds(1), gap / .milliseconds(1))

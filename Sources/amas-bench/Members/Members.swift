@@ -14,14 +14,14 @@ struct Members: Sendable {
 
     func signal(_ id: Int, _ signal: Int32) throws {
         guard Glibc.kill(try process(id), signal) == 0 else {
-            throw BenchmarkFailure(description: "member \(id) of \(folder) does not run")
+            throw BenchmarkFailure(description: "member \(id) of \(folder) is not running")
         }
     }
 
     /// To all members, each with the processes that it has started.
     func signalAll(_ signal: Int32) throws {
         for id in ids where Glibc.kill(-(try process(id)), signal) != 0 {
-            throw BenchmarkFailure(description: "member \(id) of \(folder) does not run")
+            throw BenchmarkFailure(description: "member \(id) of \(folder) is not running")
         }
     }
 
@@ -39,7 +39,7 @@ struct Members: Sendable {
     func process(_ id: Int) throws -> pid_t {
         let text = try String(contentsOfFile: "\(folder)/\(id)/pid", encoding: .utf8)
         guard let process = pid_t(text.trimmingPrefix(while: \.isWhitespace).prefix(while: \.isNumber)), process > 1
-        else { throw BenchmarkFailure(description: "member \(id) of \(folder) has left no number") }
+        else { throw BenchmarkFailure(description: "member \(id) of \(folder) has no pid file") }
         return process
     }
 }

@@ -4,11 +4,11 @@ import ArgumentParser
 /// Looks for personal data and credentials on one core, in texts of every kind that passes a node.
 struct PIILoad: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "pii", abstract: "Measures how fast personal data is found in texts, and taken out.")
-    @Option(help: "A file that people have written.") var prose: String
+        commandName: "pii", abstract: "Measures detection and redaction of personal data.")
+    @Option(help: "A file of prose.") var prose: String
     @Option(help: "A file of source code.") var code: String
-    @Option(help: "Seconds of each measurement.") var seconds: Int = 1
-    @Option(help: "How often each is measured; medians are printed.") var rounds: Int = 3
+    @Option(help: "Seconds per measurement.") var seconds: Int = 1
+    @Option(help: "Repetitions of each measurement; medians are printed.") var rounds: Int = 3
 
     /// As `amas pii redact` reads them.
     private static let pieceBytes = 64 << 10
@@ -25,8 +25,8 @@ struct PIILoad: ParsableCommand {
         }
         Report.say(
             """
-            one core, by the processor time that was used; redaction is of pieces of \(Self.pieceBytes >> 10) KiB; \
-            the host took \(Int(stolen.percent)) % of the machine meanwhile
+            one core, by CPU time; redaction works on chunks of \(Self.pieceBytes >> 10) KiB; \
+            CPU steal \(Int(stolen.percent)) %
             """)
     }
 

@@ -28,7 +28,7 @@ extension Etcd {
         let puts = (await status(of: leader)?.revision ?? 0) - before
         guard latencies.count >= clients, puts >= latencies.count else {
             throw BenchmarkFailure(
-                description: "\(latencies.count) answers and \(puts) puts from \(name): \(output.suffix(400))")
+                description: "\(latencies.count) responses and \(puts) puts from \(name): \(output.suffix(400))")
         }
         return Measurement(
             perSecond: Double(latencies.count) / Double(seconds), latencies: latencies.sorted(), generatorShare: share)

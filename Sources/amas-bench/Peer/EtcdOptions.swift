@@ -2,9 +2,9 @@ import ArgumentParser
 
 /// Where etcd is that was started beside us.
 struct EtcdOptions: ParsableArguments {
-    @Option(help: "The folder of etcd's members.") var etcd: String
-    @Option(help: "The port below those of etcd's members.") var etcdPort: Int
-    @Option(help: "What etcd calls itself, with its version.") var etcdName: String
+    @Option(help: "Directory of the etcd members.") var etcd: String
+    @Option(help: "Base port of the etcd members.") var etcdPort: Int
+    @Option(help: "Name and version of etcd, for the results.") var etcdName: String
 
     func cluster() throws -> Etcd { try Etcd(folder: etcd, port: etcdPort, name: etcdName) }
 }

@@ -5,15 +5,15 @@ import Raft
 /// How soon a member that was killed is where the others are: from its log and snapshot, and from a snapshot of the leader's.
 struct RecoveryLoad: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "recovery", abstract: "Measures how soon a member that was killed has caught up.")
+        commandName: "recovery", abstract: "Measures how long a killed member takes to catch up.")
     @OptionGroup var target: TargetOptions
     @OptionGroup var peer: EtcdOptions
-    @Option(help: "The folder of our members.") var folder: String
+    @Option(help: "Directory of the AMAS members.") var folder: String
     @Option(help: "Commands committed before anything is measured.") var commits = 1_000_000
     @Option(help: "Commands committed while a member is down, so that it needs a snapshot.") var missed = 150_000
-    @Option(help: "How often each is measured; medians are printed.") var rounds = 5
-    @Option(help: "Part of the figures' names.") var label = "restart"
-    @Flag(help: "Measure no snapshots.") var restartsOnly = false
+    @Option(help: "Repetitions of each measurement; medians are printed.") var rounds = 5
+    @Option(help: "Label in the result names.") var label = "restart"
+    @Flag(help: "Skip the snapshot measurement.") var restartsOnly = false
 
     private static let clients = 256
 
@@ -27,7 +27,7 @@ struct RecoveryLoad: AsyncParsableCommand {
         try await etcd.forgetHistory()
         try await measure(label, ours, etcd, missed: 0)
         if !restartsOnly { try await measure("rejoin_by_snapshot", ours, etcd, missed: missed) }
-        Report.say("the host took \(Int(stolen.percent)) % of the machine meanwhile")
+        Report.say("CPU steal \(Int(stolen.percent)) %")
         await ours.generator.stop()
     }
 
@@ -57,7 +57,7 @@ private struct OurMembers {
         try members.signal(victim, SIGKILL)
         if missed > 0 { try await generator.commit(missed, clients: clients) }
         guard let goal = await generator.applied(at: leader) else {
-            throw BenchmarkFailure(description: "the leader is gone")
+            throw BenchmarkFailure(description: "there is no leader")
         }
         return try await caughtUp(members, victim) {
             (await generator.applied(at: NodeID(UInt64(victim))) ?? .zero) >= goal
@@ -72,7 +72,7 @@ extension Etcd {
         try members.signal(victim, SIGKILL)
         if missed > 0 { try await commit(missed, by: leader, clients: clients) }
         guard let goal = await status(of: leader)?.appliedIndex else {
-            throw BenchmarkFailure(description: "\(name)'s leader is gone")
+            throw BenchmarkFailure(description: "\(name) has no leader")
         }
         return try await caughtUp(members, victim) { (await status(of: victim)?.appliedIndex ?? 0) >= goal }
     }
@@ -80,7 +80,7 @@ extension Etcd {
 
 private func follower(of leader: Int, among members: Members) throws -> Int {
     guard let follower = members.ids.first(where: { $0 != leader }) else {
-        throw BenchmarkFailure(description: "a cluster of one has no follower")
+        throw BenchmarkFailure(description: "a single-node cluster has no follower")
     }
     return follower
 }
@@ -91,7 +91,7 @@ private func caughtUp(_ members: Members, _ victim: Int, _ isThere: () async -> 
     try await members.start(victim)
     while await !isThere() {
         guard ContinuousClock.now - begun < .seconds(300) else {
-            throw BenchmarkFailure(description: "member \(victim) of \(members.folder) does not catch up")
+            throw BenchmarkFailure(description: "member \(victim) of \(members.folder) did not catch up")
         }
         try await Task.sleep(for: .milliseconds(2))
     }

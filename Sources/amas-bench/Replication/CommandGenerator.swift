@@ -90,7 +90,7 @@ final class CommandGenerator: Sendable {
         let used = Report.processorSeconds - processor
         try await end()
         guard latencies.count >= clients else {
-            throw BenchmarkFailure(description: "only \(latencies.count) answers came")
+            throw BenchmarkFailure(description: "only \(latencies.count) responses arrived")
         }
         return Measurement(
             perSecond: Double(latencies.count) / elapsed, latencies: latencies.sorted(), generatorShare: used / elapsed)
@@ -118,7 +118,7 @@ final class CommandGenerator: Sendable {
             try await Task.sleep(for: .milliseconds(10))
             let now = state.withLock { $0.sent.count + $0.left }
             idle = now == waiting ? idle + 1 : 0
-            guard idle < 1000 else { throw BenchmarkFailure(description: "\(now) commands have no answer") }
+            guard idle < 1000 else { throw BenchmarkFailure(description: "\(now) commands got no response") }
             waiting = now
         }
         let refused = state.withLock { $0.refused }

@@ -7,9 +7,9 @@ struct ReplicationLoad: AsyncParsableCommand {
         commandName: "replication", abstract: "Measures how fast 512 B commands are committed on three members.")
     @OptionGroup var target: TargetOptions
     @OptionGroup var peer: EtcdOptions
-    @Option(help: "How many clients, one measurement each.") var clients: [Int] = [1, 64, 256]
-    @Option(help: "Seconds of each measurement.") var seconds: Int = 10
-    @Option(help: "How often each is measured; medians are printed.") var rounds: Int = 3
+    @Option(help: "Client counts, one measurement each.") var clients: [Int] = [1, 64, 256]
+    @Option(help: "Seconds per measurement.") var seconds: Int = 10
+    @Option(help: "Repetitions of each measurement; medians are printed.") var rounds: Int = 3
 
     func run() async throws {
         let generator = try await CommandGenerator(target.target)
@@ -34,7 +34,7 @@ struct ReplicationLoad: AsyncParsableCommand {
                 """
                 \(clients) clients: the generators used \(Int(ours.median(\.generatorShare) * 100)) % (ours) and \
                 \(Int(theirs.median(\.generatorShare) * 100)) % (h2load) of a core; \
-                the host took \(Int(stolen.percent)) % of the machine meanwhile
+                CPU steal \(Int(stolen.percent)) %
                 """)
         }
         await generator.stop()
@@ -45,8 +45,8 @@ struct ReplicationLoad: AsyncParsableCommand {
 struct TargetOptions: ParsableArguments {
     @Option(help: "The members' peer addresses in the order of their ids, separated by commas.") var members: String
     @Option(help: "The cluster's id.") var cluster: String
-    @Option(help: "The folder with the certificates of `amas certs`.") var certificates: String
-    @Option(help: "The id that the load's own certificate names.") var id: UInt64
+    @Option(help: "Directory with the certificates from `amas certs`.") var certificates: String
+    @Option(help: "Node id in the load generator's certificate.") var id: UInt64
 
     var target: CommandGenerator.Target {
         CommandGenerator.Target(

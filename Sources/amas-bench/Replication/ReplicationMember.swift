@@ -12,8 +12,8 @@ struct ReplicationMember: AsyncParsableCommand {
     @Option(help: "This member's id, from 1.") var id: UInt64
     @Option(help: "The members' peer addresses in the order of their ids, separated by commas.") var members: String
     @Option(help: "The cluster's id.") var cluster: String
-    @Option(help: "The folder with the certificates of `amas certs`.") var certificates: String
-    @Option(help: "Where the log is kept.") var data: String
+    @Option(help: "Directory with the certificates from `amas certs`.") var certificates: String
+    @Option(help: "Directory of the log.") var data: String
     @Flag(help: "Take no snapshot and keep the whole log.") var keepsLog = false
 
     func run() async throws {

@@ -8,7 +8,7 @@ struct Gateway: Sendable {
     var mayFail = false
 
     /// Asked as each of the gateways asks it: what it needs by itself is not what they add.
-    static func standIn(_ url: String) -> Gateway { Gateway(name: "the stand-in", url: url) }
+    static func standIn(_ url: String) -> Gateway { Gateway(name: "the simulator", url: url) }
 
     func load(_ prompt: RouterCase, key: String) -> HTTPLoad {
         HTTPLoad(

@@ -3,18 +3,18 @@ import ArgumentParser
 /// The same requests to the same providers through our gateway and, in turn with it, through two others.
 struct RouterLoad: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "router", abstract: "Measures what gateways add to the calls of AI providers.")
-    @Option(help: "The stand-in for the providers, up to the path of the OpenAI API.") var standIn: String
-    @Option(help: "Our node.") var ours: String
+        commandName: "router", abstract: "Measures the overhead of gateways on AI provider calls.")
+    @Option(help: "Base URL of the provider simulator's OpenAI API.") var standIn: String
+    @Option(help: "Base URL of the AMAS node.") var ours: String
     @Option(help: "TensorZero's gateway.") var tensorzero: String
-    @Option(help: "What it calls itself, with its version.") var tensorzeroName: String
+    @Option(help: "Its name and version, for the results.") var tensorzeroName: String
     @Option(help: "LiteLLM's proxy.") var litellm: String
-    @Option(help: "What it calls itself, with its version.") var litellmName: String
-    @Option(help: "The key that all of them take.") var key: String
-    @Option(help: "Where the requests may be written.") var folder: String
-    @Option(help: "Seconds of each measurement.") var seconds: Int = 10
-    @Option(help: "How often each is measured; medians are printed.") var rounds: Int = 3
-    @Option(help: "Requests over which our node's memory is watched.") var requests: Int = 200_000
+    @Option(help: "Its name and version, for the results.") var litellmName: String
+    @Option(help: "The API key for all gateways.") var key: String
+    @Option(help: "Directory for temporary request files.") var folder: String
+    @Option(help: "Seconds per measurement.") var seconds: Int = 10
+    @Option(help: "Repetitions of each measurement; medians are printed.") var rounds: Int = 3
+    @Option(help: "Requests between the two readings of node memory.") var requests: Int = 200_000
 
     /// Latency is measured with one client, throughput with many.
     private static let many = 64
@@ -75,7 +75,7 @@ struct RouterLoad: AsyncParsableCommand {
         Report.say(
             """
             \(prompt.rawValue), \(clients) \(clients == 1 ? "client" : "clients"): \(parts.joined(separator: ", ")); \
-            the host took \(Int(stolen.percent)) % of the machine meanwhile
+            CPU steal \(Int(stolen.percent)) %
             """)
         return measured
     }

@@ -108,7 +108,7 @@ final class SoakClients: Sendable {
         case .failed, .late: return answer.status == "failed" ? nil : answer.status
         case .cancelled:
             let reply = try await cluster.request(.post, node, "/api/v1/tasks/\(answer.task_id)/cancel")
-            return reply.status == 202 ? nil : "its cancellation was answered with \(reply.status)"
+            return reply.status == 202 ? nil : "its cancellation returned \(reply.status)"
         }
     }
 
@@ -134,9 +134,9 @@ final class SoakClients: Sendable {
     /// - Throws: if more than a few tasks did not end as they should: then the memory of the nodes says little.
     func checkEnds() throws {
         let (ended, odd, first) = state.withLock { ($0.ended, $0.odd, $0.firstOdd) }
-        if odd > 0 { Report.say("\(odd) of \(ended) tasks did not end as they should; the first: \(first)") }
+        if odd > 0 { Report.say("\(odd) of \(ended) tasks had an unexpected outcome; the first: \(first)") }
         guard odd * 100 <= ended * Self.toleratedOddities else {
-            throw BenchmarkFailure(description: "too many tasks did not end as they should")
+            throw BenchmarkFailure(description: "too many tasks had an unexpected outcome")
         }
     }
 }

@@ -8,7 +8,7 @@ import FoundationEssentials
 struct SoakLoad: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "soak", abstract: "Shows whether the memory of nodes grows with the tasks that they have run.")
-    @Option(help: "The folder of the cluster.") var data: String
+    @Option(help: "The cluster directory.") var data: String
     @Option(help: "How long tasks are submitted. The first half is for warming up.") var minutes: Int = 10
 
     private static let samplesPerMinute = 30
@@ -28,7 +28,7 @@ struct SoakLoad: AsyncParsableCommand {
         _ = try await cluster.leader()
         try await Self.compress(cluster)
         let clients = SoakClients(cluster)
-        Report.say("making \(Self.deadLetters) dead letters, each under an idempotency key: these are kept for long")
+        Report.say("creating \(Self.deadLetters) dead letters with idempotency keys to fill the retention limits")
         await clients.makeDeadLetters(Self.deadLetters)
         let stolen = StolenTime()
         let samples = try await clients.submit { try await watch(cluster, clients) }
@@ -36,7 +36,7 @@ struct SoakLoad: AsyncParsableCommand {
         let verdict = SoakVerdict(samples.suffix(samples.count / 2), of: cluster.names)
         try Report.output(verdict)
         for line in verdict.lines { Report.say(line) }
-        Report.say("the host took \(Int(stolen.percent)) % of the machine meanwhile")
+        Report.say("CPU steal \(Int(stolen.percent)) %")
         guard verdict.isFlat else { throw ExitCode(1) }
     }
 

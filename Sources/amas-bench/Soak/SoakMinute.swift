@@ -48,7 +48,7 @@ extension BenchedCluster {
     fileprivate func metrics(of node: EgressURL) async throws -> [String: Double] {
         let reply = try await request(.get, node, "/metrics")
         guard reply.status == 200 else {
-            throw BenchmarkFailure(description: "metrics were answered with \(reply.status)")
+            throw BenchmarkFailure(description: "/metrics returned \(reply.status)")
         }
         var values: [String: Double] = [:]
         for line in String(decoding: reply.body, as: UTF8.self).split(separator: "\n") where !line.hasPrefix("#") {

@@ -6,13 +6,13 @@ import Egress
 /// quorum has synced.
 struct SubmitLoad: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "submit", abstract: "Measures how fast tasks are accepted, beside puts to etcd.")
-    @Option(help: "The folder of the cluster.") var data: String
+        commandName: "submit", abstract: "Measures task submission, compared with etcd puts.")
+    @Option(help: "The cluster directory.") var data: String
     @OptionGroup var peer: EtcdOptions
-    @Option(help: "Where the requests may be written.") var folder: String
-    @Option(help: "How many clients, one measurement each.") var clients: [Int] = [1, 64]
-    @Option(help: "Seconds of each measurement.") var seconds: Int = 5
-    @Option(help: "How often each is measured; medians are printed.") var rounds: Int = 3
+    @Option(help: "Directory for temporary request files.") var folder: String
+    @Option(help: "Client counts, one measurement each.") var clients: [Int] = [1, 64]
+    @Option(help: "Seconds per measurement.") var seconds: Int = 5
+    @Option(help: "Repetitions of each measurement; medians are printed.") var rounds: Int = 3
 
     private static let settlingSeconds = 2
 
@@ -38,8 +38,8 @@ struct SubmitLoad: AsyncParsableCommand {
                 """
                 \(clients) \(clients == 1 ? "client" : "clients"): the generators used \
                 \(Int(ours.median(\.generatorShare) * 100)) % (wrk) and \
-                \(Int(theirs.median(\.generatorShare) * 100)) % (h2load) of a core; the host took \
-                \(Int(stolen.percent)) % of the machine meanwhile
+                \(Int(theirs.median(\.generatorShare) * 100)) % (h2load) of a core; CPU steal \
+                \(Int(stolen.percent)) %
                 """)
         }
     }

@@ -9,7 +9,7 @@ struct QueuePeer: Sendable {
         /// Before it answers.
         case always
 
-        var words: String { self == .never ? "which syncs nothing" : "which syncs everything" }
+        var words: String { self == .never ? "without fsync" : "with fsync" }
     }
 
     struct Measurement: Sendable {
@@ -35,7 +35,7 @@ struct QueuePeer: Sendable {
         let words = output.split(separator: "\n").last.map { $0.split(separator: " ") } ?? []
         let numbers = words.dropFirst().compactMap { Double($0) }
         guard words.first == "measured", numbers.count == 3 else {
-            throw BenchmarkFailure(description: "\(name) has measured nothing: \(output.suffix(400))")
+            throw BenchmarkFailure(description: "\(name) returned no result: \(output.suffix(400))")
         }
         return Measurement(perSecond: numbers[0], p50: numbers[1], p99: numbers[2])
     }

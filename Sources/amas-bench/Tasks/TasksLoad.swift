@@ -6,18 +6,18 @@ import Glibc
 struct TasksLoad: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tasks", abstract: "Measures tasks from their submission to their result.")
-    @Option(help: "One of our nodes.") var ours: String
+    @Option(help: "URL of an AMAS node.") var ours: String
     @Option(help: "Its API key.") var key: String
-    @Option(help: "The type of the task, which an agent with the tool `markers` takes.") var type: String
+    @Option(help: "A task type handled by an agent with the `markers` tool.") var type: String
     @Option(help: "Runs cluster/lib/queues.py.") var queues: String
     @Option(help: "Where Redis, Dramatiq and Celery run.") var queuesFolder: String
     @Option(help: "Dramatiq's version.") var dramatiq: String
     @Option(help: "Celery's version.") var celery: String
     @Option(help: "Redis' version.") var redis: String
-    @Option(help: "Where the requests may be written.") var folder: String
-    @Option(help: "Seconds of each measurement.") var seconds: Int = 10
-    @Option(help: "How often each is measured; medians are printed.") var rounds: Int = 3
-    @Option(help: "Tasks over which our node's memory is watched.") var requests: Int = 200_000
+    @Option(help: "Directory for temporary request files.") var folder: String
+    @Option(help: "Seconds per measurement.") var seconds: Int = 10
+    @Option(help: "Repetitions of each measurement; medians are printed.") var rounds: Int = 3
+    @Option(help: "Tasks between the two readings of node memory.") var requests: Int = 200_000
 
     private static let many = 64
     private static let settlingSeconds = 3
@@ -60,7 +60,7 @@ struct TasksLoad: AsyncParsableCommand {
                 """
                 \(clients) \(clients == 1 ? "client" : "clients"): AMAS \(Int(own.median(\.perSecond))) tasks/s, \
                 p50 \(Figure("", own.median(\.p50), "ms").ours) ms, p99 \(Figure("", own.median(\.p99), "ms").ours) ms; \
-                the host took \(Int(stolen.percent)) % of the machine meanwhile
+                CPU steal \(Int(stolen.percent)) %
                 """)
             for (peer, runs) in zip(peers, others) {
                 if clients == 1 {

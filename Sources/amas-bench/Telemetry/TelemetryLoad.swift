@@ -5,9 +5,9 @@ import Tracing
 /// What it costs a node to say what it does, on one core.
 struct TelemetryLoad: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "telemetry", abstract: "Measures what metrics and spans cost.")
-    @Option(help: "Seconds of each measurement.") var seconds: Int = 1
-    @Option(help: "How often each is measured; medians are printed.") var rounds: Int = 3
+        commandName: "telemetry", abstract: "Measures the CPU cost of metrics and spans.")
+    @Option(help: "Seconds per measurement.") var seconds: Int = 1
+    @Option(help: "Repetitions of each measurement; medians are printed.") var rounds: Int = 3
 
     func run() throws {
         let registry = MetricsRegistry()

@@ -68,23 +68,23 @@ extension Evidence {
         let told = Dictionary(grouping: acknowledgedWrites, by: \.key).values.map { Set($0.compactMap(\.task)) }
         let written = Dictionary(grouping: stored ?? [], by: \.title).values.map { Set($0.map(\.taskId)) }
         return Set(told + written).filter { $0.count > 1 }.map {
-            "one key made \($0.sorted().joined(separator: " and "))"
+            "one idempotency key created \($0.sorted().joined(separator: " and "))"
         }
             + (stored ?? []).filter { $0.endings > 1 || $0.results > 1 }
-            .map { "\($0.taskId) has \($0.results) results and \($0.endings) ends" }
+            .map { "\($0.taskId) has \($0.results) results and \($0.endings) terminal events" }
     }
 
     /// Work that began before its attempt did was done under an earlier assignment.
     fileprivate var unfencedResults: [String] {
         guard let stored, !clocksJumped else { return [] }
         return stored.filter { $0.headStartSeconds > Gate.headStartToleranceSeconds }
-            .map { "the result of \($0.taskId) was begun \($0.headStartSeconds.asMilliseconds) before its attempt" }
+            .map { "the result of \($0.taskId) was started \($0.headStartSeconds.asMilliseconds) before its attempt" }
     }
 
     /// A node that differs repairs itself, so the hashes at the end do not tell everything.
     fileprivate var hashMismatches: [String] {
         let atEnd = Set(hashes.values).count > 1 ? [hashes.map { "\($0) \($1)" }.sorted().joined(separator: ", ")] : []
-        return atEnd + logLines.filter { $0.contains("has another state") }
+        return atEnd + logLines.filter { $0.contains("has a different state hash") }
     }
 
     fileprivate var eventErrors: [String] {

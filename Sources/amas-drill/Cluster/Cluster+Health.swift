@@ -35,7 +35,7 @@ extension Cluster {
     /// Waits until all work is done and written, and every node stands at the same entry.
     /// - Returns: what each says then.
     func waitUntilIdle(within limit: Duration) async throws -> [ClusterView] {
-        try await value(of: "all tasks to end and reach PostgreSQL", within: limit) {
+        try await value(of: "all tasks to finish and reach PostgreSQL", within: limit) {
             let views = await views()
             return views.count(where: \.isIdle) == nodes.count && Set(views.map(\.indices.applied)).count == 1
                 ? views : nil

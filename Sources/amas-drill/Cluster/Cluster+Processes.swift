@@ -30,7 +30,7 @@ extension Cluster {
     }
 
     func waitForEnd(of nodes: [Node]) async throws {
-        try await wait(for: "the end of \(nodes)") { nodes.allSatisfy { process(of: $0) == nil } }
+        try await wait(for: "\(nodes) to exit") { nodes.allSatisfy { process(of: $0) == nil } }
     }
 
     /// Starts those that do not run, and waits until they answer. They are ready later.
@@ -44,7 +44,7 @@ extension Cluster {
     }
 
     func runningProcess(of node: Node) throws -> pid_t {
-        guard let process = process(of: node) else { throw DrillError.failed("\(node) does not run") }
+        guard let process = process(of: node) else { throw DrillError.failed("\(node) is not running") }
         return process
     }
 }

@@ -22,7 +22,7 @@ final class Cluster: Sendable {
         }
         guard let url = URLComponents(string: value("AMAS_URL")), let host = url.host, let port = url.port,
             let database = Database(url: value("AMAS_PG"))
-        else { throw DrillError.refused("there is no cluster in \(folder); start one with ./cluster/up") }
+        else { throw DrillError.refused("no cluster in \(folder); start one with ./cluster/up") }
         self.project = project
         self.folder = folder
         self.settings = settings

@@ -44,7 +44,7 @@ struct ClusterView: Decodable, Sendable {
     var summary: String {
         let members = members.map { "\($0.memberId) \($0.role) \($0.availability ?? "unknown")" }
         return """
-            \(node): \(unreadyReason ?? "ready"); \(leader ?? "nobody") leads in term \(term); applied \(indices.applied); \
+            \(node): \(unreadyReason ?? "ready"); \(leader ?? "no node") is leader in term \(term); applied \(indices.applied); \
             \(tasks); members \(members.joined(separator: ", "))
             """
     }

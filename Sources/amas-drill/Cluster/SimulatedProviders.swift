@@ -36,7 +36,7 @@ enum SimulatedProviders {
         for name in choice == .all ? [.primary, .fallback] : [choice] {
             let reply = try await control.request(
                 "PUT", "/control/\(name)", body: behaviour, timeoutSeconds: Limits.wait.components.seconds)
-            guard reply.status < 300 else { throw DrillError.failed("provider-sim refuses: \(reply.text)") }
+            guard reply.status < 300 else { throw DrillError.failed("provider-sim error: \(reply.text)") }
         }
     }
 

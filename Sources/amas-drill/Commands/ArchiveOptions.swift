@@ -2,7 +2,7 @@ import ArgumentParser
 import Foundation
 
 struct ArchiveOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Where reports are kept. (default: chaos/reports)", valueName: "folder"))
+    @Option(help: ArgumentHelp("Directory of the reports. (default: chaos/reports)", valueName: "directory"))
     var reports: String?
 
     func archive() throws -> ReportArchive {

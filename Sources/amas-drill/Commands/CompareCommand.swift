@@ -4,10 +4,10 @@ struct CompareCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "compare", abstract: "Compares two runs; exit code 1 if a verdict got worse.")
 
-    @Argument(help: "The folder of the earlier run. (default: the one before the last, of the same suite)")
+    @Argument(help: "Directory of the earlier run. (default: the previous run of the same suite)")
     var old: String?
 
-    @Argument(help: "The folder of the later run. (default: the last one)")
+    @Argument(help: "Directory of the later run. (default: the latest run)")
     var new: String?
 
     @OptionGroup var options: ArchiveOptions

@@ -2,9 +2,9 @@ import ArgumentParser
 
 struct DescribeCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "describe", abstract: "Checks a drill or suite, and says what it would do.")
+        commandName: "describe", abstract: "Validates a drill or suite and prints its steps.")
 
-    @Argument(help: "A file, or a name of `amas-drill list`.")
+    @Argument(help: "A file, or a name from `amas-drill list`.")
     var drill: String
 
     func run() throws { print(try Project.find().suite(drill).drills.flatMap(Self.blocks).text) }
@@ -15,7 +15,7 @@ struct DescribeCommand: ParsableCommand {
         let facts = """
             File: \(drill.file)
             Cluster: \(drill.nodes) nodes, at most \(radius) targeted at once; \
-            \(drill.facilities.isEmpty ? "may be a named one" : "in a sandbox only").
+            \(drill.facilities.isEmpty ? "also runs with --cluster" : "in a sandbox only").
             Workload: \(workload.rate) requests a second, \(workload.taskPercent) % tasks, \(workload.chatPercent) % chats; \
             timeout \(workload.timeoutSeconds) s, no retries.
             Checks: \((["all gates are zero"] + drill.checks.descriptions).joined(separator: "; ")).
@@ -24,7 +24,7 @@ struct DescribeCommand: ParsableCommand {
             """
         return [
             .heading(drill.name), .paragraph(drill.hypothesis), .paragraph(facts),
-            .table([["step", "lasts", "quiet", "expects", "what happens"]] + rows(of: drill.method, indent: "")),
+            .table([["step", "duration", "quiet", "expects", "description"]] + rows(of: drill.method, indent: "")),
         ]
     }
 

@@ -4,13 +4,13 @@ struct ListCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list", abstract: "Lists the suites and drills of chaos/.")
 
-    @Flag(help: "List the faults that drills are made of instead.")
+    @Flag(help: "List the available faults instead.")
     var faults = false
 
     func run() throws {
         if faults {
             let rows = FaultCatalogue.all.map { [$0.name, $0.takesTargets ? "yes" : "no", $0.summary] }
-            return print(Block.table([["fault", "targets", "what happens"]] + rows).text)
+            return print(Block.table([["fault", "targets", "description"]] + rows).text)
         }
         let project = try Project.find()
         let suites = try project.files(in: "suites").map(Suite.load).map { suite in

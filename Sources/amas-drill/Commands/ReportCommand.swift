@@ -5,10 +5,10 @@ struct ReportCommand: ParsableCommand {
 
     static let configuration = CommandConfiguration(commandName: "report", abstract: "Prints the report of a run.")
 
-    @Argument(help: "The folder of the run. (default: the last one)")
+    @Argument(help: "Directory of the run. (default: the latest run)")
     var folder: String?
 
-    @Option(help: "short is the text without the details of each drill.")
+    @Option(help: "Output format; short omits the details of each drill.")
     var format = Format.text
 
     @OptionGroup var options: ArchiveOptions

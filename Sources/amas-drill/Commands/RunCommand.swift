@@ -5,32 +5,32 @@ struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Runs a drill or suite, and reports on it.",
         discussion: """
-            Each drill gets a new cluster in namespaces of its own, which needs root. Ctrl-C rolls back.
+            Each drill runs on a new cluster in separate namespaces, which requires root. Ctrl-C rolls back.
             Exit codes: 0 passed, 1 failed or refused, 64 usage, 130 interrupted.
             """)
 
-    @Argument(help: "A file, or a name of `amas-drill list`.")
+    @Argument(help: "A file, or a name from `amas-drill list`.")
     var drill: String
 
-    @Option(help: "In place of the seed of each drill.")
+    @Option(help: "Overrides the seed of each drill.")
     var seed: UInt64?
 
-    @Option(help: ArgumentHelp("The program to drill. (default: the release build, else debug)", valueName: "file"))
+    @Option(help: ArgumentHelp("The amas binary to test. (default: the release build, else debug)", valueName: "file"))
     var amas: String?
 
-    @Option(help: ArgumentHelp("The same for provider-sim.", valueName: "file"))
+    @Option(help: ArgumentHelp("The provider-sim binary. (default: as for --amas)", valueName: "file"))
     var providerSim: String?
 
-    @Option(help: ArgumentHelp("Drill the running cluster of ./cluster/up in this folder.", valueName: "folder"))
+    @Option(help: ArgumentHelp("Test the running ./cluster/up cluster in this directory.", valueName: "directory"))
     var cluster: String?
 
-    @Option(help: ArgumentHelp("With --cluster: its id, to show that you mean it.", valueName: "id"))
+    @Option(help: ArgumentHelp("With --cluster: the cluster id, as confirmation.", valueName: "id"))
     var confirm: String?
 
-    @Option(help: ArgumentHelp("With --cluster: nodes that may be hit at once. (default: a minority)", valueName: "n"))
+    @Option(help: ArgumentHelp("With --cluster: maximum nodes affected at once. (default: a minority)", valueName: "n"))
     var maxNodes: Int?
 
-    @Option(help: ArgumentHelp("Serve amas_drill_* metrics on this port of loopback.", valueName: "port"))
+    @Option(help: ArgumentHelp("Serve amas_drill_* metrics on this loopback port.", valueName: "port"))
     var metricsPort: Int?
 
     @OptionGroup var options: ArchiveOptions
@@ -40,10 +40,10 @@ struct RunCommand: AsyncParsableCommand {
             throw ValidationError("--confirm and --max-nodes need --cluster.")
         }
         if cluster != nil, amas != nil || providerSim != nil {
-            throw ValidationError("--amas and --provider-sim do not go with --cluster.")
+            throw ValidationError("--amas and --provider-sim cannot be used with --cluster.")
         }
         if let metricsPort, !(1...65_535).contains(metricsPort) {
-            throw ValidationError("--metrics-port is from 1 to 65535.")
+            throw ValidationError("--metrics-port must be from 1 to 65535.")
         }
     }
 
@@ -69,7 +69,7 @@ struct RunCommand: AsyncParsableCommand {
             }
             let earlier = archive.run(before: folder).flatMap { try? ReportArchive.read($0) }
             print((report.summary + (earlier.map { Comparison(old: $0, new: report).blocks } ?? [])).text)
-            print("\nThe whole report: \(folder)/report.html")
+            print("\nFull report: \(folder)/report.html")
             let counts = Verdict.allCases.map { verdict in "\(report.drills.count { $0.verdict == verdict }) \(verdict)"
             }
             print("drills: " + counts.joined(separator: ", "))

@@ -24,7 +24,7 @@ struct Checks: Sendable {
         }
         let (ratio, window) = (report.availability.byRequest, report.longestWindowSeconds)
         return [
-            availabilityPercent.flatMap { ratio * 100 < $0 ? "availability: \(ratio.asPercent), wanted \($0) %" : nil },
+            availabilityPercent.flatMap { ratio * 100 < $0 ? "availability: \(ratio.asPercent), target \($0) %" : nil },
             excess("failed requests", report.availability.failed, over: failedRequests),
             excess("failed tasks", report.failedTasks, over: failedTasks),
             windowMilliseconds.flatMap {

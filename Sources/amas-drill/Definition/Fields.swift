@@ -30,10 +30,10 @@ final class Fields {
     }
 
     private func read<Value>(_ body: (Fields) throws -> Value) throws -> Value {
-        guard node.mapping != nil else { throw problem("expected keys with values") }
+        guard node.mapping != nil else { throw problem("expected a mapping") }
         let value = try body(self)
         if let key = keys.first(where: { !known.contains($0) }) {
-            throw problem("unknown key \(key); known here: \(known.sorted().joined(separator: ", "))", at: key)
+            throw problem("unknown key \(key); valid keys: \(known.sorted().joined(separator: ", "))", at: key)
         }
         return value
     }
@@ -81,7 +81,7 @@ final class Fields {
     /// A mapping that another program will check, as JSON.
     func json(_ key: String) throws -> String {
         guard let object = value(key)?.any as? [String: Any], JSONSerialization.isValidJSONObject(object) else {
-            throw problem("\(key) must have keys with values", at: key)
+            throw problem("\(key) must be a mapping", at: key)
         }
         return String(decoding: try JSONSerialization.data(withJSONObject: object), as: UTF8.self)
     }

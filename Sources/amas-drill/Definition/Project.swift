@@ -31,7 +31,7 @@ struct Project: Sendable {
     func suite(_ name: String) throws -> Suite {
         let candidates = ["\(root)/chaos/suites/\(name).yaml", "\(root)/chaos/drills/\(name).yaml", name]
         guard let file = candidates.first(where: FileManager.default.fileExists) else {
-            throw DrillError.refused("there is no drill, suite or file \(name); see amas-drill list")
+            throw DrillError.refused("no drill, suite or file named \(name); see amas-drill list")
         }
         return try Suite.load(file)
     }
@@ -49,7 +49,7 @@ struct Project: Sendable {
         let candidates = given.map { [$0] } ?? ["release", "debug"].map { "\(root)/.build/\($0)/\(product)" }
         guard let path = candidates.first(where: FileManager.default.isExecutableFile) else {
             throw DrillError.refused(
-                "\(given ?? product) is not there; run: swift build -c release --product \(product)")
+                "\(given ?? product) was not found; run: swift build -c release --product \(product)")
         }
         return URL(fileURLWithPath: path).path
     }

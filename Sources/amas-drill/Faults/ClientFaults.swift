@@ -17,7 +17,7 @@ struct Overload: Fault {
 
 struct ReconnectStorm: Fault {
     static let name = "reconnect_storm"
-    static let summary = "so many `clients` open a WebSocket, subscribe and leave, all at once and every second"
+    static let summary = "`clients` clients open a WebSocket, subscribe and leave, all at once and every second"
     static let takesTargets = false
     let clients: Int
 
@@ -34,8 +34,8 @@ struct ReconnectStorm: Fault {
                 }
                 try? await Task.sleep(until: next)
             }
-            guard served > 0 else { throw DrillError.failed("no subscription of the storm was answered") }
-            injection.journal.note("\(served) subscriptions were answered")
+            guard served > 0 else { throw DrillError.failed("no subscription of the reconnect storm was acknowledged") }
+            injection.journal.note("\(served) subscriptions were acknowledged")
         }
     }
 
@@ -51,7 +51,7 @@ struct ReconnectStorm: Fault {
 
 struct SlowConsumers: Fault {
     static let name = "slow_consumers"
-    static let summary = "so many `clients` of each target subscribe to all tasks and read nothing, until one is closed"
+    static let summary = "`clients` clients per target subscribe to all tasks and read nothing, until one is closed"
     private static let receiveBufferBytes = 4_096
     let clients: Int
 

@@ -2,7 +2,7 @@ struct CollectorDown: Fault {
     enum Manner: String, CaseIterable { case refuses, hangs }
 
     static let name = "collector_down"
-    static let summary = "the receiver of spans is gone until the nodes have dropped some; manner: refuses or hangs"
+    static let summary = "the trace collector is down until the nodes drop spans; manner: refuses or hangs"
     static let takesTargets = false
     let needs: Set<Facility> = [.collector]
     let manner: Manner

@@ -15,7 +15,7 @@ struct PowerLoss: Fault {
 
 struct DiskFull: Fault {
     static let name = "disk_full"
-    static let summary = "a restart on a disk without room for the next log segment; the alarm must be raised"
+    static let summary = "a restart on a disk without space for the next log segment; the alarm must be raised"
     let needs: Set<Facility> = [.disks]
 
     init(_ fields: Fields) {}
@@ -28,7 +28,7 @@ struct DiskFull: Fault {
             try await cluster.script("disk", "\(node)", "fill")
         }
         try await cluster.start(injection.targets)
-        try await wait(for: "the alarm of a full disk") {
+        try await wait(for: "the disk-full alarm") {
             let full = await cluster.views().flatMap(\.alarms).filter { $0.alarm == "log_disk" }.map(\.member)
             return injection.targets.allSatisfy { full.contains("\($0)") }
         }
@@ -49,7 +49,7 @@ struct SlowSync: Fault {
 
 struct SyncError: Fault {
     static let name = "sync_error"
-    static let summary = "one fdatasync of the log fails with EIO; the node must end, not try again"
+    static let summary = "one fdatasync of the log fails with EIO; the node must exit, not retry"
 
     init(_ fields: Fields) {}
 

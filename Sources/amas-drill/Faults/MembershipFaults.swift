@@ -2,7 +2,7 @@ import Foundation
 
 struct TransferLeadership: Fault {
     static let name = "transfer_leadership"
-    static let summary = "the leader is asked to hand over"
+    static let summary = "the leader transfers leadership"
     static let takesTargets = false
     let needs: Set<Facility> = []
 
@@ -15,7 +15,7 @@ struct TransferLeadership: Fault {
 
 struct ReplaceMember: Fault {
     static let name = "replace_member"
-    static let summary = "a new node takes the place of the target, for good"
+    static let summary = "a new node permanently replaces the target"
 
     init(_ fields: Fields) {}
 
@@ -38,7 +38,7 @@ struct ReplaceMember: Fault {
 
 struct Wipe: Fault {
     static let name = "wipe"
-    static let summary = "SIGKILL, and the data folder is gone; the rollback lets the member in with a new one"
+    static let summary = "SIGKILL, and the data directory is deleted; the rollback readmits the member with a new one"
 
     init(_ fields: Fields) {}
 
@@ -54,14 +54,14 @@ struct Wipe: Fault {
     private static func readmit(_ node: Node, to cluster: Cluster) async throws {
         let output = try await cluster.amas("init", "--config", cluster.folder(of: node) + "/amas.yaml")
         guard let incarnation = output.firstMatch(of: /(?m)^incarnation (\S+)/).map({ String($0.1) }) else {
-            throw DrillError.failed("amas init names no incarnation: \(output)")
+            throw DrillError.failed("amas init printed no incarnation: \(output)")
         }
         async let vote = cluster.amas(
             "cluster", "replace", "\(node.number)", "--incarnation", incarnation,
             "--timeout", "\(Limits.wait.components.seconds)")
         try await wait(for: "the cluster to expect \(node)") {
             await cluster.views().flatMap(\.members).contains {
-                $0.waitsFor?.hasPrefix("\(node) is not reached") == true
+                $0.waitsFor?.hasPrefix("\(node) is unreachable") == true
             }
         }
         try await cluster.start([node])

@@ -22,12 +22,12 @@ struct PoisonTask: Fault {
         guard reply.status == 201 else { throw DrillError.failed("the poison task was refused: \(reply.text)") }
         let path = "/api/v1/tasks/\(try JSON.decode(TaskView.self, from: Data(reply.body)).taskId)?consistency=strong"
         for deaths in 0...Self.mostDeaths {
-            let task = try await value(of: "the poison task to run or end") {
+            let task = try await value(of: "the poison task to run or finish") {
                 await cluster.balancer.get(path, as: TaskView.self)
                     .flatMap { ["pending", "assigned"].contains($0.status) ? nil : $0 }
             }
             if task.errorDetails?.reason == "poison" {
-                return injection.journal.note("quarantined after \(deaths) deaths")
+                return injection.journal.note("quarantined after \(deaths) node failures")
             }
             guard task.status == "executing" else { throw DrillError.failed("the poison task is \(task.status)") }
             let victims = cluster.nodes.filter { "\($0)" == task.executionMetadata?.node }
@@ -37,6 +37,6 @@ struct PoisonTask: Fault {
             try await cluster.start(victims)
             try await cluster.waitUntilHealthy(within: Limits.wait)
         }
-        throw DrillError.failed("the poison task has ended more than \(Self.mostDeaths) nodes")
+        throw DrillError.failed("the poison task killed more than \(Self.mostDeaths) nodes")
     }
 }

@@ -2,7 +2,7 @@ struct PostgresDown: Fault {
     enum Mode: String, CaseIterable { case crash, stop }
 
     static let name = "postgres_down"
-    static let summary = "PostgreSQL ends, and the rollback starts it; mode: crash (default) or stop"
+    static let summary = "PostgreSQL stops, and the rollback starts it; mode: crash (default) or stop"
     static let takesTargets = false
     let mode: Mode
 
@@ -16,7 +16,7 @@ struct PostgresDown: Fault {
 
 struct PostgresSlow: Fault {
     static let name = "postgres_slow"
-    static let summary = "PostgreSQL answers over a bad link; parameters as for impair"
+    static let summary = "PostgreSQL responds over an impaired link; parameters as for impair"
     static let takesTargets = false
     let impairment: Impairment
 

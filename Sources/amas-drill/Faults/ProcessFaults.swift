@@ -48,11 +48,11 @@ struct Upgrade: Fault {
         }
         try await injection.stopTargets(with: SIGTERM)
         try await cluster.start(injection.targets, settings: settings)
-        let version = try await value(of: "the newest machine version that all members know") {
+        let version = try await value(of: "the highest state machine version that all members support") {
             let view = try await cluster.waitUntilHealthy(within: Limits.wait)
             return view.members.compactMap(\.machineVersionMax).min() == view.machineVersion ? view.machineVersion : nil
         }
-        injection.journal.note("machine version \(version) is in force")
+        injection.journal.note("state machine version \(version) is active")
     }
 }
 
@@ -90,7 +90,7 @@ struct Deadlock: Fault {
 
     static let name = "deadlock"
     static let summary =
-        "one thread stands still until its node has said so and leads no more; thread: raft, apply or log"
+        "one thread hangs until its node reports it and is no longer leader; thread: raft, apply or log"
     let thread: Thread
 
     init(_ fields: Fields) throws { thread = try fields.choice("thread") }
@@ -104,7 +104,7 @@ struct Deadlock: Fault {
                 (try? await injection.cluster.endpoint(of: node).request("GET", probe))?.status == 503
             }
             injection.journal.note("\(probe) of \(node) fails")
-            try await wait(for: "another leader than \(node)") { try await injection.cluster.leader() != node }
+            try await wait(for: "a leader other than \(node)") { try await injection.cluster.leader() != node }
         }
     }
 }

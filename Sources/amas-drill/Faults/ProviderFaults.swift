@@ -16,7 +16,7 @@ struct ProviderFault: Fault {
         let before = try await SimulatedProviders.calls(of: provider)
         try await SimulatedProviders.set(provider, to: behaviour)
         // An earlier step may have opened its breaker, and a provider that nobody calls shows nothing.
-        try await wait(for: "a call of the provider") { try await SimulatedProviders.calls(of: provider) > before }
+        try await wait(for: "a call to the provider") { try await SimulatedProviders.calls(of: provider) > before }
     }
 }
 

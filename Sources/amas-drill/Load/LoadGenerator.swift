@@ -51,7 +51,7 @@ final class LoadGenerator: Sendable {
                     self.inFlight.subtract(1, ordering: .relaxed)
                 }
             }
-            throw DrillError.failed("the load ended after \(Limits.requests) requests; lower the rate")
+            throw DrillError.failed("the load stopped after \(Limits.requests) requests; lower the rate")
         }
     }
 

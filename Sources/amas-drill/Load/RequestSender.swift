@@ -54,7 +54,7 @@ struct RequestSender: Sendable {
         // Generation and index; no drill changes the generation.
         operation.index = reply.headers["x-amas-index"]?.split(separator: ".").last.flatMap { UInt64($0) }
         guard let task = try? JSON.decode(TaskView.self, from: Data(reply.body)) else {
-            operation.failure = "malformed answer"
+            operation.failure = "malformed response"
             return
         }
         (operation.task, operation.taskStatus) = (task.taskId, task.status)

@@ -13,7 +13,7 @@ struct ReportArchive: Sendable {
     /// - Throws: `DrillError.refused` if there is none.
     func lastRun() throws -> String {
         guard let last = runs.last else {
-            throw DrillError.refused("no report in \(path); make one with amas-drill run")
+            throw DrillError.refused("no report in \(path); create one with amas-drill run")
         }
         return last
     }
@@ -32,7 +32,7 @@ struct ReportArchive: Sendable {
     /// - Throws: `DrillError.refused` if the folder holds no report that this version can read.
     static func read(_ run: String) throws -> RunReport {
         guard let report = try? JSON.read(RunReport.self, from: run + "/run.json") else {
-            throw DrillError.refused("\(run) holds no readable run.json")
+            throw DrillError.refused("\(run) has no readable run.json")
         }
         return report
     }

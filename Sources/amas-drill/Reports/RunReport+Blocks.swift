@@ -29,7 +29,7 @@ extension RunReport {
         let figures = """
             Availability: \(availability.byRequest.asPercent) of \(availability.requests) requests, \
             \(availability.byTime.asPercent) of the time.
-            Budget spent: \(availability.badSeconds) s, \(availability.budgetSpent.asPercent) of a month's.
+            Error budget spent: \(availability.badSeconds) s, \(availability.budgetSpent.asPercent) of the monthly budget.
             Latency: p50 \(latency.p50.asMilliseconds), p99 \(latency.p99.asMilliseconds), max \(latency.max.asMilliseconds).
             Tasks: \(drill.acknowledgedTasks) acknowledged, \(drill.failedTasks) failed. Elections: \(drill.elections). \
             Seed: \(drill.seed).
@@ -68,7 +68,7 @@ extension RunReport {
                     + "and one kind has \(month.fewestSamples).")
         }
         if !month.unmeasured.isEmpty {
-            lines.append("Not drilled, so not in it: \(month.unmeasured.joined(separator: ", ")).")
+            lines.append("Not tested, and so not included: \(month.unmeasured.joined(separator: ", ")).")
         }
         return [.paragraph(lines.joined(separator: "\n"))]
     }

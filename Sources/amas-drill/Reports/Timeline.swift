@@ -20,7 +20,7 @@ struct Timeline {
             }
             return "faults    \(faults.joined())\nrequests  \(requests.joined())\n"
         }
-        return lines.joined() + "(a second each: # fault, X failures, ~ slower than \(Self.slowSeconds.asMilliseconds))"
+        return lines.joined() + "(per second: # fault, X failures, ~ slower than \(Self.slowSeconds.asMilliseconds))"
     }
 
     /// The plot within the picture, in its units.
@@ -46,7 +46,7 @@ struct Timeline {
         return """
             <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 1000 210" font-size="11" role="img">
             \((bands + bars + scale + times).joined(separator: "\n"))
-            <text x="\(Self.left)" y="205">The slowest request of each second; red with failures. Yellow: a fault lasts.</text>
+            <text x="\(Self.left)" y="205">The slowest request of each second; red with failures. Yellow: a fault is active.</text>
             </svg>
             """
     }

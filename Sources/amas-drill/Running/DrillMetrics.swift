@@ -16,7 +16,7 @@ final class DrillMetrics: Sendable {
             "amas_drill_active", help: "1 while the drill runs.", labels: [.known("drill", drills)])
         // Without known values: a drill that has not begun has no availability, rather than one of 0.
         availability = registry.gauges(
-            "amas_drill_availability_ratio", help: "The share of the drill's requests that have succeeded so far.",
+            "amas_drill_availability_ratio", help: "Fraction of the drill's requests that have succeeded so far.",
             unit: .ratio, labels: ["drill"])
     }
 

@@ -61,9 +61,9 @@ struct DrillRunner: Sendable {
         }
         evidence.events = subscriber.seen
         if subscriber.seen.lastReset != nil {
-            journal.note("the subscriber was told of a gap: events before it may be missing")
+            journal.note("the subscriber was notified of a gap: earlier events may be missing")
         }
-        if drill.facilities.contains(.clocks) { journal.note("clocks jumped, so unfenced results cannot be told") }
+        if drill.facilities.contains(.clocks) { journal.note("clocks jumped, so unfenced results cannot be detected") }
         await journal.attempt { try Self.requireSubstance(of: operations, evidence.stored ?? []) }
         return evidence
     }
@@ -71,10 +71,10 @@ struct DrillRunner: Sendable {
     /// Gates that had nothing to judge have not been passed.
     private static func requireSubstance(of operations: [Operation], _ stored: [StoredTask]) throws {
         if operations.contains(where: { $0.kind == .read && $0.status == 200 && $0.index == nil }) {
-            throw DrillError.failed("a read came without X-Amas-Index, so stale ones cannot be told")
+            throw DrillError.failed("a response had no X-Amas-Index, so stale reads cannot be detected")
         }
         if operations.contains(where: { $0.kind == .submit }), !stored.contains(where: { $0.status == "completed" }) {
-            throw DrillError.failed("not one task was completed")
+            throw DrillError.failed("no task completed")
         }
     }
 

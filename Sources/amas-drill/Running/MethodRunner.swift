@@ -62,7 +62,7 @@ struct MethodRunner {
         if outer.allSatisfy(\.targets.isEmpty) {
             let view = try await cluster.waitUntilHealthy(within: drill.recoveryLimit)
             span.recoverySeconds = clock.now - span.rolledBack
-            journal.add(.recovered, "\(view.leader ?? "nobody") leads in term \(view.term)")
+            journal.add(.recovered, "\(view.leader ?? "no node") is leader in term \(view.term)")
             try await waitForProgress("after \(step.label)")
         }
         try await clock.sleep(until: span.rolledBack + step.quietSeconds)

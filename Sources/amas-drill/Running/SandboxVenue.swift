@@ -11,7 +11,7 @@ struct SandboxVenue: Venue {
     /// - Throws: `DrillError.refused` without root or without the programs.
     init(for suite: Suite, project: Project, amas: String?, providerSim: String?) async throws {
         guard geteuid() == 0 else {
-            throw DrillError.refused("a sandbox needs root; without it, drill a cluster of ./cluster/up with --cluster")
+            throw DrillError.refused("a sandbox requires root; otherwise test a ./cluster/up cluster with --cluster")
         }
         self.project = project
         self.amas = try project.program("amas", given: amas)
@@ -43,7 +43,7 @@ struct SandboxVenue: Venue {
         }.value
         try Task.checkCancellation()
         guard code == 0 else {
-            throw DrillError.failed("the sandbox ended without a report; see above, and the logs in \(folder.path)")
+            throw DrillError.failed("the sandbox exited without a report; see above, and the logs in \(folder.path)")
         }
     }
 

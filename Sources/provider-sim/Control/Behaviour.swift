@@ -78,14 +78,14 @@ struct Fault: Sendable {
             names: ["kind", "status", "retry_after", "body", "share", "first", "skip", "after_chunks"])
         let kinds = Kind.allCases.map(\.rawValue).joined(separator: ", ")
         guard let kind = try members.string("kind").flatMap(Kind.init) else {
-            throw ControlError("kind is one of \(kinds)")
+            throw ControlError("kind must be one of \(kinds)")
         }
         self.kind = kind
         status = try members.integer("status", in: 400...599) ?? status
         if let text = try members.string("retry_after") { retryAfter = try RetryAfter(text) }
         if let name = try members.string("body") {
             guard let meaning = Meaning(rawValue: name), Meaning.named.contains(meaning) else {
-                throw ControlError("body is one of \(Meaning.named.map(\.rawValue).joined(separator: ", "))")
+                throw ControlError("body must be one of \(Meaning.named.map(\.rawValue).joined(separator: ", "))")
             }
             self.meaning = meaning
         }

@@ -15,7 +15,7 @@ struct ControlMembers {
     init(_ json: JSON, names: Set<String>) throws(ControlError) {
         guard case .object(let members) = json else { throw ControlError("an object is expected") }
         if let unknown = members.first(where: { !names.contains($0.name) }) {
-            throw ControlError("\(unknown.name) is none of \(names.sorted().joined(separator: ", "))")
+            throw ControlError("\(unknown.name) is not one of \(names.sorted().joined(separator: ", "))")
         }
         object = json
     }
@@ -23,14 +23,14 @@ struct ControlMembers {
     func integer(_ name: String, in range: ClosedRange<Int>) throws(ControlError) -> Int? {
         guard let value = object[name] else { return nil }
         guard let number = value.integer, range.contains(number) else {
-            throw ControlError("\(name) is a whole number from \(range.lowerBound) to \(range.upperBound)")
+            throw ControlError("\(name) must be an integer from \(range.lowerBound) to \(range.upperBound)")
         }
         return number
     }
 
     func string(_ name: String) throws(ControlError) -> String? {
         guard let value = object[name] else { return nil }
-        guard let text = value.string else { throw ControlError("\(name) is a string") }
+        guard let text = value.string else { throw ControlError("\(name) must be a string") }
         return text
     }
 
@@ -38,7 +38,7 @@ struct ControlMembers {
     func list(_ name: String, atMost limit: Int) throws(ControlError) -> [JSON] {
         guard let value = object[name] else { return [] }
         guard let values = value.array, values.count <= limit else {
-            throw ControlError("\(name) is a list of at most \(limit)")
+            throw ControlError("\(name) must be a list of at most \(limit)")
         }
         return values
     }
@@ -49,7 +49,7 @@ struct ControlMembers {
         case nil: return nil
         case .integer(let number)? where 0...1 ~= number: return Double(number)
         case .number(let number)? where 0...1 ~= number: return number
-        case _?: throw ControlError("\(name) is a number from 0 to 1")
+        case _?: throw ControlError("\(name) must be a number from 0 to 1")
         }
     }
 }

@@ -16,10 +16,10 @@ struct ControlRoutes {
             case (.GET, 1): return Answer(try provider(parts[0]).summary)
             case (.GET, 2) where parts[1] == "calls": return Answer(try provider(parts[0]).calls)
             case (.GET, 2) where parts[1] == "last":
-                guard let last = try provider(parts[0]).last else { throw ControlError("nothing has been asked yet") }
+                guard let last = try provider(parts[0]).last else { throw ControlError("no request received yet") }
                 return Answer(last.description)
             case (.PUT, 1):
-                guard let json = JSONReader.read(request.body) else { throw ControlError("the body is no JSON") }
+                guard let json = JSONReader.read(request.body) else { throw ControlError("the body is not JSON") }
                 let behaviour = try Behaviour(json)
                 if parts[0] == "*" { providers.behave(behaviour) } else { try provider(parts[0]).behave(behaviour) }
                 return Answer("{}")

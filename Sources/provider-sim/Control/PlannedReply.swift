@@ -9,7 +9,7 @@ struct PlannedReply: Sendable {
         let members = try ControlMembers(json, names: ["text", "tool", "arguments"])
         let text = try members.string("text")
         tool = try members.string("tool")
-        guard (text == nil) != (tool == nil) else { throw ControlError("a reply has either a text or a tool") }
+        guard (text == nil) != (tool == nil) else { throw ControlError("a reply must have either a text or a tool") }
         self.text = text ?? json["arguments"]?.text ?? "{}"
     }
 }

@@ -30,7 +30,7 @@ struct RetryAfter: Sendable {
         let isWhole = number != nil || form != nil && parts.count == 1
         guard isWhole, 0...Double(Limits.milliseconds) ~= seconds else {
             let forms = Form.allCases.dropFirst().map(\.rawValue).joined(separator: ", ")
-            throw ControlError("retry_after is a string: seconds, or one of \(forms), alone or followed by :number")
+            throw ControlError("retry_after must be a string: seconds or one of \(forms), alone or followed by :number")
         }
     }
 

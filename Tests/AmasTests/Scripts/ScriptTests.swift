@@ -121,7 +121,7 @@ struct ScriptTests {
 
         let start = try BinaryProcess(
             ["\(Self.project)/cluster/start", "node1", "--data", folder.path], executable: "/bin/bash")
-        #expect(await TestNodes.eventually { start.error.contains("node1 is ending") })
+        #expect(await TestNodes.eventually { start.error.contains("node1 is shutting down") })
         #expect(pid() == old.pid, "nothing is started beside it")
         old.signal(SIGTERM)
         _ = await old.wait()

@@ -12,7 +12,7 @@ extension Injection {
     /// Drops the packets of these links without a word to the sender.
     /// - Parameter end: undoes it, if not the injection's own rollback.
     func cut(_ links: Set<Link>, until end: Rollback? = nil) async throws {
-        guard !links.isEmpty else { throw DrillError.failed("with these nodes there is no link to cut") }
+        guard !links.isEmpty else { throw DrillError.failed("the selected nodes have no link to cut") }
         try await addRules(selectors(of: links).map { "\($0) blackhole" }, until: end ?? rollback)
     }
 
@@ -20,7 +20,7 @@ extension Injection {
     func impair(_ selectors: [String], by impairment: Impairment) async throws {
         let device = "impair\(number)"
         let emulator = try LinkEmulator(device: device, queue: PacketQueue(impairment, seed: seed))
-        rollback.add { journal.note("the impaired links were given \(emulator.stop()) packets") }
+        rollback.add { journal.note("the impaired links received \(emulator.stop()) packets") }
         try await ip(["link set \(device) up", "route add default dev \(device) table \(table)"])
         try await addRules(selectors.map { "\($0) table \(table)" }, until: rollback)
         try await wait(for: "a packet on the impaired links") { emulator.packets > 0 }

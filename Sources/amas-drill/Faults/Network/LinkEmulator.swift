@@ -17,7 +17,7 @@ final class LinkEmulator: Sendable {
         guard device >= 0 else { throw DrillError.failed("no TUN device: \(String(cString: strerror(errno)))") }
         guard DedicatedThread.start(name, { self.forward(device, queue) }) else {
             close(device)
-            throw DrillError.failed("the system has no thread left")
+            throw DrillError.failed("cannot create a thread")
         }
     }
 

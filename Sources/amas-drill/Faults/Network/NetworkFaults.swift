@@ -1,6 +1,6 @@
 struct Partition: Fault {
     static let name = "partition"
-    static let summary = "packets between nodes vanish; shape: isolate (default), inbound, outbound or partial"
+    static let summary = "packets between nodes are dropped; shape: isolate (default), inbound, outbound or partial"
     let shape: Link.Shape
 
     init(_ fields: Fields) throws { shape = try fields.choice("shape", default: .isolate) }
@@ -48,7 +48,7 @@ struct Flap: Fault {
 
 struct Impair: Fault {
     static let name = "impair"
-    static let summary = "bad links to all other nodes; delay_ms, jitter_ms, loss_percent, duplicate_percent"
+    static let summary = "impaired links to all other nodes; delay_ms, jitter_ms, loss_percent, duplicate_percent"
     let impairment: Impairment
 
     init(_ fields: Fields) throws { impairment = try Impairment(fields) }

@@ -15,7 +15,7 @@ extension Impairment {
         jitterMilliseconds = try fields.number("jitter_ms", 0...delayMilliseconds, default: 0)
         lossPercent = try fields.number("loss_percent", 0...100, default: 0)
         duplicatePercent = try fields.number("duplicate_percent", 0...100, default: 0)
-        guard self != Impairment() else { throw fields.problem("give delay_ms, loss_percent or duplicate_percent") }
+        guard self != Impairment() else { throw fields.problem("set delay_ms, loss_percent or duplicate_percent") }
     }
 }
 
