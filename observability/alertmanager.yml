@@ -1,4 +1,4 @@
-# Put your pager and your ticket system in the place of the two webhooks.
+# Replace the two webhooks with your pager and your ticket system.
 route:
   receiver: ticket
   group_by: [job, alertname]
@@ -16,7 +16,7 @@ receivers:
   - name: ticket
     webhook_configs: [{url: "http://127.0.0.1:5001/ticket"}]
 
-# One cause, one message.
+# An alert for a cause suppresses the alerts for its symptoms.
 inhibit_rules:
   - source_matchers: ['alertname =~ "AmasDown|AmasNoLeader"']
     target_matchers: ['alertname =~ "Amas(MemberDown|FailureToleranceZero|ProposalsFailing|OutboxStuck|TaskBacklog|.*BudgetBurn.*)"']

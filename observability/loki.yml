@@ -1,4 +1,4 @@
-# One Loki with a local disk, which keeps logs for 30 days. It asks nobody for a credential: keep it on a private network.
+# Single Loki instance with local storage and 30-day retention. It has no authentication: keep it on a private network.
 auth_enabled: false
 server: {http_listen_port: 3100}
 common:

@@ -1,4 +1,4 @@
-# Takes the nodes' spans (traces.collector: http://HOST:4318) and passes them on to Jaeger. The nodes have sampled already.
+# Receives the nodes' spans (traces.collector: http://HOST:4318) and exports them to Jaeger. The nodes do the sampling.
 receivers:
   otlp:
     protocols:

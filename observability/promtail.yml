@@ -1,4 +1,4 @@
-# Sends the nodes' JSON lines to Loki. Ids stay in the line: as labels they would make a stream of each request.
+# Sends the nodes' JSON lines to Loki. Ids stay in the line: as labels they would create one stream per request.
 server: {http_listen_port: 9080, grpc_listen_port: 0}
 positions: {filename: /var/lib/promtail/positions.yml}
 clients:

@@ -62,7 +62,7 @@ class Cluster(contextlib.ExitStack):
         providers = [{"id": name, "base_url": f"{base}/{name}/v1", "api_key_env": "STAND_IN_KEY"} for name in ["openai", "mistral"]]
         settings = {"AMAS_PROVIDERS": json.dumps(providers), "STAND_IN_KEY": "sk-stand-in", "SCRAPE_INTERVAL": "2s",
                     "AMAS_TRACES_COLLECTOR": f"http://127.0.0.1:{receiver_port}"}
-        print(f"▸ starting a cluster ({build}; built first, if it is not) with Prometheus and Alertmanager", file=sys.stderr)
+        print(f"▸ starting a cluster ({build} build, compiled first if needed) with Prometheus and Alertmanager", file=sys.stderr)
         self.callback(self.script, "down", "--purge")
         flags = ["--debug"] if build == "debug" else []
         self.script("up", "--observe", "--no-demo", "--port", str(port), *flags, env=os.environ | settings)

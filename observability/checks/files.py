@@ -34,13 +34,13 @@ def check_alerts():
     boards = {"/d/" + board["uid"] for board in dashboards()}
     linked = {name for name, rule in rules.items()
               if rule["annotations"]["runbook"].endswith("#" + name.lower()) and rule["annotations"]["dashboard"] in boards}
-    verify(f"each of {len(rules)} alerts has a runbook, a dashboard and its cases",
+    verify(f"each of {len(rules)} alerts has a runbook, a dashboard and test cases",
            (rules.keys() ^ runbooks) | (rules.keys() ^ cases.keys()) | (rules.keys() ^ linked))
     tests = [unit_test(rules[name], case, fires) for name, case in cases.items() for fires in [False, True]]
     with tempfile.NamedTemporaryFile("w") as file:
         yaml.safe_dump({"rule_files": RULES, "evaluation_interval": "1m", "tests": tests}, file)
         run("promtool", "test", "rules", file.name)
-    verify(f"{len(tests)} unit tests: each alert fires in one, and never in another")
+    verify(f"{len(tests)} unit tests: each alert fires in one test and stays inactive in another")
 
 
 def loose_ends():
@@ -61,6 +61,6 @@ run("amtool", "check-config", FOLDER / "alertmanager.yml")
 verify("promtool and amtool accept the configurations and rules")
 check_alerts()
 verify("each runbook names a drill, a rehearsal or a test that exists", unrehearsed())
-verify(f"{len(FILES)} dashboards are as grafana/dashboards.py writes them",
+verify(f"{len(FILES)} dashboards match the output of grafana/dashboards.py",
        (path.name for path, text in FILES.items() if path.read_text() != text))
-verify("the files of Grafana, the collector, Loki and promtail fit together (by their shape; none was run)", loose_ends())
+verify("the Grafana, collector, Loki and promtail files are consistent (static check; none of them was run)", loose_ends())

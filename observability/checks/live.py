@@ -28,7 +28,7 @@ def check_metrics(cluster):
     run("promtool", "check", "metrics", input=scrape)
     exported = {f"| `{name}` | {kind} | {meaning} |" for name, meaning, kind in re.findall(r"# HELP (\w+) (.*)\n# TYPE \w+ (\w+)", scrape)}
     documented = set(re.findall(r"^\| `.*", (FOLDER / "metrics.md").read_text(), re.M))
-    verify(f"{len(exported)} families pass promtool's lint, and are those of metrics.md",
+    verify(f"{len(exported)} metric families pass promtool's lint and match metrics.md",
            [f"add    {row}" for row in exported - documented] + [f"remove {row}" for row in documented - exported])
     exemplars = lambda: cluster.prometheus("query_exemplars", query="http_server_request_duration_seconds_bucket")
     verify("Prometheus has exemplars", settled(lambda: [] if exemplars() else ["none"]))
@@ -79,7 +79,7 @@ def trace_gaps(cluster, trace, caller):
 def check_trace(cluster):
     trace, caller = uuid.uuid4().bytes, uuid.uuid4().bytes[:8]
     cluster.request("/api/v1/tasks", TASK, {"traceparent": f"00-{trace.hex()}-{caller.hex()}-01", "Idempotency-Key": trace.hex()})
-    verify("a caller's trace goes through the log, three nodes, step, tool, provider and PostgreSQL to the collector",
+    verify("the collector receives a caller's trace with spans for the log, three nodes, step, tool, provider and PostgreSQL",
            settled(lambda: trace_gaps(cluster, trace, caller)))
     exported = b"".join(cluster.posted("/v1/traces")).decode()
     verify("no span holds a prompt, a task's input or a key",
@@ -97,7 +97,7 @@ def check_alert(cluster):
         return {(alert["labels"]["alertname"], alert["labels"].get("instance"))
                 for body in cluster.posted("/ticket") for alert in json.loads(body)["alerts"]}
 
-    print("▸ killing node1, and waiting as long as its alert does", file=sys.stderr)
+    print("▸ killing node1 and waiting for its alert to fire", file=sys.stderr)
     cluster.script("kill", "node1", "KILL")
     verify("a killed node's alert reaches the webhook",
            settled(lambda: [] if ("AmasMemberDown", "node1") in told() else [f"it got {told()}"]))

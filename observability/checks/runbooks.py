@@ -5,7 +5,7 @@ import re
 from shipped import FOLDER
 
 PROJECT = FOLDER.parent
-BOOKS = [FOLDER / "runbooks.md", PROJECT / "cluster/runbooks.md"]
+BOOKS = [FOLDER / "runbooks.md", *(PROJECT / f"docs/{page}.md" for page in ["backup", "upgrades", "certificates"])]
 
 
 def is_test(name):
@@ -33,4 +33,4 @@ def unrehearsed():
             commands = re.findall(r"`(.+?)`", "".join(re.findall(r"^Rehearse: [^(\n]*", section, re.M)))
             if not commands:
                 yield f"{title}: no line \"Rehearse: `COMMAND`\""
-            yield from (f"{title}: there is no {command}" for command in commands if not exists(command))
+            yield from (f"{title}: {command} does not exist" for command in commands if not exists(command))

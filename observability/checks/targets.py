@@ -18,7 +18,7 @@ def p95(kind):
 
 with Cluster() as cluster:
     cluster.start("release", port)
-    print(f"▸ {CLIENTS} clients through the balancer for {seconds} s, without faults; models are provider-sim's", file=sys.stderr)
+    print(f"▸ {CLIENTS} clients through the load balancer for {seconds} s, without faults; provider-sim simulates the models", file=sys.stderr)
     with Load(cluster, CLIENTS) as load:
         time.sleep(seconds)
     [query] = cluster.values("1000 * histogram_quantile(0.95, sum by (le) (db_client_operation_duration_seconds_bucket))")
@@ -31,7 +31,7 @@ for name, measured, unit, side, target, critical, how in [
     ("task_execution_p95", p95("task"), "ms", "<", 30_000, 60_000, "a small code analysis, submission to result"),
     ("page_load_p95", p95("page"), "ms", "<", 2000, 4000, "GET /docs, not rendered"),
     ("websocket_latency_p95", p95("event"), "ms", "<", 100, 300, "from the leader's log to the client"),
-    ("cache_hit_rate", hits, "%", ">", 80, 60, f"models' answers; it follows from the load, which has {QUESTIONS} questions"),
+    ("cache_hit_rate", hits, "%", ">", 80, 60, f"model responses; determined by the load, which has {QUESTIONS} distinct prompts"),
     ("error_rate", 100 * len(failures) / len(load.outcomes), "%", "<", 0.1, 1, f"of {len(load.outcomes)} requests"),
     ("uptime", 100 - 100 * len(set(map(int, failures))) / seconds, "%", ">", 99.9, 99.5, "seconds without a failed request"),
 ]:

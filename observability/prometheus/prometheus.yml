@@ -11,14 +11,14 @@ alerting:
         - files: [targets/alertmanager.yml]
 
 scrape_configs:
-  # Every node by itself, never the balancer.
+  # Scrape each node directly, never the load balancer.
   - job_name: amas
     authorization:
       # amas keys create prometheus --scope system:monitor
       credentials_file: amas-key
     file_sd_configs:
       - files: [targets/amas.yml]
-  # There only while amas-drill runs with --metrics-port.
+  # This target exists only while amas-drill runs with --metrics-port.
   - job_name: drill
     file_sd_configs:
       - files: [targets/drill.yml]

@@ -1,5 +1,5 @@
-# The service levels: 99.9 % of requests get no 5xx, and 99 % of those that wait for nothing are answered within 500 ms.
-# Longer windows add up the rates of five minutes, so that a busy hour weighs more than a quiet one.
+# SLOs: 99.9% of requests get no 5xx, and 99% of requests of class "immediate" complete within 500 ms.
+# Longer windows sum the five-minute rates, so that a busy hour weighs more than a quiet one.
 groups:
   - name: amas-service-levels
     rules:

@@ -8,11 +8,11 @@ spec:
     - name: amas-backup
       rules:
         - alert: AmasBackupMissing
-          # A day, and the time that the job may take to start and to run.
+          # One day, plus the time the job may take to start and run.
           expr: |
             time() - max by (namespace) ({__name__=~"kube_cronjob_(created|status_last_successful_time)", cronjob="amas-backup"})
               > 27 * 3600
           labels: {severity: ticket}
           annotations:
-            summary: "No backup of {{ $labels.namespace }} has succeeded for 27 hours."
+            summary: "No backup job in namespace {{ $labels.namespace }} has succeeded for 27 hours."
             runbook: k8s/README.md#backup-and-recovery

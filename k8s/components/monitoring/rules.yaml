@@ -59,7 +59,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: Requests fail so often that a month's error budget is gone within two days.
+        summary: The error rate exhausts the 30-day error budget within about 2 days.
         runbook: observability/runbooks.md#amaserrorbudgetburnfast
         dashboard: /d/amas-slo
     - alert: AmasErrorBudgetBurnMedium
@@ -72,7 +72,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: Requests fail so often that a month's error budget is gone within five days.
+        summary: The error rate exhausts the 30-day error budget within 5 days.
         runbook: observability/runbooks.md#amaserrorbudgetburnmedium
         dashboard: /d/amas-slo
     - alert: AmasErrorBudgetBurnSlow
@@ -85,7 +85,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Requests fail so often that a month's error budget is gone within ten days.
+        summary: The error rate exhausts the 30-day error budget within 10 days.
         runbook: observability/runbooks.md#amaserrorbudgetburnslow
         dashboard: /d/amas-slo
     - alert: AmasErrorBudgetBurnDrip
@@ -98,7 +98,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Requests fail so often that a month's error budget is gone within thirty days.
+        summary: The error rate exhausts the 30-day error budget within 30 days.
         runbook: observability/runbooks.md#amaserrorbudgetburndrip
         dashboard: /d/amas-slo
     - alert: AmasLatencyBudgetBurnFast
@@ -111,7 +111,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: More than 14.4 % of requests take longer than 500 ms.
+        summary: More than 14.4% of requests take longer than 500 ms.
         runbook: observability/runbooks.md#amaslatencybudgetburnfast
         dashboard: /d/amas-slo
     - alert: AmasLatencyBudgetBurnMedium
@@ -124,7 +124,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: More than 6 % of requests take longer than 500 ms.
+        summary: More than 6% of requests take longer than 500 ms.
         runbook: observability/runbooks.md#amaslatencybudgetburnmedium
         dashboard: /d/amas-slo
   - name: amas-cluster
@@ -135,7 +135,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: Prometheus reaches no node.
+        summary: Prometheus cannot scrape any AMAS node.
         runbook: observability/runbooks.md#amasdown
         dashboard: /d/amas-cluster
     - alert: AmasNoLeader
@@ -144,7 +144,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: 'No node knows a leader: nothing is accepted.'
+        summary: The cluster has no Raft leader and rejects all writes.
         runbook: observability/runbooks.md#amasnoleader
         dashboard: /d/amas-cluster
     - alert: AmasMemberDown
@@ -153,7 +153,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $labels.instance }} does not answer.'
+        summary: Node {{ $labels.instance }} is down or cannot be scraped.
         runbook: observability/runbooks.md#amasmemberdown
         dashboard: /d/amas-cluster
     - alert: AmasFailureToleranceZero
@@ -166,7 +166,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: One more failure stops the cluster.
+        summary: The cluster loses its quorum if one more voter fails.
         runbook: observability/runbooks.md#amasfailuretolerancezero
         dashboard: /d/amas-cluster
     - alert: AmasFrequentLeaderChanges
@@ -175,7 +175,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: The leader keeps changing.
+        summary: The Raft leader changed more than 4 times in 15 minutes.
         runbook: observability/runbooks.md#amasfrequentleaderchanges
         dashboard: /d/amas-cluster
     - alert: AmasReplicationLagHigh
@@ -184,7 +184,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $labels.peer }} is far behind the leader.'
+        summary: Member {{ $labels.peer }} is more than 1,000 log entries behind the leader.
         runbook: observability/runbooks.md#amasreplicationlaghigh
         dashboard: /d/amas-cluster
     - alert: AmasWALFsyncSlow
@@ -193,7 +193,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: The disk of {{ $labels.instance }} syncs slowly.
+        summary: WAL fsync p99 on {{ $labels.instance }} is above 500 ms.
         runbook: observability/runbooks.md#amaswalfsyncslow
         dashboard: /d/amas-cluster
     - alert: AmasCommitSlow
@@ -202,7 +202,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Commits take longer than 250 ms.
+        summary: Raft commit p99 is above 250 ms.
         runbook: observability/runbooks.md#amascommitslow
         dashboard: /d/amas-cluster
     - alert: AmasProposalsFailing
@@ -211,7 +211,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Proposals of {{ $labels.instance }} get no outcome.
+        summary: Raft proposals from {{ $labels.instance }} are failing.
         runbook: observability/runbooks.md#amasproposalsfailing
         dashboard: /d/amas-cluster
     - alert: AmasStateDiverged
@@ -223,7 +223,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: Members have made different states of the same log.
+        summary: 'State hash mismatch: members computed different states from the same log.'
         runbook: observability/runbooks.md#amasstatediverged
         dashboard: /d/amas-cluster
     - alert: AmasRestartLoop
@@ -231,7 +231,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $labels.instance }} keeps restarting.'
+        summary: Node {{ $labels.instance }} restarted more than twice in 15 minutes.
         runbook: observability/runbooks.md#amasrestartloop
         dashboard: /d/amas-cluster
     - alert: AmasVersionSkew
@@ -240,7 +240,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Nodes have run different versions for hours.
+        summary: Nodes have run different AMAS versions for more than 4 hours.
         runbook: observability/runbooks.md#amasversionskew
         dashboard: /d/amas-cluster
     - alert: AmasFileDescriptorsLow
@@ -249,7 +249,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $labels.instance }} is running out of file descriptors.'
+        summary: Node {{ $labels.instance }} uses more than 80% of its file descriptor limit.
         runbook: observability/runbooks.md#amasfiledescriptorslow
         dashboard: /d/amas-cluster
   - name: amas-api
@@ -260,7 +260,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Requests are refused for lack of room ({{ $labels.reason }}).
+        summary: 'Admission control is rejecting requests (reason: {{ $labels.reason }}).'
         runbook: observability/runbooks.md#amasadmissionrejecting
         dashboard: /d/amas-api
     - alert: AmasTelemetryDropping
@@ -273,7 +273,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $labels.instance }} drops spans or log lines.'
+        summary: Node {{ $labels.instance }} is dropping spans or log lines.
         runbook: observability/runbooks.md#amastelemetrydropping
         dashboard: /d/amas-api
   - name: amas-tasks
@@ -284,7 +284,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: The queue holds more than a minute of work.
+        summary: The task queue holds more than one minute of work.
         runbook: observability/runbooks.md#amastaskbacklog
         dashboard: /d/amas-tasks
     - alert: AmasTaskFailureRateHigh
@@ -297,7 +297,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: More than 5 % of tasks fail.
+        summary: More than 5% of tasks fail.
         runbook: observability/runbooks.md#amastaskfailureratehigh
         dashboard: /d/amas-tasks
     - alert: AmasDeadLetters
@@ -305,7 +305,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Tasks have become dead letters.
+        summary: Tasks were moved to the dead-letter queue in the last hour.
         runbook: observability/runbooks.md#amasdeadletters
         dashboard: /d/amas-tasks
   - name: amas-providers
@@ -316,7 +316,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: Every AI provider is disabled, refuses its keys, or has an open circuit.
+        summary: 'No AI provider is usable: each is disabled, rejects its API keys or has an open circuit breaker.'
         runbook: observability/runbooks.md#amasnoproviderusable
         dashboard: /d/amas-providers
     - alert: AmasProviderBreakerOpen
@@ -325,7 +325,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: The circuit of {{ $labels.provider }} stays open.
+        summary: The circuit breaker of provider {{ $labels.provider }} has not closed for 10 minutes.
         runbook: observability/runbooks.md#amasproviderbreakeropen
         dashboard: /d/amas-providers
     - alert: AmasProviderKeyRefused
@@ -334,7 +334,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: '{{ $labels.provider }} refuses a key.'
+        summary: Provider {{ $labels.provider }} rejects an API key.
         runbook: observability/runbooks.md#amasproviderkeyrefused
         dashboard: /d/amas-providers
   - name: amas-data
@@ -345,7 +345,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: The disk of {{ $labels.instance }} is {{ $labels.kind }}.
+        summary: The WAL disk of {{ $labels.instance }} is {{ $labels.kind }}.
         runbook: observability/runbooks.md#amasdisktrouble
         dashboard: /d/amas-data
     - alert: AmasDiskFilling
@@ -358,7 +358,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: The volume of {{ $labels.instance }} will be nine tenths full within four hours.
+        summary: The data volume of {{ $labels.instance }} is predicted to be 90% full within 4 hours.
         runbook: observability/runbooks.md#amasdiskfilling
         dashboard: /d/amas-data
     - alert: AmasPostgresDown
@@ -367,7 +367,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: A node cannot use PostgreSQL.
+        summary: The PostgreSQL health check fails on at least one node.
         runbook: observability/runbooks.md#amaspostgresdown
         dashboard: /d/amas-data
     - alert: AmasOutboxStuck
@@ -376,7 +376,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: PostgreSQL has taken nothing for ten minutes.
+        summary: The oldest change in the outbox has waited more than 10 minutes for PostgreSQL.
         runbook: observability/runbooks.md#amasoutboxstuck
         dashboard: /d/amas-data
     - alert: AmasPostgresLostHistory
@@ -384,7 +384,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: PostgreSQL has lost history that only a dump can bring back.
+        summary: PostgreSQL lost task history that must be restored from a dump.
         runbook: observability/runbooks.md#amaspostgreslosthistory
         dashboard: /d/amas-data
     - alert: AmasPostgresPoolSaturated
@@ -393,7 +393,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Requests of {{ $labels.instance }} wait for a connection to PostgreSQL.
+        summary: The PostgreSQL connection pool of {{ $labels.instance }} is saturated.
         runbook: observability/runbooks.md#amaspostgrespoolsaturated
         dashboard: /d/amas-data
     - alert: AmasPostgresSlow
@@ -402,7 +402,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Queries take longer than 200 ms.
+        summary: PostgreSQL query p95 is above 200 ms.
         runbook: observability/runbooks.md#amaspostgresslow
         dashboard: /d/amas-data
   - name: amas-realtime
@@ -413,7 +413,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Events leave {{ $labels.instance }} late.
+        summary: Event delivery lag p95 on {{ $labels.instance }} is above 300 ms.
         runbook: observability/runbooks.md#amaseventlaghigh
         dashboard: /d/amas-realtime
     - alert: AmasAuthenticationFailures
@@ -422,7 +422,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: Many requests have no valid credential.
+        summary: More than one request per second fails authentication.
         runbook: observability/runbooks.md#amasauthenticationfailures
         dashboard: /d/amas-realtime
     - alert: AmasAuditChainBroken
@@ -430,7 +430,7 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: Somebody has changed the audit chain in PostgreSQL.
+        summary: Verification of the audit chain in PostgreSQL failed.
         runbook: observability/runbooks.md#amasauditchainbroken
         dashboard: /d/amas-realtime
     - alert: AmasCertificateExpiring
@@ -438,7 +438,7 @@ spec:
       labels:
         severity: ticket
       annotations:
-        summary: A certificate of {{ $labels.instance }} ends within 21 days.
+        summary: A certificate of {{ $labels.instance }} expires within 21 days.
         runbook: observability/runbooks.md#amascertificateexpiring
         dashboard: /d/amas-realtime
     - alert: AmasCertificateAboutToExpire
@@ -446,6 +446,6 @@ spec:
       labels:
         severity: page
       annotations:
-        summary: A certificate of {{ $labels.instance }} ends within 3 days.
+        summary: A certificate of {{ $labels.instance }} expires within 3 days.
         runbook: observability/runbooks.md#amascertificateabouttoexpire
         dashboard: /d/amas-realtime
