@@ -1,5 +1,5 @@
 // swift-tools-version:6.2
-// The map of the house: one target a room, and what each may import. Arrows go down only (`README.md`, "How it is built").
+// Each module imports only modules above it in this list; see docs/design/architecture.md.
 import PackageDescription
 
 let settings: [SwiftSetting] = [
@@ -17,6 +17,9 @@ let nio: [Target.Dependency] = [
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let tracing = Target.Dependency.product(name: "Tracing", package: "swift-distributed-tracing")
 let protobuf = Target.Dependency.product(name: "SwiftProtobuf", package: "swift-protobuf")
+let yams = Target.Dependency.product(name: "Yams", package: "Yams")
+let agentBase: [Target.Dependency] = ["AgentRuntime", "AnalysisKit", "Egress", "JSON", "TextEncoding"]
+let agentModules: [Target.Dependency] = ["BuiltinAgents", "CodeAgents", "OpsAgents", "SecurityAgents", "WebAgents"]
 let tokens: [Target.Dependency] = [
     .product(name: "Crypto", package: "swift-crypto"), .product(name: "CryptoExtras", package: "swift-crypto"),
 ]
@@ -69,7 +72,7 @@ let package = Package(
         .package(url: "https://github.com/swiftcsv/SwiftCSV", exact: "0.10.0"),
     ],
     targets: [
-        // 0: what Swift cannot call by itself
+        // System libraries and C shims
         .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
         .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
         .systemLibrary(name: "CXML2", pkgConfig: "libxml-2.0", providers: [.apt(["libxml2-dev"])]),
@@ -82,20 +85,20 @@ let package = Package(
         .systemLibrary(name: "CResolver"),
         .target(name: "CTun"),
         .target(name: "CPlatform", cSettings: [.unsafeFlags(["-O2"])]),
-        // and what all rooms do with texts and threads
+        // Base
         room("TextEncoding"),
         room("Threads", imports: ["CPlatform"]),
-        // 1
+        room("JSON", imports: ["TextEncoding"]),
         room("Raft"),
         room("WriteAheadLog", imports: ["CPlatform"]),
         room("Postgres", imports: ["CPostgres", "Threads", logging]),
         room(
             "Telemetry",
             imports: [
-                "TextEncoding", "Threads", logging, tracing, .product(name: "CoreMetrics", package: "swift-metrics"),
+                "JSON", "TextEncoding", "Threads", logging, tracing,
+                .product(name: "CoreMetrics", package: "swift-metrics"),
             ]),
         room("SecretFormats"),
-        // and, for drills and tests, other programs and a client that never retries
         room("Programs", imports: ["CPlatform", "Threads"]),
         room(
             "LoopbackClient",
@@ -106,8 +109,10 @@ let package = Package(
                 .product(name: "NIOHTTPTypesHTTP2", package: "swift-nio-extras"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
             ]),
-        // 2
-        room("ClusterState", imports: ["Raft", "TextEncoding", "COpenSSL", "CLZ4", protobuf], exclude: ["Schema"]),
+        // Core
+        room(
+            "ClusterState", imports: ["JSON", "Raft", "TextEncoding", "COpenSSL", "CLZ4", protobuf], exclude: ["Schema"]
+        ),
         room(
             "RaftServer",
             imports: [
@@ -115,9 +120,19 @@ let package = Package(
                 .product(name: "NIOTLS", package: "swift-nio"),
             ] + nio),
         room("Egress", imports: ["CCurl", "Threads", logging]),
-        // 3
+        // Services
+        room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams]),
         room(
-            "Providers", imports: ["Egress", "Telemetry", "COpenSSL", logging, tracing],
+            "AgentRuntime",
+            imports: ["AnalysisKit", "CArchive", "CPlatform", "Egress", "JSON", "TextEncoding", "Threads"]),
+        room(
+            "Access",
+            imports: [
+                "Raft", "ClusterState", "RaftServer", "Egress", "SecretFormats", "TextEncoding", "Threads",
+                "COpenSSL", "CPlatform", logging, protobuf,
+            ], exclude: ["Policy/Rego"]),
+        room(
+            "Providers", imports: ["Egress", "JSON", "Telemetry", "COpenSSL", logging, tracing],
             resources: [.embedInCode("Catalogue/providers.yaml")]
         ),
         room("Storage", imports: ["Postgres", "ClusterState", "Raft", "Telemetry", logging, protobuf]),
@@ -125,32 +140,27 @@ let package = Package(
         room(
             "RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState"],
             also: [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
-        // 4
+        // Features
+        room("CodeAgents", imports: agentBase + ["CCmark"]),
+        room("OpsAgents", imports: agentBase + ["SwiftCSV", yams]),
+        room("WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", yams]),
         room(
-            "Agents",
-            imports: [
-                "CArchive", "CCmark", "CExpat", "COpenSSL", "CPCRE2", "CPlatform", "CResolver", "CXML2", "Egress",
-                "SecretFormats", "SwiftCSV", "TextEncoding", "Threads",
-                .product(name: "Yams", package: "Yams"),
-            ]),
-        room(
-            "Access",
-            imports: [
-                "Raft", "ClusterState", "RaftServer", "Egress", "SecretFormats", "TextEncoding", "Threads",
-                "COpenSSL", "CPlatform", logging, protobuf,
-            ], exclude: ["Policy/Rego"]),
-        // 5
+            "SecurityAgents",
+            imports: agentBase + ["CodeAgents", "OpsAgents", "WebAgents", "COpenSSL", "CPlatform", "CResolver"]),
+        // Coordination
         room(
             "Orchestration",
             imports: [
-                "Raft", "RaftServer", "ClusterState", "Telemetry", "Providers", "Storage", "Agents", "Egress",
+                "Raft", "RaftServer", "ClusterState", "Telemetry", "Providers", "Storage", "AgentRuntime",
+                "AnalysisKit", "JSON", "Egress",
                 "TextEncoding", "WriteAheadLog", logging, protobuf, tracing,
             ]),
-        // 6
+        // Interface
         room(
             "API",
             imports: [
-                "Raft", "RaftServer", "ClusterState", "Orchestration", "Agents", "Access", "Egress", "Providers",
+                "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON", "Access",
+                "Egress", "Providers",
                 "Storage", "Telemetry", "TextEncoding", logging, protobuf, tracing,
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
@@ -164,20 +174,33 @@ let package = Package(
                 .product(name: "NIOTLS", package: "swift-nio"),
                 .product(name: "NIOWebSocket", package: "swift-nio"),
             ] + nio),
-        // 7
-        .executableTarget(
-            name: "amas",
-            dependencies: [
-                "API", "Orchestration", "Agents", "Access", "Providers", "Storage", "Postgres", "Egress",
-                "ClusterState", "RaftServer", "Raft", "Telemetry", "TextEncoding", "Threads", "CArchive", "COpenSSL",
-                "WriteAheadLog", logging,
-                protobuf, tracing,
+        room(
+            "BuiltinAgents",
+            imports: ["AgentRuntime", "AnalysisKit", "CodeAgents", "OpsAgents", "SecurityAgents", "WebAgents"]),
+        // Assembly
+        room(
+            "Node",
+            imports: [
+                "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
+                "JSON", "Orchestration", "Postgres", "Programs", "Providers", "Raft", "RaftServer", "SecurityAgents",
+                "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
+            ] + nio),
+        room(
+            "CLI",
+            imports: [
+                "API", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON", "Node",
+                "Orchestration", "Postgres", "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TextEncoding",
+                "WriteAheadLog", logging, protobuf, yams,
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOWebSocket", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "Yams", package: "Yams"),
-            ] + nio, swiftSettings: settings, linkerSettings: staticRuntime),
+            ] + nio),
+        // Executables
+        .plugin(name: "EmbedCommit", capability: .buildTool(), path: "Sources/EmbedCommit"),
+        .executableTarget(
+            name: "amas", dependencies: ["CLI"], swiftSettings: settings, linkerSettings: staticRuntime,
+            plugins: ["EmbedCommit"]),
         .executableTarget(
             name: "amas-bench",
             dependencies: [
@@ -211,10 +234,12 @@ let package = Package(
         .target(name: "ThreadStop", path: "Tests/ThreadStop"),
         .target(name: "LoopbackServer", path: "Tests/LoopbackServer", swiftSettings: settings),
         .target(
-            name: "PlantedFaults", dependencies: ["Agents", "COpenSSL", "LoopbackServer", "TestSupport"],
+            name: "PlantedFaults",
+            dependencies: agentBase + agentModules + ["COpenSSL", "LoopbackServer", "TestSupport"],
             path: "Tests/PlantedFaults",
             swiftSettings: settings),
         tests(of: "TextEncoding"),
+        tests(of: "JSON", with: ["TestSupport", "TextEncoding"]),
         tests(of: "Threads", with: ["LoopbackServer"]),
         tests(of: "Raft", with: ["TestSupport"], exclude: ["Scenarios/Files"]),
         tests(of: "WriteAheadLog", with: ["TestSupport"]),
@@ -232,7 +257,9 @@ let package = Package(
         tests(of: "Egress", with: ["LoopbackServer", "TestSupport", logging]),
         tests(
             of: "Providers",
-            with: ["Egress", "LoopbackServer", "TestSupport", logging, .product(name: "Yams", package: "Yams")],
+            with: [
+                "Egress", "JSON", "LoopbackServer", "TestSupport", logging, .product(name: "Yams", package: "Yams"),
+            ],
             exclude: ["Conformance/Files"]),
         .testTarget(
             name: "ProviderSimTests",
@@ -249,14 +276,14 @@ let package = Package(
         tests(
             of: "Storage", with: ["TestSupport", "Postgres", "ClusterState", "Raft", "Telemetry", logging, protobuf]),
         .executableTarget(
-            name: "faulty-worker", dependencies: ["Agents", "Egress", logging], path: "Tests/FaultyWorker",
+            name: "faulty-worker", dependencies: agentBase + ["BuiltinAgents", logging], path: "Tests/FaultyWorker",
             swiftSettings: settings),
-        tests(
-            of: "Agents",
-            with: [
-                "CArchive", "CCmark", "Egress", "LoopbackServer", "PlantedFaults", "TestSupport", "TextEncoding",
-                "faulty-worker", logging,
-            ]),
+        .testTarget(
+            name: "AgentsTests",
+            dependencies: agentBase + agentModules + [
+                "CArchive", "CCmark", "LoopbackServer", "PlantedFaults", "TestSupport", "faulty-worker", logging,
+            ],
+            swiftSettings: settings),
         tests(
             of: "Access",
             with: [
@@ -266,14 +293,16 @@ let package = Package(
         tests(
             of: "Orchestration",
             with: [
-                "Agents", "ClusterState", "Egress", "Postgres", "Providers", "Raft", "RaftServer", "Storage",
+                "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "Postgres",
+                "Providers", "Raft", "RaftServer", "Storage",
                 "Telemetry",
                 "DiskFaults", "LoopbackServer", "TestSupport", "WriteAheadLog", logging, protobuf,
             ] + nio),
         tests(
             of: "API",
             with: [
-                "Agents", "ClusterState", "Egress", "LoopbackClient", "LoopbackServer", "Orchestration", "Postgres",
+                "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "LoopbackClient",
+                "LoopbackServer", "Orchestration", "Postgres",
                 "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TestSupport", "TextEncoding",
                 "WriteAheadLog", logging, protobuf, .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
@@ -282,14 +311,16 @@ let package = Package(
         .testTarget(
             name: "ProcessTests",
             dependencies: [
-                "amas", "Agents", "CPlatform", "ClusterState", "LoopbackClient", "LoopbackServer", "Raft", "RaftServer",
+                "amas", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "ClusterState", "LoopbackClient",
+                "LoopbackServer", "Raft", "RaftServer",
                 "Programs", "RaftSimulation", "ThreadStop", "WriteAheadLog", "provider-sim",
             ],
             exclude: ["Clients"], swiftSettings: settings),
         tests(
             of: "amas",
             with: [
-                "Agents", "CPlatform", "LoopbackClient", "LoopbackServer", "PlantedFaults", "Raft", "RaftServer",
+                "BuiltinAgents", "CLI", "Node", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "LoopbackClient",
+                "LoopbackServer", "PlantedFaults", "Raft", "RaftServer",
                 "TestSupport", "TextEncoding", "provider-sim", logging,
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
             ] + nio),

@@ -1,3 +1,5 @@
+import JSON
+
 /// Every limit of this room, with its unit.
 public struct APILimits: Sendable {
     // MARK: Connections

@@ -1,5 +1,5 @@
 public import Access
-public import Agents
+public import AgentRuntime
 public import Egress
 import HTTPTypes
 import HummingbirdCore

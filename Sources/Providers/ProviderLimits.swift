@@ -1,3 +1,5 @@
+import JSON
+
 /// Every bound of this room.
 ///
 /// | Limit | Default | Beyond it |
@@ -36,7 +38,7 @@ public struct ProviderLimits: Sendable, Equatable {
     public var streamLineBytes = 1 << 20
     public var toolCalls = 128
     /// A property of the type, because JSON is read where no limits are at hand.
-    public static let jsonDepth = 64
+    public static let jsonDepth = JSONLimits.lenient.depth
     public var errorBodyBytes = 64 << 10
     public var estimatedOutputTokens = 1_000
     public var shortestSharedWait: Duration = .seconds(1)

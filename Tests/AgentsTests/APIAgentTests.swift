@@ -1,8 +1,11 @@
+import JSON
 import PlantedFaults
-import Testing
 import TestSupport
+import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import WebAgents
 
 @Suite("API design")
 struct APIAgentTests {
@@ -74,9 +77,9 @@ struct APIAgentTests {
                 Planted("api.example.unfit", "api/schemas.yaml", 5),
             ])
         var limits = Limits()
-        limits.apiDocumentFiles = 3
+        limits.web.apiDocumentFiles = 3
         #expect(try await run(APILintTool(), in: folder, target: "api/openapi.yaml", limits: limits).notes == [])
-        limits.apiDocumentFiles = 2
+        limits.web.apiDocumentFiles = 2
         let cut = try await run(APILintTool(), in: folder, target: "api/openapi.yaml", limits: limits)
         #expect(cut.notes == ["2 files beyond the limit were not read."] && cut.findings == [])
     }
@@ -149,9 +152,9 @@ struct APIAgentTests {
         let folder = try TemporaryFolder()
         try folder.write("api.yaml", APIDocuments.parcels)
         var limits = Limits()
-        limits.apiDocumentBytes = APIDocuments.parcels.utf8.count
+        limits.web.apiDocumentBytes = APIDocuments.parcels.utf8.count
         #expect(try await run(APILintTool(), in: folder, target: "api.yaml", limits: limits).coverage.share == 1)
-        limits.apiDocumentBytes -= 1
+        limits.web.apiDocumentBytes -= 1
         await #expect(throws: AgentError.self) {
             try await run(APILintTool(), in: folder, target: "api.yaml", limits: limits)
         }

@@ -1,7 +1,8 @@
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AnalysisKit
+@testable import WebAgents
 
 @Suite("API changes")
 struct APIChangesTests {
@@ -108,7 +109,7 @@ struct APIChangesTests {
         let evidence = try await run(ChangesTool(), ["target": "new.yaml", "baseline": "old.yaml"], in: folder)
         #expect(Set(evidence.findings.map(\.evidence)) == ["Tree.name in answers: integer, was string"])
         var limits = Limits()
-        limits.schemaSteps = 2
+        limits.web.schemaSteps = 2
         let cut = try await run(
             ChangesTool(), ["target": "new.yaml", "baseline": "old.yaml"], in: folder, limits: limits)
         #expect(cut.notes == ["The documents are too large to be compared to the end."])

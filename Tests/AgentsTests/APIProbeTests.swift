@@ -1,8 +1,11 @@
+import JSON
 import LoopbackServer
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import WebAgents
 
 @Suite("API probing", .timeLimit(.minutes(1)))
 struct APIProbeTests {
@@ -52,11 +55,11 @@ struct APIProbeTests {
         try folder.write("api.yaml", ProbedAPI.document)
         let arguments: JSONValue = ["target": "api.yaml", "server": .string(server.url("/api"))]
         var limits = Limits()
-        limits.probedOperations = 4
+        limits.web.probedOperations = 4
         let evidence = try await run(ProbeTool(), arguments, in: folder, limits: limits)
         #expect(seen.events.count == 4 && evidence.coverage == Coverage(examined: 4, seen: 10))
         #expect(evidence.notes == ["6 operations beyond the limits were not called."])
-        limits.probeTime = .zero
+        limits.web.probeTime = .zero
         #expect(try await run(ProbeTool(), arguments, in: folder, limits: limits).coverage.examined == 0)
         #expect(seen.events.count == 4)
     }

@@ -1,9 +1,13 @@
 import Glibc
+import JSON
 import PlantedFaults
 import Synchronization
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import BuiltinAgents
+@testable import CodeAgents
 
 @Suite("Agent")
 struct AgentTests {

@@ -2,7 +2,9 @@ import CArchive
 import Glibc
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import CodeAgents
 
 @Suite("Archives")
 struct ArchiveTests {

@@ -2,7 +2,9 @@ import Glibc
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import CodeAgents
 
 @Suite("Child processes")
 struct ChildProcessTests {

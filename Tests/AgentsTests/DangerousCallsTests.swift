@@ -1,7 +1,7 @@
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import CodeAgents
 
 @Suite("Dangerous constructs")
 struct DangerousCallsTests {

@@ -1,8 +1,11 @@
+import JSON
 import PlantedFaults
-import Testing
 import TestSupport
+import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import OpsAgents
 
 @Suite("Data analysis")
 struct DataAgentTests {
@@ -182,9 +185,9 @@ struct DataAgentTests {
         let folder = try TemporaryFolder()
         try folder.write("a.csv", "a\n" + (0..<50).map { "\($0)\n" }.joined())
         var limits = Limits()
-        limits.dataRows = 50
+        limits.ops.dataRows = 50
         #expect(try await run(ProfileTool(), in: folder, target: "a.csv", limits: limits).coverage.share == 1)
-        limits.dataRows = 49
+        limits.ops.dataRows = 49
         let cut = try await run(ProfileTool(), in: folder, target: "a.csv", limits: limits)
         #expect(
             cut.coverage == Coverage(examined: 49, seen: 50) && cut.notes == ["1 row beyond the limit were not read."])

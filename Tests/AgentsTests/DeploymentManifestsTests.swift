@@ -1,7 +1,10 @@
+import JSON
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import OpsAgents
 
 @Suite("Deployment: rollout and generated manifests")
 struct DeploymentManifestsTests {
@@ -193,27 +196,27 @@ struct DeploymentManifestsTests {
             "all.yaml",
             names.map { "apiVersion: v1\nkind: Namespace\nmetadata: {name: \($0)}\n" }.joined(separator: "---\n"))
         var limits = Limits()
-        limits.kubernetesObjects = 3
+        limits.ops.kubernetesObjects = 3
         #expect(try await run(KubernetesTool(), in: folder, limits: limits).notes == [])
-        limits.kubernetesObjects = 2
+        limits.ops.kubernetesObjects = 2
         #expect(
             try await run(KubernetesTool(), in: folder, limits: limits).notes
                 == ["1 Kubernetes object beyond the limit not read."])
 
         let long = try TemporaryFolder()
         try long.write("Dockerfile", "FROM scratch\nCMD [\"/a\"]\nUSER 1\n")
-        limits.dockerfileInstructions = 3
+        limits.ops.dockerfileInstructions = 3
         #expect(try await run(DockerfileTool(), in: long, limits: limits).coverage.share == 1)
-        limits.dockerfileInstructions = 2
+        limits.ops.dockerfileInstructions = 2
         let unread = try await run(DockerfileTool(), in: long, limits: limits)
         #expect(
             unread.coverage.examined == 0 && unread.notes == ["Dockerfile not read: it has more than 2 instructions."])
 
         let other = try TemporaryFolder()
         try other.write("compose.yaml", "services:\n" + names.map { "  \($0): {image: \"\($0):1\"}\n" }.joined())
-        limits.generatedApplications = 3
+        limits.ops.generatedApplications = 3
         #expect(try await run(ManifestsTool(), in: other, limits: limits).notes == [])
-        limits.generatedApplications = 2
+        limits.ops.generatedApplications = 2
         let cut = try await run(ManifestsTool(), in: other, limits: limits)
         #expect(cut.artifacts.count == 2 && cut.notes == ["Beyond the limit, and so without generated manifests: c."])
     }

@@ -2,7 +2,9 @@ import LoopbackServer
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import CodeAgents
 
 @Suite("Documentation")
 struct DocumentationAgentTests {
@@ -83,7 +85,9 @@ struct DocumentationAgentTests {
     @Test("outline, changelog and diagram together fit into a result")
     func artifactLimits() {
         let limits = Limits()
-        #expect(limits.outlineBytes + limits.changelogBytes + limits.diagramBytes <= limits.artifactBytes - 1_024)
+        #expect(
+            limits.code.outlineBytes + limits.code.changelogBytes + limits.code.diagramBytes <= limits.artifactBytes
+                - 1_024)
     }
 
     @Test("what a protocol or a base class explains need not be explained again")
@@ -136,17 +140,17 @@ struct DocumentationAgentTests {
             try #require(try await run(OutlineTool(), in: folder, limits: limits).artifacts.first?.content)
         }
         let whole = try await outline()
-        limits.outlineBytes = whole.utf8.count
+        limits.code.outlineBytes = whole.utf8.count
         #expect(try await outline() == whole)
         for bytes in [whole.utf8.count - 1, 600, 330] {
-            limits.outlineBytes = bytes
+            limits.code.outlineBytes = bytes
             let short = try await outline()
             #expect(short.utf8.count <= bytes && short.contains("had no room here"))
         }
         let diagram = try #require(try await run(ModulesTool(), in: folder).artifacts.first?.content)
-        limits.diagramBytes = diagram.utf8.count
+        limits.code.diagramBytes = diagram.utf8.count
         #expect(try await run(ModulesTool(), in: folder, limits: limits).artifacts.count == 1)
-        limits.diagramBytes -= 1
+        limits.code.diagramBytes -= 1
         let none = try await run(ModulesTool(), in: folder, limits: limits)
         #expect(none.artifacts.isEmpty && none.notes.count == 1)
     }

@@ -1,7 +1,9 @@
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import CodeAgents
 
 @Suite("Functions and complexity")
 struct FunctionTests {

@@ -1,8 +1,11 @@
+import JSON
 import LoopbackServer
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import WebAgents
 
 @Suite("Integration")
 struct IntegrationAgentTests {
@@ -111,8 +114,8 @@ struct IntegrationAgentTests {
         try folder.write("secret", RecordedFaults.secret)
         let arguments: JSONValue = ["target": "request", "platform": "github", "secret_file": "secret"]
         var limits = Limits()
-        (limits.webhookBytes, limits.webhookHeaders) = (bytes, 3)
-        limits.webhookSecretBytes = RecordedFaults.secret.utf8.count
+        (limits.web.webhookBytes, limits.web.webhookHeaders) = (bytes, 3)
+        limits.web.webhookSecretBytes = RecordedFaults.secret.utf8.count
         #expect(try await run(SignatureTool(), arguments, in: folder, limits: limits).findings.isEmpty)
         let bounded: [WritableKeyPath<Limits, Int>] = [
             \.webhookBytes, \.webhookHeaders, \.webhookSecretBytes,
@@ -127,10 +130,10 @@ struct IntegrationAgentTests {
         }
         let spaced = RecordedFaults.genuine(platform: "github", body: "{\"a\": 1}", headers: [])
         try folder.write("request", spaced.replacing("{\"a\": 1}", with: "{\"a\":1}"))
-        limits.rewrittenBodyBytes = 7
+        limits.web.rewrittenBodyBytes = 7
         let told = try await run(SignatureTool(), arguments, in: folder, limits: limits)
         #expect(told.findings.map(\.rule) == ["webhook.body-changed"])
-        limits.rewrittenBodyBytes = 6
+        limits.web.rewrittenBodyBytes = 6
         let untold = try await run(SignatureTool(), arguments, in: folder, limits: limits)
         #expect(untold.findings.map(\.rule) == ["webhook.signature-mismatch"])
     }

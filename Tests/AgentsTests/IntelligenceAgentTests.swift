@@ -1,10 +1,12 @@
 import Egress
-import LoopbackServer
 import Logging
+import LoopbackServer
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import SecurityAgents
 
 @Suite("Public intelligence")
 struct IntelligenceAgentTests {

@@ -3,7 +3,8 @@ import LoopbackServer
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AnalysisKit
+@testable import SecurityAgents
 
 @Suite("Public intelligence: reading")
 struct IntelligenceReadingTests {
@@ -67,7 +68,7 @@ struct IntelligenceReadingTests {
         #expect(evidence.tables.first?.columns.last?.name == "As WHOIS has it")
 
         var limits = Limits()
-        limits.whoisBytes = 20
+        limits.security.whoisBytes = 20
         await #expect(throws: AgentError.self) { try await examine(tool, "www.old.example", limits: limits) }
     }
 
@@ -131,19 +132,19 @@ struct IntelligenceReadingTests {
             names.stop()
         }
         var limits = Limits()
-        limits.dnsRecords = 2
+        limits.security.dnsRecords = 2
         #expect(try names.client.ask(.txt, of: "many.example", limits: Limits()).records.count == 5)
         #expect(try names.client.ask(.txt, of: "many.example", limits: limits).records.count == 2)
 
         let site = "http://lighthouse.example:\(web.port)/"
-        (limits.crawledPages, limits.linkedHosts) = (2, 0)
+        (limits.security.crawledPages, limits.security.linkedHosts) = (2, 0)
         let links = try await examine(LinksTool(), site, limits: limits)
         #expect(links.notes == ["1 further page of the site not visited."])
         #expect(links.artifacts.first?.content.contains("maps.example") == false)
-        limits.pageLinks = 1
+        limits.security.pageLinks = 1
         #expect(try await examine(LinksTool(), site, limits: limits).notes.isEmpty)
 
-        (limits.sitemapEntries, limits.triedEntries) = (1, 1)
+        (limits.security.sitemapEntries, limits.security.triedEntries) = (1, 1)
         let map = try await examine(SitemapTool(), site, limits: limits)
         #expect(map.notes == ["1 further entry of \(site)sitemap.xml not read."])
         #expect(map.headline == "1 page in 1 sitemap, 1 of them tried")

@@ -1,6 +1,7 @@
+import JSON
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
 
 @Suite("JSON values")
 struct JSONValueTests {

@@ -1,10 +1,13 @@
 import Egress
+import JSON
 import LoopbackServer
 import PlantedFaults
 import Synchronization
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import OpsAgents
 
 @Suite("Latency of an address")
 struct LatencyTests {
@@ -103,11 +106,11 @@ struct LatencyTests {
             return try await run(LatencyTool(), arguments, in: folder, limits: limits).coverage.seen - 1
         }
         var limits = Limits()
-        (limits.sampledBytes, limits.sampledRequests) = (1_600, 4)
+        (limits.ops.sampledBytes, limits.ops.sampledRequests) = (1_600, 4)
         #expect(try await sent(limits) == 4)
-        limits.sampledBytes = 1_599
+        limits.ops.sampledBytes = 1_599
         #expect(try await sent(limits) == 3)
-        limits.sampledRequests = 2
+        limits.ops.sampledRequests = 2
         #expect(try await sent(limits) == 2)
     }
 

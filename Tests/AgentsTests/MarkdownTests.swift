@@ -1,6 +1,8 @@
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import CodeAgents
 
 @Suite("Markdown documents")
 struct MarkdownTests {
@@ -112,9 +114,9 @@ struct MarkdownTests {
         let folder = try TemporaryFolder()
         try folder.write("a.md", "[x](gone.md)")
         var limits = Limits()
-        limits.markdownBytes = 12
+        limits.code.markdownBytes = 12
         #expect(try await run(MarkdownTool(), in: folder, limits: limits).findings.count == 1)
-        limits.markdownBytes = 11
+        limits.code.markdownBytes = 11
         let cut = try await run(MarkdownTool(), in: folder, limits: limits)
         #expect(cut.findings.isEmpty && cut.coverage == Coverage(examined: 0, seen: 12))
         #expect(cut.notes == ["1 Markdown document above the size limit."])
@@ -123,7 +125,7 @@ struct MarkdownTests {
     @Test("the longest document of nothing but openings is read in good time", .timeLimit(.minutes(1)))
     func openings() {
         for piece in ["[", "![](", "> ", "`", "- ", "<a ", "*a_", "[a](<b"] {
-            let text = String(repeating: piece, count: Limits().markdownBytes / piece.utf8.count)
+            let text = String(repeating: piece, count: Limits().code.markdownBytes / piece.utf8.count)
             _ = MarkdownDocument(Array(text.utf8))
         }
     }
@@ -184,7 +186,7 @@ struct ChangelogTests {
                 """)
         #expect(evidence.metric("versions") == 2)
         var limits = Limits()
-        limits.changelogBytes = 400
+        limits.code.changelogBytes = 400
         let short = try #require(try await run(ChangelogTool(), in: folder, limits: limits).artifacts.first?.content)
         #expect(short.utf8.count <= 400 && short.hasSuffix("1 older version had no room here.\n"))
     }

@@ -2,7 +2,7 @@ import CCmark
 import TestSupport
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
 
 @Suite("What models write")
 struct ModelMarkdownTests {

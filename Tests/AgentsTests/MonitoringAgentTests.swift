@@ -1,10 +1,13 @@
 import Egress
+import JSON
 import LoopbackServer
 import PlantedFaults
-import Testing
 import TestSupport
+import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import OpsAgents
 
 @Suite("Monitoring")
 struct MonitoringAgentTests {
@@ -137,7 +140,7 @@ struct MonitoringAgentTests {
     func bounds() async throws {
         var limits = Limits()
         limits.metricSamples = 20
-        limits.metricSeries = 20
+        limits.ops.metricSeries = 20
         let lines = (0..<21).map { "requests_total{path=\"/p\($0)\"} 1\n" }
         func findings(_ count: Int) async throws -> Evidence {
             let folder = try TemporaryFolder()
@@ -151,7 +154,7 @@ struct MonitoringAgentTests {
         #expect(try await findings(20).findings.isEmpty)
         #expect(try await findings(21).findings.map(\.rule) == ["metric.cardinality"])
 
-        limits.dashboardPanels = 2
+        limits.ops.dashboardPanels = 2
         let families = try Self.read(MonitoringExample.exposition, .prometheusText).families
         let dashboard = DashboardWriter(families, title: "Shop", limits: limits).dashboard
         #expect(dashboard?["panels"]?.arrayValue?.count == 2)
@@ -164,11 +167,11 @@ struct MonitoringAgentTests {
                 return error.isUnjudged ? nil : false
             }
         }
-        (limits.promQLBytes, limits.promQLDepth, limits.promQLParts) = (30, 5, 4)
+        (limits.ops.promQLBytes, limits.ops.promQLDepth, limits.ops.promQLParts) = (30, 5, 4)
         #expect(verdict("x + x + x + x + x") == true && verdict("x + x + x + x + x + x") == nil)
         #expect(verdict("((((x))))") == true && verdict("(((((x)))))") == nil)
         #expect(verdict(String(repeating: "x", count: 30)) == true && verdict(String(repeating: "x", count: 31)) == nil)
-        let many = (0...Limits().promQLQueries).map { "up\($0)" }.joined(separator: "\n")
+        let many = (0...Limits().ops.promQLQueries).map { "up\($0)" }.joined(separator: "\n")
         await #expect(throws: AgentError.self) {
             try await Self.examine("http://127.0.0.1:1/", ["queries": .string(many)])
         }

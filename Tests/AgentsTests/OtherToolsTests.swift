@@ -1,8 +1,9 @@
 import PlantedFaults
-import Testing
 import TestSupport
+import Testing
 
-@testable import Agents
+@testable import AnalysisKit
+@testable import CodeAgents
 
 @Suite("Languages and size")
 struct LanguagesToolTests {

@@ -1,7 +1,9 @@
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import OpsAgents
 
 @Suite("Performance analysis")
 struct PerformanceAgentTests {
@@ -82,7 +84,7 @@ struct PerformanceAgentTests {
         let cut = try await run(RequestLogTool(), in: folder, target: "access.log", limits: limits)
         #expect(cut.metric("logged_requests") == 99 && cut.coverage.share == 0.99)
         limits = Limits()
-        (limits.loggedRequests, limits.loggedRoutes) = (60, 1)
+        (limits.ops.loggedRequests, limits.ops.loggedRoutes) = (60, 1)
         let counted = try await run(RequestLogTool(), in: folder, target: "access.log", limits: limits)
         #expect(counted.metric("logged_requests") == 60)
         #expect(counted.notes.contains("40 requests beyond the limit were not counted."))

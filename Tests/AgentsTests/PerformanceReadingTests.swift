@@ -1,8 +1,11 @@
+import JSON
 import PlantedFaults
-import Testing
 import TestSupport
+import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import OpsAgents
 
 @Suite("Reading of logs, plans and SQL")
 struct PerformanceReadingTests {
@@ -81,7 +84,7 @@ struct PerformanceReadingTests {
         let tree = SourceTree(name: "a.log", files: [file], skipped: Skipped(), path: nil)
         func names(_ limit: Int) throws -> [String] {
             var limits = Limits()
-            limits.loggedRoutes = limit
+            limits.ops.loggedRoutes = limit
             return try RequestLog(Sources(tree: tree, arguments: [:], limits: limits, interrupt: Interrupt())).routes
         }
         #expect(try names(3) == ["GET /a", "GET /b", "GET /c"])

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
 
 @Suite("Reports for a terminal")
 struct PlainReportTests {

@@ -1,8 +1,11 @@
+import JSON
 import PlantedFaults
-import Testing
 import TestSupport
+import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import WebAgents
 
 @Suite("Objects between platforms")
 struct PlatformMappingTests {

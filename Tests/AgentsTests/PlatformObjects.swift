@@ -1,4 +1,4 @@
-@testable import Agents
+@testable import WebAgents
 
 /// Objects in the form in which their platforms answer or send them.
 enum PlatformObjects {

@@ -1,11 +1,14 @@
 import Egress
 import Glibc
+import JSON
 import LoopbackServer
 import PlantedFaults
 import Synchronization
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import OpsAgents
 
 /// Against the real thing: a Prometheus of its own for each test, and promtool.
 @Suite("Monitoring with a real Prometheus", .serialized)

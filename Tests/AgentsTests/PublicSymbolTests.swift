@@ -1,8 +1,8 @@
 import PlantedFaults
-import Testing
 import TestSupport
+import Testing
 
-@testable import Agents
+@testable import CodeAgents
 
 @Suite("Public symbols")
 struct PublicSymbolTests {

@@ -1,8 +1,13 @@
+import JSON
 import LoopbackServer
 import Synchronization
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import BuiltinAgents
+@testable import CodeAgents
+@testable import WebAgents
 
 @Suite("Reasoning")
 struct ReasoningTests {

@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import CodeAgents
 
 @Suite("Redacted results")
 struct RedactedResultTests {

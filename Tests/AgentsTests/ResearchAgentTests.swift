@@ -1,10 +1,13 @@
 import Egress
+import JSON
 import LoopbackServer
 import PlantedFaults
-import Testing
 import TestSupport
+import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import WebAgents
 
 @Suite("Research")
 struct ResearchAgentTests {
@@ -160,21 +163,21 @@ struct ResearchAgentTests {
         defer { server.stop() }
         let folder = try TemporaryFolder()
         var limits = Limits()
-        (limits.researchPages, limits.quotedSentences) = (2, 3)
+        (limits.web.researchPages, limits.web.quotedSentences) = (2, 3)
         let two = JSONValue.string("\(server.url("/tides")) \(server.url("/bread"))")
         let rows = try await run(ResearchTool(), ["pages": two], in: folder, limits: limits).tables[0].rows
         #expect(rows.count == 3)
-        limits.rankedPassages = 1
+        limits.web.rankedPassages = 1
         let best = try await run(ResearchTool(), ["pages": two], in: folder, limits: limits).tables[0].rows
         #expect(Set(best.map { $0[1] }).count == 1)
-        limits.researchPages = 1
+        limits.web.researchPages = 1
         await #expect(throws: AgentError.self) {
             try await run(ResearchTool(), ["pages": two], in: folder, limits: limits)
         }
         let answer = WebPage(
             url: try EgressURL("https://crates.io/"), status: 200, headers: [],
             body: Array(#"{"crates": [{"name": "a"}, {"name": "b"}, {}]}"#.utf8), elapsed: .zero)
-        limits.searchHits = 1
+        limits.web.searchHits = 1
         #expect(SearchService.crates.hits(answer, limits: limits)?.map(\.title) == ["a (0 downloads)"])
     }
 

@@ -1,6 +1,10 @@
+import JSON
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import CodeAgents
+@testable import WebAgents
 
 @Suite("Results")
 struct ResultTests {

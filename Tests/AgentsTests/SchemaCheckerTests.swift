@@ -1,6 +1,9 @@
+import JSON
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import WebAgents
 
 @Suite("JSON against schemas")
 struct SchemaCheckerTests {
@@ -104,13 +107,13 @@ struct SchemaCheckerTests {
         #expect(try problems(letters: 60) == [])
         #expect(try problems(letters: 8) == ["does not match ^(a+)+$"])
         var limits = Limits()
-        limits.patternSteps = 10
+        limits.web.patternSteps = 10
         #expect(try problems(letters: 8, limits) == [])
         let numbers = "[\((0..<100).map { _ in "1" }.joined(separator: ","))]"
         // Each schema counts one and one for its member: the array's own, and that of the elements a hundred times.
-        limits.schemaSteps = 202
+        limits.web.schemaSteps = 202
         #expect(try self.problems(numbers, #"{"items": {"type": "string"}}"#, limits: limits).count == 100)
-        limits.schemaSteps = 201
+        limits.web.schemaSteps = 201
         #expect(try self.problems(numbers, #"{"items": {"type": "string"}}"#, limits: limits) == [])
     }
 }

@@ -1,8 +1,9 @@
 import PlantedFaults
-import Testing
 import TestSupport
+import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import CodeAgents
 
 @Suite("Secrets")
 struct SecretsTests {

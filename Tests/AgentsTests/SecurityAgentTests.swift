@@ -1,8 +1,10 @@
+import JSON
 import LoopbackServer
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import SecurityAgents
 
 @Suite("Security review")
 struct SecurityAgentTests {

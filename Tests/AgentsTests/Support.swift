@@ -1,9 +1,11 @@
 import Egress
 import Glibc
+import JSON
 import Logging
 import PlantedFaults
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
 
 /// A folder of its own for one test, removed with everything in it when the test lets go of it.
 final class TemporaryFolder {

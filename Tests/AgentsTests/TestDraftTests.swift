@@ -1,7 +1,9 @@
 import Glibc
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import CodeAgents
 
 @Suite("Drafts of tests")
 struct TestDraftTests {
@@ -129,12 +131,12 @@ struct TestDraftTests {
         let folder = try TemporaryFolder()
         try folder.write("a.py", "def a(): pass\ndef b(): pass\ndef c(): pass\n")
         var limits = Limits()
-        limits.draftsPerFile = 2
+        limits.code.draftsPerFile = 2
         let draft = try #require(try await run(UntestedTool(), in: folder, limits: limits).artifacts.first?.content)
         #expect(draft.contains("def test_b(") && !draft.contains("def test_c("))
-        limits.draftBytes = draft.utf8.count
+        limits.code.draftBytes = draft.utf8.count
         #expect(try await run(UntestedTool(), in: folder, limits: limits).artifacts.count == 1)
-        limits.draftBytes -= 1
+        limits.code.draftBytes -= 1
         #expect(try await run(UntestedTool(), in: folder, limits: limits).artifacts.isEmpty)
     }
 

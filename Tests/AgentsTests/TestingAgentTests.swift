@@ -1,7 +1,9 @@
 import PlantedFaults
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import CodeAgents
 
 @Suite("Test review")
 struct TestingAgentTests {
@@ -140,9 +142,9 @@ struct TestReportTests {
         try folder.write("report.xml", report)
         var limits = Limits()
         limits.fileBytes = 10
-        limits.testReportBytes = report.utf8.count
+        limits.code.testReportBytes = report.utf8.count
         #expect(try await run(TestReportsTool(), in: folder, limits: limits).metric("reported_tests") == 1)
-        limits.testReportBytes -= 1
+        limits.code.testReportBytes -= 1
         #expect(try await run(TestReportsTool(), in: folder, limits: limits).coverage.examined == 0)
     }
 

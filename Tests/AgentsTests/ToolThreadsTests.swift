@@ -1,7 +1,8 @@
 import Synchronization
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
 
 @Suite("Tool threads")
 struct ToolThreadsTests {

@@ -1,8 +1,11 @@
 import Foundation
+import JSON
 import Synchronization
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import BuiltinAgents
 
 /// Tools in processes of their own. `FaultyWorker` is such a process; here only the names of its tools are known.
 @Suite("Tools in processes of their own")

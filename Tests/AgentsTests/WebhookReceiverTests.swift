@@ -1,9 +1,12 @@
 import Glibc
+import JSON
 import LoopbackServer
 import Testing
 import TextEncoding
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import WebAgents
 
 @Suite("Receivers of webhooks", .timeLimit(.minutes(2)))
 struct WebhookReceiverTests {

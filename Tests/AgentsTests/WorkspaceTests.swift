@@ -1,6 +1,7 @@
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
 
 @Suite("Workspace")
 struct WorkspaceTests {

@@ -1,6 +1,8 @@
-import Agents
+import AgentRuntime
+import AnalysisKit
 import Egress
 import Glibc
+import JSON
 import Logging
 
 /// A process for tools whose tools do everything that tools must not do.

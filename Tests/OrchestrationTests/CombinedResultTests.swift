@@ -2,7 +2,8 @@ import ClusterState
 import SwiftProtobuf
 import Testing
 
-@testable import Agents
+@testable import AgentRuntime
+@testable import AnalysisKit
 @testable import Orchestration
 
 /// What several agents say together.

@@ -1,6 +1,7 @@
-import Agents
+import AgentRuntime
 import ClusterState
 import Foundation
+import JSON
 import Orchestration
 import Raft
 import SwiftProtobuf
@@ -17,12 +18,12 @@ struct EffectTests {
             var isHeld = true
         }
 
-        let repetition: Agents.Effect.Repetition
+        let repetition: AgentRuntime.Effect.Repetition
         /// Whether the first attempt comes to say that the letter was sent.
         let confirms: Bool
         private let state = Mutex(State())
 
-        init(_ repetition: Agents.Effect.Repetition, confirms: Bool) {
+        init(_ repetition: AgentRuntime.Effect.Repetition, confirms: Bool) {
             self.repetition = repetition
             self.confirms = confirms
         }
@@ -30,7 +31,7 @@ struct EffectTests {
         var notices: [EffectNotice] { state.withLock { $0.notices } }
 
         func send(_ effects: any EffectLog) async throws {
-            let letter = Agents.Effect(key: "letter", repetition: repetition, summary: "a letter to the mayor")
+            let letter = AgentRuntime.Effect(key: "letter", repetition: repetition, summary: "a letter to the mayor")
             let notice = try await effects.announce(letter)
             let isFirst = state.withLock { state in
                 state.notices.append(notice)
@@ -88,8 +89,8 @@ struct EffectTests {
 
     @Test(
         "what may have happened is done again under the same marker, by whoever takes the step",
-        arguments: [Agents.Effect.Repetition.idempotent, .verifiable])
-    func perhaps(_ repetition: Agents.Effect.Repetition) async throws {
+        arguments: [AgentRuntime.Effect.Repetition.idempotent, .verifiable])
+    func perhaps(_ repetition: AgentRuntime.Effect.Repetition) async throws {
         let sender = Sender(repetition, confirms: false)
         try await dieWhileSending(sender) { nodes, key, witness in
             let task = try await nodes.end(of: key, at: witness)

@@ -1,4 +1,4 @@
-import Agents
+import AgentRuntime
 import ClusterState
 import Foundation
 import Orchestration

@@ -1,6 +1,7 @@
-import Agents
+import AgentRuntime
 import ClusterState
 import Foundation
+import JSON
 import Raft
 import RaftServer
 import SwiftProtobuf

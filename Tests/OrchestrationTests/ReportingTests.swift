@@ -1,4 +1,5 @@
-import Agents
+import AgentRuntime
+import BuiltinAgents
 import ClusterState
 import Foundation
 import Raft

@@ -1,4 +1,3 @@
-import Agents
 import Foundation
 import LoopbackClient
 import Programs

@@ -1,4 +1,3 @@
-import Agents
 import ClusterState
 import Foundation
 import LoopbackClient

@@ -1,4 +1,4 @@
-import Agents
+import JSON
 import Testing
 
 /// Every node is stopped in good order and started again, one after the other, as for a new version.

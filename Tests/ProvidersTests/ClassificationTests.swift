@@ -1,5 +1,6 @@
 import Egress
 import FoundationEssentials
+import JSON
 import Testing
 
 @testable import Providers

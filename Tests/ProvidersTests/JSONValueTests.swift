@@ -1,4 +1,5 @@
 import FoundationEssentials
+import JSON
 import Testing
 
 @testable import Providers
@@ -15,7 +16,7 @@ struct JSONValueTests {
     /// does not tell their order.
     private func plain(_ value: JSONValue?) -> JSONValue? {
         switch value {
-        case .number(let number): Int(exactly: number).map(JSONValue.integer) ?? .number(number)
+        case .number(let number): Int(exactly: number).map(JSONValue.whole) ?? .number(number)
         case .array(let elements): .array(elements.compactMap(plain))
         case .object(let object):
             .object(

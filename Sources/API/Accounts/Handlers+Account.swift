@@ -1,9 +1,9 @@
 import Access
 import ClusterState
 import HTTPTypes
+import JSON
 import Raft
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `GET /api/v1/auth/me`: who calls, with what, and what they may do.

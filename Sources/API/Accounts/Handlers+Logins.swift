@@ -1,9 +1,9 @@
 import Access
 import ClusterState
 import HTTPTypes
+import JSON
 import Raft
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `POST /api/v1/auth/login`

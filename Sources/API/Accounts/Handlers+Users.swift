@@ -2,9 +2,9 @@ import Access
 import ClusterState
 import Egress
 import HTTPTypes
+import JSON
 import Raft
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `GET /api/v1/users`

@@ -1,5 +1,5 @@
 import Access
-import Agents
+import JSON
 
 extension Schemas {
     static let accounts: [(name: String, schema: JSONValue)] = [

@@ -1,7 +1,7 @@
-import Agents
+import AgentRuntime
 import ClusterState
+import JSON
 import Telemetry
-import TextEncoding
 
 extension AgentView {
     /// The entity tag of this version.

@@ -1,5 +1,6 @@
-import Agents
+import AgentRuntime
 import ClusterState
+import JSON
 
 /// A client's agent while it is read: what is right becomes the specification, what is wrong is listed, all of it.
 struct AgentDraft {

@@ -1,7 +1,8 @@
 import Access
-import Agents
+import AgentRuntime
 import ClusterState
 import HTTPTypes
+import JSON
 import Logging
 import Orchestration
 import Providers
@@ -10,7 +11,6 @@ import RaftServer
 import Storage
 import SwiftProtobuf
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `GET /api/v1/agents`: ours, then those that clients have made.

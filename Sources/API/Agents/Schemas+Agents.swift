@@ -1,4 +1,4 @@
-import Agents
+import JSON
 
 extension Schemas {
     static let agents: [(name: String, schema: JSONValue)] = [

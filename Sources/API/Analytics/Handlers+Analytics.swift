@@ -1,10 +1,10 @@
 import Access
 import ClusterState
 import HTTPTypes
+import JSON
 import Logging
 import Storage
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `GET /api/v1/analytics/tasks`: what the tasks come to that were created in a time.

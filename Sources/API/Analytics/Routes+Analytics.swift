@@ -1,6 +1,6 @@
 import Access
-import Agents
 import HTTPTypes
+import JSON
 import Storage
 
 extension Handlers {

@@ -1,6 +1,6 @@
+import JSON
 import Storage
 import Telemetry
-import TextEncoding
 
 extension FigureSeries {
     func write(to json: inout JSONWriter, statuses: [String]) {

@@ -1,6 +1,7 @@
 import Access
 import ClusterState
 import FoundationEssentials
+import JSON
 import Storage
 import Telemetry
 import TextEncoding

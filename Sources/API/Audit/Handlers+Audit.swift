@@ -1,13 +1,12 @@
 import Access
-import Agents
 import ClusterState
 import HTTPTypes
+import JSON
 import Logging
 import Orchestration
 import RaftServer
 import Storage
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     static let auditParameters: [QueryParameter] = [

@@ -1,7 +1,7 @@
 import Access
-import Agents
 import ClusterState
 import HTTPTypes
+import JSON
 
 extension Handlers {
     /// What everybody did.

@@ -1,12 +1,12 @@
 import Access
 import ClusterState
 import HTTPTypes
+import JSON
 import Orchestration
 import Raft
 import RaftServer
 import SwiftProtobuf
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `GET /api/v1/dead-letters`

@@ -1,6 +1,6 @@
 import Access
-import Agents
 import HTTPTypes
+import JSON
 
 extension Handlers {
     var taskEvents: Route {

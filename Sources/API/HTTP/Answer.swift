@@ -1,5 +1,5 @@
 import HTTPTypes
-import TextEncoding
+import JSON
 
 /// What a route gives back. The responder adds what every answer has.
 struct Answer: Sendable {

@@ -1,6 +1,6 @@
-import Agents
 import ClusterState
 import HTTPTypes
+import JSON
 import Telemetry
 import TextEncoding
 

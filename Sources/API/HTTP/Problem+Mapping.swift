@@ -1,6 +1,7 @@
 import Access
 import ClusterState
 import HTTPTypes
+import JSON
 import RaftServer
 import Storage
 

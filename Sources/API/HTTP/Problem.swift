@@ -1,5 +1,5 @@
 import HTTPTypes
-import TextEncoding
+import JSON
 
 /// A request that cannot be answered as asked: RFC 9457.
 struct Problem: Error, Sendable {

@@ -1,4 +1,5 @@
 import Egress
+import TextEncoding
 
 /// The part of a URL behind the question mark, decoded.
 struct QueryItems: Sendable {

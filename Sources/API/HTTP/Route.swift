@@ -1,6 +1,6 @@
 import Access
-import Agents
 import HTTPTypes
+import JSON
 
 /// One line of the route table: what the router matches, what the caller must be allowed, what OpenAPI says, who
 /// answers.

@@ -1,3 +1,5 @@
+import JSON
+
 /// Reads the fields of a small body. What is wrong is gathered, so that all of it is answered at once.
 struct BodyFields {
     private let body: JSONNode

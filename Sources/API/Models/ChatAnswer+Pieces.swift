@@ -1,5 +1,5 @@
+import JSON
 import Providers
-import TextEncoding
 
 extension ChatAnswer {
     /// The events of a stream, each with the bytes that are the same in all.

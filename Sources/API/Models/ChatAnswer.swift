@@ -1,5 +1,5 @@
+import JSON
 import Providers
-import TextEncoding
 
 /// Answers of models as clients of the OpenAI API read them, whole or piece by piece.
 struct ChatAnswer {

@@ -1,3 +1,4 @@
+import JSON
 import Providers
 
 /// The body of `POST /v1/chat/completions`, as clients of the OpenAI API write it.
@@ -57,7 +58,7 @@ struct ChatBody {
             guard let name = function["name"]?.stringValue else {
                 throw .badRequest("\(field).function.name", "is missing")
             }
-            let parameters = function.given("parameters").map { Providers.JSONValue($0) }
+            let parameters = function.given("parameters").map { JSONValue($0) }
             tools.append(
                 ToolDefinition(
                     name: name,
@@ -90,7 +91,7 @@ struct ChatBody {
                 throw .badRequest("response_format.json_schema.name", "is missing")
             }
             return .jsonSchema(
-                name: name, schema: schema.given("schema").map { Providers.JSONValue($0) } ?? [:],
+                name: name, schema: schema.given("schema").map { JSONValue($0) } ?? [:],
                 isStrict: try schema.given("strict")?.flag("response_format.json_schema.strict") ?? false)
         default: throw .badRequest("response_format.type", "must be text, json_object or json_schema")
         }

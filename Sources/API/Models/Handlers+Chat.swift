@@ -1,7 +1,7 @@
 import HTTPTypes
+import JSON
 import Providers
 import Telemetry
-import TextEncoding
 
 // The cluster as one model, for clients of the OpenAI API. Nothing here touches the log: it works without a quorum.
 extension Handlers {

@@ -1,6 +1,6 @@
 import FoundationEssentials
+import JSON
 import Providers
-import TextEncoding
 
 extension Handlers {
     /// `POST /v1/embeddings`

@@ -1,5 +1,5 @@
+import JSON
 import Providers
-import TextEncoding
 
 extension Handlers {
     /// `GET /v1/models`: the names that a request may give, as long as somebody is behind them.

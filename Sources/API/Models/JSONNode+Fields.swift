@@ -1,4 +1,4 @@
-import Providers
+import JSON
 
 /// Reading the fields of bodies that others have designed: each names itself where it is wrong.
 extension JSONNode {
@@ -57,21 +57,5 @@ extension JSONNode {
 
     private func wrong(_ field: String, _ type: String) -> Problem {
         .badRequest(field, "must be \(type), not \(typeName)")
-    }
-}
-
-extension Providers.JSONValue {
-    init(_ node: JSONNode) {
-        switch node.value {
-        case .null: self = .null
-        case .bool(let flag): self = .bool(flag)
-        case .integer(let number): self = .integer(Int(number))
-        case .number(let number): self = .number(number)
-        case .string(let text): self = .string(text)
-        case .array(let elements): self = .array(elements.map { Providers.JSONValue($0) })
-        case .object(let members):
-            self = .object(
-                JSONObject(members.map { JSONObject.Member(name: $0.name, value: Providers.JSONValue($0.value)) }))
-        }
     }
 }

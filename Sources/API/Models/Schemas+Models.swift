@@ -1,4 +1,4 @@
-import Agents
+import JSON
 
 extension Schemas {
     static let models: [(name: String, schema: JSONValue)] = [
@@ -18,8 +18,8 @@ extension Schemas {
         prompt_cache_key, safety_identifier, and what is not listed here. Refused are: n above 1, logprobs, audio, \
         web_search_options, functions, and content other than text.
         """,
-        "properties": .object(
-            chatOptions.mapValues(nullable).merging([
+        "properties": JSONValue(
+            members: chatOptions.mapValues(nullable).merging([
                 "messages": ["type": "array", "minItems": 1, "items": chatMessage]
             ]) { $1 }),
     ]

@@ -1,10 +1,10 @@
 import Access
 import ClusterState
 import HTTPTypes
+import JSON
 import Orchestration
 import Storage
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `GET /api/v1/notifications`: what the caller should know of own tasks, and of steps that wait for the caller's

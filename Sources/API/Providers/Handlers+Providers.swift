@@ -1,6 +1,7 @@
 import Access
 import ClusterState
 import HTTPTypes
+import JSON
 import Logging
 import Orchestration
 import Providers
@@ -8,7 +9,6 @@ import Raft
 import RaftServer
 import SwiftProtobuf
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `GET /api/v1/agents/ai-providers`: those that are configured in the order in which they are asked, then the others

@@ -1,9 +1,9 @@
 import ClusterState
 import FoundationEssentials
+import JSON
 import Providers
 import Raft
 import Telemetry
-import TextEncoding
 
 /// A provider as operators see it: what is configured, what the log has decided, how its calls go.
 struct ProviderLine {

@@ -1,5 +1,5 @@
-import Agents
 import ClusterState
+import JSON
 
 extension Schemas {
     static let providers: [(name: String, schema: JSONValue)] = [

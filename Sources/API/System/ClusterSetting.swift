@@ -1,5 +1,5 @@
-import Agents
 import ClusterState
+import JSON
 
 /// A number that operators choose for the whole cluster. The log carries it, so every node goes by the same.
 struct ClusterSetting: Sendable {

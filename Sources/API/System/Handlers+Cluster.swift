@@ -1,10 +1,10 @@
 import ClusterState
 import HTTPTypes
+import JSON
 import NIOCore
 import Orchestration
 import Raft
 import RaftServer
-import TextEncoding
 
 extension Handlers {
     /// `GET /api/v1/cluster`: members, roles, term, leader, indices, lag, failure tolerance, versions. What only a

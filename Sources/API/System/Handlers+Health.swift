@@ -1,10 +1,10 @@
 import ClusterState
 import HTTPTypes
+import JSON
 import Orchestration
 import Raft
 import RaftServer
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `GET /livez`: fails only for what a restart mends, a thread that hangs.

@@ -1,8 +1,8 @@
 import HTTPTypes
+import JSON
 import Orchestration
 import Raft
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `GET /metrics`, `GET /api/v1/system/metrics`

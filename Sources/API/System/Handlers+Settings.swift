@@ -1,14 +1,14 @@
 import Access
-import Agents
+import AgentRuntime
 import ClusterState
 import HTTPTypes
+import JSON
 import Logging
 import Orchestration
 import Raft
 import RaftServer
 import SwiftProtobuf
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// How often a change is tried again when somebody else was faster.

@@ -1,6 +1,6 @@
 import Access
 import HTTPTypes
-import TextEncoding
+import JSON
 
 extension OpenAPI {
     static let pagePath = "/docs"

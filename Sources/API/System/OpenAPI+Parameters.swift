@@ -1,5 +1,4 @@
-import Agents
-import TextEncoding
+import JSON
 
 extension OpenAPI {
     /// What a request has beside its body.

@@ -1,7 +1,6 @@
 import Access
-import Agents
 import HTTPTypes
-import TextEncoding
+import JSON
 
 /// The OpenAPI 3.1 document, made from the route table.
 enum OpenAPI {
@@ -171,7 +170,7 @@ extension JSONWriter {
         case .array(let elements): array(of: elements) { $0.value($1) }
         case .object(let members):
             object { json in
-                for (name, member) in members.sorted(by: { $0.key < $1.key }) {
+                for (name, member) in members.dictionary.sorted(by: { $0.key < $1.key }) {
                     json.name(name)
                     json.value(member)
                 }

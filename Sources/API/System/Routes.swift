@@ -1,5 +1,4 @@
 import Access
-import Agents
 import HTTPTypes
 
 extension Handlers {

@@ -1,5 +1,6 @@
-import Agents
+import AgentRuntime
 import ClusterState
+import JSON
 import Orchestration
 
 /// The JSON schemas of bodies and answers.
@@ -106,10 +107,10 @@ enum Schemas {
     ) -> JSONValue {
         var schema = others
         schema["type"] = "object"
-        schema["properties"] = .object(properties)
+        schema["properties"] = JSONValue(members: properties)
         if !required.isEmpty { schema["required"] = .array(required.map { .string($0) }) }
         if isClosed { schema["additionalProperties"] = false }
-        return .object(schema)
+        return JSONValue(members: schema)
     }
 
     private static let reason = text(0...limits.cancelReasonBytes)

@@ -1,11 +1,10 @@
 import Access
-import Agents
 import ClusterState
 import HTTPTypes
+import JSON
 import Logging
 import Storage
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     static let listParameters = filters + PageRequest.parameters + [.consistency]

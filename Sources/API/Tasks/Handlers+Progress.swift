@@ -1,9 +1,9 @@
 import ClusterState
 import HTTPTypes
+import JSON
 import Orchestration
 import Storage
 import Telemetry
-import TextEncoding
 
 extension Handlers {
     /// `GET /api/v1/tasks/{task_id}/progress`

@@ -1,5 +1,5 @@
 import Access
-import Agents
+import AgentRuntime
 import ClusterState
 import Egress
 import HTTPTypes

@@ -1,5 +1,5 @@
-import Agents
-import TextEncoding
+import AgentRuntime
+import JSON
 
 extension JSONWriter {
     /// The parameters of a task or a step as their client wrote them, but for `secret`: others read tasks too.
@@ -10,6 +10,6 @@ extension JSONWriter {
             return object { _ in }
         }
         guard members.updateValue("***", forKey: "secret") != nil else { return raw(bytes) }
-        value(.object(members))
+        value(JSONValue(members: members))
     }
 }

@@ -1,4 +1,5 @@
 import ClusterState
+import JSON
 import Synchronization
 
 /// The last progress tick of each running task, from whatever node runs it. Bounded: the oldest goes first.

@@ -1,7 +1,7 @@
 import ClusterState
+import JSON
 import Storage
 import Telemetry
-import TextEncoding
 
 extension StoredTask {
     /// The entity tag of this version.

@@ -1,5 +1,6 @@
-import Agents
+import AgentRuntime
 import ClusterState
+import JSON
 import TextEncoding
 
 extension TaskDraft {
@@ -159,20 +160,5 @@ extension TaskDraft {
     private mutating func budget(_ value: JSONNode) {
         guard let dollars = number("budget_usd", value, above: 0, to: limits.budgetUSD) else { return }
         spec.budgetMicroUsd = UInt64((dollars * 1_000_000).rounded(.up))
-    }
-}
-
-extension Agents.JSONValue {
-    init(_ node: JSONNode) {
-        switch node.value {
-        case .null: self = .null
-        case .bool(let flag): self = .bool(flag)
-        case .integer(let number): self = .integer(number)
-        case .number(let number): self = .number(number)
-        case .string(let text): self = .string(text)
-        case .array(let elements): self = .array(elements.map(Agents.JSONValue.init))
-        case .object(let members):
-            self = .object(Dictionary(members.map { ($0.name, Agents.JSONValue($0.value)) }) { $1 })
-        }
     }
 }

@@ -1,6 +1,6 @@
-import Agents
+import AgentRuntime
 import ClusterState
-import TextEncoding
+import JSON
 
 extension TaskDraft {
     mutating func taskParameters(_ value: JSONNode) {
@@ -13,7 +13,7 @@ extension TaskDraft {
     ///
     /// Where agents take a text, other JSON is that text, as the client has written it, so that nobody has to write JSON into JSON.
     /// All else stays the client's own bytes.
-    mutating func parameterObject(_ field: String, _ value: JSONNode) -> (Payload, [String: Agents.JSONValue])? {
+    mutating func parameterObject(_ field: String, _ value: JSONNode) -> (Payload, [String: JSONValue])? {
         guard case .object(let members) = value.value else {
             refuse(field, "must be an object, not \(value.typeName)")
             return nil
@@ -27,7 +27,7 @@ extension TaskDraft {
             return nil
         }
         let values = zip(members, texts).map { member, text in
-            (member.name, text.map { Agents.JSONValue.string($0) } ?? Agents.JSONValue(member.value))
+            (member.name, text.map { JSONValue.string($0) } ?? JSONValue(member.value))
         }
         return (Payload(bytes: bytes), Dictionary(values) { $1 })
     }

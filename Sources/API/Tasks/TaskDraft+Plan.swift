@@ -1,8 +1,8 @@
-import Agents
+import AgentRuntime
 import ClusterState
+import JSON
 import Orchestration
 import SwiftProtobuf
-import TextEncoding
 
 extension TaskDraft {
     /// A step of a client's plan before its needs are resolved.

@@ -1,6 +1,8 @@
-import Agents
+import AgentRuntime
+import AnalysisKit
 import ClusterState
 import Egress
+import JSON
 import Orchestration
 import Telemetry
 
@@ -16,7 +18,7 @@ struct TaskDraft {
     var problems: [FieldProblem] = []
     var agents: [AgentID]?
     var plan: JSONNode?
-    var parameters: [String: Agents.JSONValue] = [:]
+    var parameters: [String: JSONValue] = [:]
 
     static let fields = [
         "title", "description", "task_type", "target", "parameters", "priority", "agents", "strategy", "plan",
@@ -79,14 +81,14 @@ struct TaskDraft {
         }
     }
 
-    func input(with parameters: [String: Agents.JSONValue]) -> AgentInput {
+    func input(with parameters: [String: JSONValue]) -> AgentInput {
         AgentInput(
             target: spec.target.isEmpty ? nil : spec.target, parameters: parameters, title: spec.title,
             description: spec.description_p)
     }
 
     /// By step id: what a plan gives a step beside the task's parameters.
-    var stepParameters: [String: [String: Agents.JSONValue]] = [:]
+    var stepParameters: [String: [String: JSONValue]] = [:]
     /// Whether more is wrong than is listed.
     private(set) var areMoreProblems = false
     /// Whether one of the problems is a size.

@@ -1,4 +1,5 @@
 import Telemetry
+import TextEncoding
 
 extension WallTime {
     /// Reads an RFC 3339 time: `2026-01-02T03:04:05.678Z`, or with an offset such as `+02:00`. Digits beyond

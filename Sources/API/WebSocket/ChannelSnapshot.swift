@@ -1,8 +1,8 @@
 import ClusterState
+import JSON
 import Orchestration
 import Raft
 import Storage
-import TextEncoding
 
 /// What a channel looks like now: for a client whose offset can no longer be resumed from.
 enum ChannelSnapshot {

@@ -1,6 +1,6 @@
 import Access
+import JSON
 import Telemetry
-import TextEncoding
 
 /// How long the credential of a client that stays connected is still good.
 enum CredentialExpiry: Equatable {

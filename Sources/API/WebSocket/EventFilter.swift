@@ -1,4 +1,5 @@
 import ClusterState
+import JSON
 
 /// What a subscriber wants to see of a channel about tasks.
 struct EventFilter: Equatable, Sendable {

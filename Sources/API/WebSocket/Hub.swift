@@ -1,4 +1,5 @@
 import ClusterState
+import JSON
 import Logging
 import NIOCore
 import NIOPosix
@@ -6,7 +7,6 @@ import Orchestration
 import Raft
 import Synchronization
 import Telemetry
-import TextEncoding
 
 /// Brings events from the replicated state to the WebSockets of this node.
 ///

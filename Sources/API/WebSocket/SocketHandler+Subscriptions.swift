@@ -1,9 +1,9 @@
 import Access
 import ClusterState
+import JSON
 import NIOCore
 import Orchestration
 import Telemetry
-import TextEncoding
 
 extension SocketHandler {
     // MARK: Subscribing

@@ -1,10 +1,10 @@
 import Access
 import ClusterState
+import JSON
 import NIOCore
 import NIOWebSocket
 import Synchronization
 import Telemetry
-import TextEncoding
 
 /// One open WebSocket: frames to and from the session, and the queue of what the client has not taken.
 ///

@@ -1,7 +1,7 @@
 import Access
 import ClusterState
+import JSON
 import Telemetry
-import TextEncoding
 
 /// One client's side of the protocol as a value: texts and heartbeats in, actions out. Times are milliseconds of any
 /// clock that does not go back.

@@ -1,5 +1,5 @@
 import FoundationEssentials
-import TextEncoding
+import JSON
 
 extension AuditLine {
     /// What a member of a line of the chain says: a number's digits, or the text that was written there. Nil if the line

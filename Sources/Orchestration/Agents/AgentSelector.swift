@@ -1,4 +1,4 @@
-public import Agents
+public import AgentRuntime
 
 /// Chooses agents for a task that names none. Whoever proposes the task writes the choice into the command, so that it is the same
 /// on every node and for ever.

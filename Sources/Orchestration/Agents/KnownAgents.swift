@@ -1,4 +1,4 @@
-public import Agents
+public import AgentRuntime
 public import ClusterState
 
 /// The agents that a tenant can name: those of this build, and those that its clients have made out of their tools.

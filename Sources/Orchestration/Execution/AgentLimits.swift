@@ -1,4 +1,4 @@
-public import Agents
+public import AnalysisKit
 
 /// The limits of the agents' room; named so because every room has limits of its own.
 public typealias AgentLimits = Limits

@@ -1,4 +1,4 @@
-import Agents
+import AnalysisKit
 
 /// Where agents that looked at the same thing judge it differently.
 ///

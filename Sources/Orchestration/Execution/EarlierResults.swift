@@ -1,4 +1,5 @@
-import Agents
+import AgentRuntime
+import AnalysisKit
 public import ClusterState
 public import Storage
 

@@ -1,4 +1,4 @@
-import Agents
+import AgentRuntime
 import ClusterState
 
 /// A step's way to the models: within its task's budget and time, and with every expense noted.

@@ -1,6 +1,7 @@
-public import Agents
+public import AgentRuntime
 public import ClusterState
 import FoundationEssentials
+import JSON
 public import Providers
 
 /// The providers as the agents' way to reason about one task.
@@ -78,13 +79,13 @@ public struct ProviderReasoner: Reasoner {
         return chat
     }
 
-    private static func converted(_ value: Agents.JSONValue) -> Providers.JSONValue? {
-        (try? AgentJSON.encode(value)).flatMap(Providers.JSONValue.read)
+    private static func converted(_ value: JSONValue) -> JSONValue? {
+        (try? AgentJSON.encode(value)).flatMap(JSONValue.read)
     }
 
-    private static func attempts(_ attempts: [Providers.ProviderAttempt]) -> [Agents.ProviderAttempt] {
+    private static func attempts(_ attempts: [Providers.ProviderAttempt]) -> [AgentRuntime.ProviderAttempt] {
         attempts.map { attempt in
-            Agents.ProviderAttempt(
+            AgentRuntime.ProviderAttempt(
                 provider: attempt.provider.text, outcome: attempt.outcomeName,
                 elapsedMilliseconds: Int(attempt.elapsed / .milliseconds(1)),
                 tokens: attempt.usage.map { TokenCount(input: $0.input, output: $0.output) },

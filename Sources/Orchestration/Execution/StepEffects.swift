@@ -1,4 +1,5 @@
-import Agents
+import AgentRuntime
+import AnalysisKit
 import ClusterState
 import SwiftProtobuf
 import TextEncoding

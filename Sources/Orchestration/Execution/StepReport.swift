@@ -1,4 +1,4 @@
-import Agents
+import AgentRuntime
 import ClusterState
 
 /// What running one step has brought, ready to become a checkpoint.

@@ -1,6 +1,8 @@
-public import Agents
+public import AgentRuntime
+public import AnalysisKit
 public import ClusterState
 import FoundationEssentials
+import JSON
 import SwiftProtobuf
 import TextEncoding
 
@@ -82,7 +84,7 @@ public struct StepRunner: Sendable {
             guard let bytes = try? payload.decoded(),
                 case .object(let object)? = try? AgentJSON.decode(JSONValue.self, from: bytes)
             else { throw .invalidInput([FieldError(field: "parameters", message: "cannot be read")]) }
-            parameters.merge(object) { $1 }
+            parameters.merge(object.dictionary) { $1 }
         }
         parameters = parameters.filter { agent.takes($0.key) }
         return AgentInput(

@@ -1,4 +1,6 @@
-import Agents
+import AgentRuntime
+import AnalysisKit
+import JSON
 import Telemetry
 import Tracing
 

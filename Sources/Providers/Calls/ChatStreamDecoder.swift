@@ -1,4 +1,5 @@
 import Egress
+import JSON
 
 /// Reads one streamed answer: bytes in, in any pieces, events out. The events do not depend on the pieces.
 ///

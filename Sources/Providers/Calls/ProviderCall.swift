@@ -1,5 +1,6 @@
 import Egress
 import FoundationEssentials
+import JSON
 import Telemetry
 
 /// One call without its I/O: the request that goes out in the running trace, and what the reply means.

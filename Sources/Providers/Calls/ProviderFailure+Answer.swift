@@ -1,3 +1,5 @@
+import JSON
+
 /// Failures that come with status 200.
 extension ProviderFailure {
     /// The error that a vendor has put into an answer or into a message of a stream, nil where there is none.

@@ -1,3 +1,5 @@
+import JSON
+
 extension ChatRequest {
     /// The request with what a server must be told in words, because it has no field for it. Those that have one for
     /// any JSON object refuse a conversation in which JSON is not spoken of.

@@ -1,3 +1,5 @@
+public import JSON
+
 /// What is asked of a model, in no provider's words.
 public struct ChatRequest: Sendable, Hashable {
     public var messages: [ChatMessage]

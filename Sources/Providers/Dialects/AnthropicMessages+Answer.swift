@@ -1,16 +1,19 @@
+import JSON
+
 extension AnthropicMessages {
     static func completion(_ answer: JSONValue) -> ChatCompletion? {
-        guard let blocks = answer["content"]?.elements else { return nil }
-        let thoughts = blocks.compactMap { $0["thinking"]?.text }.joined()
+        guard let blocks = answer["content"]?.arrayValue else { return nil }
+        let thoughts = blocks.compactMap { $0["thinking"]?.stringValue }.joined()
         let calls = blocks.filter { $0["type"] == "tool_use" }.map { block in
             ToolCall(
-                id: block["id"]?.text ?? "", name: block["name"]?.text ?? "",
+                id: block["id"]?.stringValue ?? "", name: block["name"]?.stringValue ?? "",
                 arguments: block["input"]?.asArguments ?? "{}")
         }
         return ChatCompletion(
-            text: blocks.compactMap { $0["text"]?.text }.joined(), reasoning: thoughts.isEmpty ? nil : thoughts,
-            toolCalls: calls, model: answer["model"]?.text ?? "",
-            finish: answer["stop_reason"]?.text.map(finish) ?? .stop, usage: answer["usage"].flatMap { usage($0) })
+            text: blocks.compactMap { $0["text"]?.stringValue }.joined(), reasoning: thoughts.isEmpty ? nil : thoughts,
+            toolCalls: calls, model: answer["model"]?.stringValue ?? "",
+            finish: answer["stop_reason"]?.stringValue.map(finish) ?? .stop,
+            usage: answer["usage"].flatMap { usage($0) })
     }
 
     static func embeddings(_ answer: JSONValue) -> Embeddings? { nil }
@@ -51,14 +54,14 @@ private struct AnthropicStream: WireStream {
     private(set) var isComplete = false
 
     mutating func receive(_ message: JSONValue) -> [ChatEvent] {
-        switch message["type"]?.text {
+        switch message["type"]?.stringValue {
         case "message_start":
             let start = message["message"]
-            return [start?["model"]?.text.map(ChatEvent.model), counted(start?["usage"])].compactMap { $0 }
+            return [start?["model"]?.stringValue.map(ChatEvent.model), counted(start?["usage"])].compactMap { $0 }
         case "content_block_start": return started(message["content_block"], at: message["index"]?.integer)
         case "content_block_delta": return added(message["delta"], at: message["index"]?.integer)
         case "message_delta":
-            let reason = message["delta"]?["stop_reason"]?.text.map(AnthropicMessages.finish)
+            let reason = message["delta"]?["stop_reason"]?.stringValue.map(AnthropicMessages.finish)
             if reason != nil { hasFinished = true }
             return [reason.map(ChatEvent.finish), counted(message["usage"])].compactMap { $0 }
         case "message_stop":
@@ -77,19 +80,19 @@ private struct AnthropicStream: WireStream {
     private mutating func started(_ block: JSONValue?, at index: Int?) -> [ChatEvent] {
         guard let block else { return [] }
         if block["type"] == "tool_use" {
-            let id = block["id"]?.text
+            let id = block["id"]?.stringValue
             return [
                 .toolCall(
-                    index: calls.number(index: index, id: id), id: id, name: block["name"]?.text, arguments: "")
+                    index: calls.number(index: index, id: id), id: id, name: block["name"]?.stringValue, arguments: "")
             ]
         }
-        return block["text"]?.text.flatMap { $0.isEmpty ? nil : [.text($0)] } ?? []
+        return block["text"]?.stringValue.flatMap { $0.isEmpty ? nil : [.text($0)] } ?? []
     }
 
     private mutating func added(_ delta: JSONValue?, at index: Int?) -> [ChatEvent] {
-        if let text = delta?["text"]?.text { return [.text(text)] }
-        if let thought = delta?["thinking"]?.text { return [.reasoning(thought)] }
-        if let json = delta?["partial_json"]?.text, !json.isEmpty {
+        if let text = delta?["text"]?.stringValue { return [.text(text)] }
+        if let thought = delta?["thinking"]?.stringValue { return [.reasoning(thought)] }
+        if let json = delta?["partial_json"]?.stringValue, !json.isEmpty {
             return [.toolCall(index: calls.number(index: index, id: nil), id: nil, name: nil, arguments: json)]
         }
         return []

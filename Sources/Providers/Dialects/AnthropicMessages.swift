@@ -1,4 +1,5 @@
 import Egress
+import JSON
 
 /// Anthropic's messages: `POST {base}/messages`.
 ///
@@ -27,7 +28,7 @@ enum AnthropicMessages: WireDialect {
         let takesSampling = provider.quirks.takesSampling
         return .fields([
             "model": .string(provider.model),
-            "max_tokens": .integer(
+            "max_tokens": .whole(
                 chat.maximumOutputTokens ?? provider.maximumOutputTokens ?? outputTokensWhereNoneAreSet),
             "system": conversation.system.map(JSONValue.string),
             "messages": .array(messages),

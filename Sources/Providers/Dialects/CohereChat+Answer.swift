@@ -1,21 +1,25 @@
+import JSON
+
 extension CohereChat {
     static func completion(_ answer: JSONValue) -> ChatCompletion? {
         guard let message = answer["message"], case .object = message else { return nil }
-        let blocks = message["content"]?.elements ?? []
-        let thoughts = ([message["tool_plan"]?.text] + blocks.map { $0["thinking"]?.text }).compactMap { $0 }.joined()
-        let calls = (message["tool_calls"]?.elements ?? []).map { call in
+        let blocks = message["content"]?.arrayValue ?? []
+        let thoughts = ([message["tool_plan"]?.stringValue] + blocks.map { $0["thinking"]?.stringValue }).compactMap {
+            $0
+        }.joined()
+        let calls = (message["tool_calls"]?.arrayValue ?? []).map { call in
             ToolCall(
-                id: call["id"]?.text ?? "", name: call["function"]?["name"]?.text ?? "",
+                id: call["id"]?.stringValue ?? "", name: call["function"]?["name"]?.stringValue ?? "",
                 arguments: call["function"]?["arguments"]?.asArguments ?? "")
         }
         return ChatCompletion(
-            text: message["content"]?.text ?? blocks.compactMap { $0["text"]?.text }.joined(),
-            reasoning: thoughts.isEmpty ? nil : thoughts, toolCalls: calls, model: answer["model"]?.text ?? "",
-            finish: answer["finish_reason"]?.text.map(finish) ?? .stop, usage: usage(answer["usage"]))
+            text: message["content"]?.stringValue ?? blocks.compactMap { $0["text"]?.stringValue }.joined(),
+            reasoning: thoughts.isEmpty ? nil : thoughts, toolCalls: calls, model: answer["model"]?.stringValue ?? "",
+            finish: answer["finish_reason"]?.stringValue.map(finish) ?? .stop, usage: usage(answer["usage"]))
     }
 
     static func embeddings(_ answer: JSONValue) -> Embeddings? {
-        guard let rows = answer["embeddings"]?["float"]?.elements else { return nil }
+        guard let rows = answer["embeddings"]?["float"]?.arrayValue else { return nil }
         let vectors = rows.compactMap(\.vector)
         guard vectors.count == rows.count else { return nil }
         return Embeddings(vectors: vectors, model: "", usage: usage(answer["meta"]))
@@ -48,25 +52,25 @@ private struct CohereStream: WireStream {
 
     mutating func receive(_ event: JSONValue) -> [ChatEvent] {
         let message = event["delta"]?["message"]
-        switch event["type"]?.text {
+        switch event["type"]?.stringValue {
         case "content-start", "content-delta":
             let content = message?["content"]
-            if let text = content?["text"]?.text, !text.isEmpty { return [.text(text)] }
-            if let thought = content?["thinking"]?.text, !thought.isEmpty { return [.reasoning(thought)] }
+            if let text = content?["text"]?.stringValue, !text.isEmpty { return [.text(text)] }
+            if let thought = content?["thinking"]?.stringValue, !thought.isEmpty { return [.reasoning(thought)] }
             return []
-        case "tool-plan-delta": return message?["tool_plan"]?.text.map { [.reasoning($0)] } ?? []
+        case "tool-plan-delta": return message?["tool_plan"]?.stringValue.map { [.reasoning($0)] } ?? []
         case "tool-call-start", "tool-call-delta":
             guard let call = message?["tool_calls"] else { return [] }
-            let id = call["id"]?.text
+            let id = call["id"]?.stringValue
             return [
                 .toolCall(
                     index: calls.number(index: event["index"]?.integer, id: id), id: id,
-                    name: call["function"]?["name"]?.text,
+                    name: call["function"]?["name"]?.stringValue,
                     arguments: call["function"]?["arguments"]?.asArguments ?? "")
             ]
         case "message-end":
             isComplete = true
-            let reason = event["delta"]?["finish_reason"]?.text.map(CohereChat.finish) ?? .stop
+            let reason = event["delta"]?["finish_reason"]?.stringValue.map(CohereChat.finish) ?? .stop
             return [.finish(reason)] + (CohereChat.usage(event["delta"]?["usage"]).map { [.usage($0)] } ?? [])
         default: return []
         }

@@ -1,4 +1,5 @@
 import Egress
+import JSON
 
 /// Cohere's chat, version 2: `POST {base}/chat`.
 enum CohereChat: WireDialect {
@@ -15,11 +16,11 @@ enum CohereChat: WireDialect {
             "model": .string(provider.model),
             "messages": .array(chat.instructed().messages.map(message)),
             "stream": .bool(isStream),
-            "max_tokens": limit.map(JSONValue.integer),
+            "max_tokens": limit.map(JSONValue.whole),
             "temperature": takesSampling ? chat.temperature.map(JSONValue.number) : nil,
             "p": takesSampling ? chat.topP.map(JSONValue.number) : nil,
             "stop_sequences": chat.stop.isEmpty ? nil : .array(chat.stop.map(JSONValue.string)),
-            "seed": chat.seed.map(JSONValue.integer),
+            "seed": chat.seed.map(JSONValue.whole),
             "response_format": format(chat.format),
             "tools": chat.tools.isEmpty ? nil : .array(chat.tools.map { OpenAIChat.tool($0) }),
             "tool_choice": chat.tools.isEmpty ? nil : choice(chat.toolChoice),
@@ -31,7 +32,7 @@ enum CohereChat: WireDialect {
         .fields([
             "model": .string(model), "texts": .array(embeddings.inputs.map(JSONValue.string)),
             "input_type": "search_document", "embedding_types": ["float"],
-            "output_dimension": embeddings.dimensions.map(JSONValue.integer),
+            "output_dimension": embeddings.dimensions.map(JSONValue.whole),
         ])
     }
 

@@ -1,3 +1,5 @@
+import JSON
+
 extension GeminiContent {
     /// A refused prompt has no candidates, only a reason: that is an answer without content.
     static func completion(_ answer: JSONValue) -> ChatCompletion? {
@@ -9,7 +11,7 @@ extension GeminiContent {
     }
 
     static func embeddings(_ answer: JSONValue) -> Embeddings? {
-        guard let embeddings = answer["embeddings"]?.elements else { return nil }
+        guard let embeddings = answer["embeddings"]?.arrayValue else { return nil }
         let vectors = embeddings.compactMap { $0["values"]?.vector }
         guard vectors.count == embeddings.count else { return nil }
         return Embeddings(vectors: vectors, model: "", usage: nil)
@@ -47,23 +49,23 @@ private struct GeminiStream: WireStream {
 
     mutating func receive(_ message: JSONValue) -> [ChatEvent] {
         var events: [ChatEvent] = []
-        if let model = message["modelVersion"]?.text { events.append(.model(model)) }
+        if let model = message["modelVersion"]?.stringValue { events.append(.model(model)) }
         let candidate = message["candidates"]?[0]
-        for part in candidate?["content"]?["parts"]?.elements ?? [] {
+        for part in candidate?["content"]?["parts"]?.arrayValue ?? [] {
             if let call = part["functionCall"] {
                 hasCalls = true
                 events.append(
                     .toolCall(
-                        index: calls.next(), id: call["id"]?.text ?? "", name: call["name"]?.text,
+                        index: calls.next(), id: call["id"]?.stringValue ?? "", name: call["name"]?.stringValue,
                         arguments: call["args"]?.asArguments ?? "{}"))
-            } else if let text = part["text"]?.text, !text.isEmpty {
+            } else if let text = part["text"]?.stringValue, !text.isEmpty {
                 events.append(part["thought"] == true ? .reasoning(text) : .text(text))
             }
         }
         if message["promptFeedback"]?["blockReason"] != nil {
             hasFinished = true
             events.append(.finish(.contentFilter))
-        } else if let reason = candidate?["finishReason"]?.text.map(GeminiContent.finish) {
+        } else if let reason = candidate?["finishReason"]?.stringValue.map(GeminiContent.finish) {
             hasFinished = true
             events.append(.finish(hasCalls && reason == .stop ? .toolCalls : reason))
         }

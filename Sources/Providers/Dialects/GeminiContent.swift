@@ -1,4 +1,5 @@
 import Egress
+import JSON
 
 /// Gemini's `POST {base}/models/{model}:generateContent`, and `:streamGenerateContent?alt=sse`.
 ///
@@ -36,7 +37,7 @@ enum GeminiContent: WireDialect {
         let requests = embeddings.inputs.map { input in
             JSONValue.fields([
                 "model": .string("models/\(model)"), "content": ["parts": [["text": .string(input)]]],
-                "outputDimensionality": embeddings.dimensions.map(JSONValue.integer),
+                "outputDimensionality": embeddings.dimensions.map(JSONValue.whole),
             ])
         }
         return ["requests": .array(requests)]
@@ -50,11 +51,11 @@ enum GeminiContent: WireDialect {
             }
         let takesSampling = provider.quirks.takesSampling
         return .fields([
-            "maxOutputTokens": (chat.maximumOutputTokens ?? provider.maximumOutputTokens).map(JSONValue.integer),
+            "maxOutputTokens": (chat.maximumOutputTokens ?? provider.maximumOutputTokens).map(JSONValue.whole),
             "temperature": takesSampling ? chat.temperature.map(JSONValue.number) : nil,
             "topP": takesSampling ? chat.topP.map(JSONValue.number) : nil,
             "stopSequences": chat.stop.isEmpty ? nil : .array(chat.stop.map(JSONValue.string)),
-            "seed": chat.seed.map(JSONValue.integer),
+            "seed": chat.seed.map(JSONValue.whole),
             "responseMimeType": chat.format == .text ? nil : "application/json",
             "responseJsonSchema": schema,
         ])

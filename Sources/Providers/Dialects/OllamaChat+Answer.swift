@@ -1,3 +1,5 @@
+import JSON
+
 extension OllamaChat {
     static func completion(_ answer: JSONValue) -> ChatCompletion? {
         guard let message = answer["message"], case .object = message, answer["done"] != false else { return nil }
@@ -8,10 +10,10 @@ extension OllamaChat {
     }
 
     static func embeddings(_ answer: JSONValue) -> Embeddings? {
-        guard let rows = answer["embeddings"]?.elements else { return nil }
+        guard let rows = answer["embeddings"]?.arrayValue else { return nil }
         let vectors = rows.compactMap(\.vector)
         guard vectors.count == rows.count else { return nil }
-        return Embeddings(vectors: vectors, model: answer["model"]?.text ?? "", usage: usage(answer))
+        return Embeddings(vectors: vectors, model: answer["model"]?.stringValue ?? "", usage: usage(answer))
     }
 
     static func stream() -> any WireStream { OllamaStream() }
@@ -34,20 +36,21 @@ private struct OllamaStream: WireStream {
 
     mutating func receive(_ line: JSONValue) -> [ChatEvent] {
         var events: [ChatEvent] = []
-        if let model = line["model"]?.text { events.append(.model(model)) }
+        if let model = line["model"]?.stringValue { events.append(.model(model)) }
         let message = line["message"]
-        if let thought = message?["thinking"]?.text, !thought.isEmpty { events.append(.reasoning(thought)) }
-        if let text = message?["content"]?.text, !text.isEmpty { events.append(.text(text)) }
-        for call in message?["tool_calls"]?.elements ?? [] {
+        if let thought = message?["thinking"]?.stringValue, !thought.isEmpty { events.append(.reasoning(thought)) }
+        if let text = message?["content"]?.stringValue, !text.isEmpty { events.append(.text(text)) }
+        for call in message?["tool_calls"]?.arrayValue ?? [] {
             hasCalls = true
             events.append(
                 .toolCall(
-                    index: calls.next(), id: call["id"]?.text ?? "", name: call["function"]?["name"]?.text,
+                    index: calls.next(), id: call["id"]?.stringValue ?? "",
+                    name: call["function"]?["name"]?.stringValue,
                     arguments: call["function"]?["arguments"]?.asArguments ?? "{}"))
         }
         if line["done"] == true {
             isComplete = true
-            events.append(.finish(finish(line["done_reason"]?.text)))
+            events.append(.finish(finish(line["done_reason"]?.stringValue)))
             if let usage = OllamaChat.usage(line) { events.append(.usage(usage)) }
         }
         return events

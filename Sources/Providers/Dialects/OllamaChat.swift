@@ -1,4 +1,5 @@
 import Egress
+import JSON
 
 /// Ollama's own chat: `POST {base}/api/chat`.
 ///
@@ -28,7 +29,7 @@ enum OllamaChat: WireDialect {
     static func body(_ embeddings: EmbeddingRequest, model: String) -> JSONValue {
         .fields([
             "model": .string(model), "input": .array(embeddings.inputs.map(JSONValue.string)),
-            "dimensions": embeddings.dimensions.map(JSONValue.integer),
+            "dimensions": embeddings.dimensions.map(JSONValue.whole),
         ])
     }
 
@@ -36,12 +37,12 @@ enum OllamaChat: WireDialect {
     private static func options(_ chat: ChatRequest, _ provider: ProviderConfiguration) -> JSONValue {
         let takesSampling = provider.quirks.takesSampling
         return .fields([
-            "num_ctx": provider.contextTokens.map(JSONValue.integer),
-            "num_predict": (chat.maximumOutputTokens ?? provider.maximumOutputTokens).map(JSONValue.integer),
+            "num_ctx": provider.contextTokens.map(JSONValue.whole),
+            "num_predict": (chat.maximumOutputTokens ?? provider.maximumOutputTokens).map(JSONValue.whole),
             "temperature": takesSampling ? chat.temperature.map(JSONValue.number) : nil,
             "top_p": takesSampling ? chat.topP.map(JSONValue.number) : nil,
             "stop": chat.stop.isEmpty ? nil : .array(chat.stop.map(JSONValue.string)),
-            "seed": chat.seed.map(JSONValue.integer),
+            "seed": chat.seed.map(JSONValue.whole),
         ])
     }
 

@@ -1,3 +1,5 @@
+import JSON
+
 /// Taken from what the dialect's many servers make of it: content as text or as parts; usage at the top, in the choice
 /// or under `x_groq`; reasoning under `reasoning_content`, `reasoning` or among the parts.
 extension OpenAIChat {
@@ -5,40 +7,41 @@ extension OpenAIChat {
         guard let choice = answer["choices"]?[0], let message = choice["message"], case .object = message else {
             return nil
         }
-        let calls = (message["tool_calls"]?.elements ?? []).map { call in
+        let calls = (message["tool_calls"]?.arrayValue ?? []).map { call in
             ToolCall(
-                id: call["id"]?.text ?? "", name: call["function"]?["name"]?.text ?? "",
+                id: call["id"]?.stringValue ?? "", name: call["function"]?["name"]?.stringValue ?? "",
                 arguments: call["function"]?["arguments"]?.asArguments ?? "")
         }
         return ChatCompletion(
             text: text(message) ?? "", reasoning: reasoning(message), toolCalls: calls,
-            model: answer["model"]?.text ?? "", finish: choice["finish_reason"]?.text.map(finish) ?? .stop,
+            model: answer["model"]?.stringValue ?? "",
+            finish: choice["finish_reason"]?.stringValue.map(finish) ?? .stop,
             usage: usage(in: answer))
     }
 
     static func embeddings(_ answer: JSONValue) -> Embeddings? {
-        guard let data = answer["data"]?.elements else { return nil }
+        guard let data = answer["data"]?.arrayValue else { return nil }
         let ordered = data.enumerated().sorted {
             ($0.element["index"]?.integer ?? $0.offset) < ($1.element["index"]?.integer ?? $1.offset)
         }
         let vectors = ordered.compactMap { $0.element["embedding"]?.vector }
         guard vectors.count == data.count else { return nil }
-        return Embeddings(vectors: vectors, model: answer["model"]?.text ?? "", usage: usage(in: answer))
+        return Embeddings(vectors: vectors, model: answer["model"]?.stringValue ?? "", usage: usage(in: answer))
     }
 
     /// Of a message or of what a stream adds to one.
     static func text(_ message: JSONValue) -> String? {
-        if let text = message["content"]?.text { return text }
-        if let parts = message["content"]?.elements { return parts.compactMap { $0["text"]?.text }.joined() }
-        return message["refusal"]?.text
+        if let text = message["content"]?.stringValue { return text }
+        if let parts = message["content"]?.arrayValue { return parts.compactMap { $0["text"]?.stringValue }.joined() }
+        return message["refusal"]?.stringValue
     }
 
     static func reasoning(_ message: JSONValue) -> String? {
-        if let text = message["reasoning_content"]?.text ?? message["reasoning"]?.text {
+        if let text = message["reasoning_content"]?.stringValue ?? message["reasoning"]?.stringValue {
             return text.isEmpty ? nil : text
         }
-        let thoughts = message["content"]?.elements?.compactMap { $0["thinking"]?.elements }.joined()
-        return thoughts.flatMap { $0.isEmpty ? nil : $0.compactMap { $0["text"]?.text }.joined() }
+        let thoughts = message["content"]?.arrayValue?.compactMap { $0["thinking"]?.arrayValue }.joined()
+        return thoughts.flatMap { $0.isEmpty ? nil : $0.compactMap { $0["text"]?.stringValue }.joined() }
     }
 
     static func finish(_ reason: String) -> FinishReason {
@@ -83,10 +86,10 @@ struct OpenAIChatStream: WireStream {
 
     mutating func receive(_ message: JSONValue) -> [ChatEvent] {
         var events: [ChatEvent] = []
-        if let model = message["model"]?.text { events.append(.model(model)) }
+        if let model = message["model"]?.stringValue { events.append(.model(model)) }
         if let choice = message["choices"]?[0] {
             if let delta = choice["delta"] ?? choice["message"] { add(delta, to: &events) }
-            if let reason = choice["finish_reason"]?.text {
+            if let reason = choice["finish_reason"]?.stringValue {
                 hasFinished = true
                 events.append(.finish(OpenAIChat.finish(reason)))
             }
@@ -98,12 +101,12 @@ struct OpenAIChatStream: WireStream {
     private mutating func add(_ delta: JSONValue, to events: inout [ChatEvent]) {
         if let thought = OpenAIChat.reasoning(delta) { events.append(.reasoning(thought)) }
         if let text = OpenAIChat.text(delta), !text.isEmpty { events.append(.text(text)) }
-        for call in delta["tool_calls"]?.elements ?? [] {
-            let id = call["id"]?.text
+        for call in delta["tool_calls"]?.arrayValue ?? [] {
+            let id = call["id"]?.stringValue
             events.append(
                 .toolCall(
                     index: calls.number(index: call["index"]?.integer, id: id), id: id,
-                    name: call["function"]?["name"]?.text,
+                    name: call["function"]?["name"]?.stringValue,
                     arguments: call["function"]?["arguments"]?.asArguments ?? ""))
         }
     }

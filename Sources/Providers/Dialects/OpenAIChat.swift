@@ -1,4 +1,5 @@
 import Egress
+import JSON
 
 /// OpenAI's chat completions: `POST {base}/chat/completions`. What its many servers differ in is ``ProviderQuirks``.
 enum OpenAIChat: WireDialect {
@@ -11,7 +12,7 @@ enum OpenAIChat: WireDialect {
     static func body(_ chat: ChatRequest, for provider: ProviderConfiguration, isStream: Bool) -> JSONValue {
         let quirks = provider.quirks
         let messages = chat.instructed(takesJSONSchema: quirks.takesJSONSchema).messages
-        let limit = (chat.maximumOutputTokens ?? provider.maximumOutputTokens).map(JSONValue.integer)
+        let limit = (chat.maximumOutputTokens ?? provider.maximumOutputTokens).map(JSONValue.whole)
         return .fields([
             "model": .string(provider.model),
             "messages": .array(messages.map { message($0, quirks) }),
@@ -21,7 +22,7 @@ enum OpenAIChat: WireDialect {
             "temperature": quirks.takesSampling ? chat.temperature.map(JSONValue.number) : nil,
             "top_p": quirks.takesSampling ? chat.topP.map(JSONValue.number) : nil,
             "stop": chat.stop.isEmpty ? nil : .array(chat.stop.map(JSONValue.string)),
-            quirks.seedField.rawValue: chat.seed.map(JSONValue.integer),
+            quirks.seedField.rawValue: chat.seed.map(JSONValue.whole),
             "response_format": format(chat.format, quirks),
             "tools": chat.tools.isEmpty ? nil : .array(chat.tools.map { tool($0, isStrict: $0.isStrict) }),
             "tool_choice": chat.tools.isEmpty ? nil : choice(chat.toolChoice, quirks),
@@ -31,7 +32,7 @@ enum OpenAIChat: WireDialect {
     static func body(_ embeddings: EmbeddingRequest, model: String) -> JSONValue {
         .fields([
             "model": .string(model), "input": .array(embeddings.inputs.map(JSONValue.string)),
-            "dimensions": embeddings.dimensions.map(JSONValue.integer),
+            "dimensions": embeddings.dimensions.map(JSONValue.whole),
         ])
     }
 

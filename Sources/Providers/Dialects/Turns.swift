@@ -1,3 +1,5 @@
+import JSON
+
 /// A conversation for vendors that keep the system's words apart and want user and model to take turns: what follows
 /// each other in one role becomes one turn.
 struct Turns {

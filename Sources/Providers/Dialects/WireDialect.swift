@@ -1,4 +1,5 @@
 import Egress
+import JSON
 
 /// What a wire format must say of itself: pure functions from a call to what is sent, and from what came to an answer.
 protocol WireDialect {

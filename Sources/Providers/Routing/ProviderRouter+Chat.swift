@@ -1,5 +1,6 @@
 import Egress
 import FoundationEssentials
+import JSON
 import Synchronization
 
 extension ProviderRouter {
@@ -8,9 +9,9 @@ extension ProviderRouter {
         _ request: ChatRequest, _ options: RoutingOptions
     ) async throws(RoutingError) -> RoutedAnswer<ChatCompletion> {
         try check(request)
-        let key = ResponseCache.Key(account: options.account, request: request, providers: options.providers ?? [])
+        let key = { ResponseCache.Key(account: options.account, request: request, providers: options.providers ?? []) }
         if let age = options.cacheLifetime {
-            let kept = state.withLock { $0.cache.answer(to: key, notOlderThan: age, at: .now) }
+            let kept = state.withLock { $0.cache.answer(to: key(), notOlderThan: age, at: .now) }
             hooks.observe(.cacheLookup(isHit: kept != nil))
             if let kept { return RoutedAnswer(value: kept.completion, provider: kept.provider, attempts: []) }
         }
@@ -41,7 +42,7 @@ extension ProviderRouter {
         if let lifetime = options.cacheLifetime {
             let entry = ResponseCache.Entry(
                 completion: won.value, provider: won.provider.id, made: .now, end: .now + lifetime)
-            state.withLock { $0.cache.insert(entry, for: key) }
+            state.withLock { $0.cache.insert(entry, for: key()) }
         }
         return RoutedAnswer(value: won.value, provider: won.provider.id, attempts: won.attempts)
     }

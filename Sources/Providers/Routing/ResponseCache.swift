@@ -1,3 +1,5 @@
+import JSON
+
 /// Answers to the very same question, for those who ask for them. Bounded: when the younger half is full, the older one goes.
 struct ResponseCache: Sendable {
     struct Key: Sendable, Hashable {
@@ -5,6 +7,14 @@ struct ResponseCache: Sendable {
         var account: SpendingAccount
         var request: ChatRequest
         var providers: [ProviderID]
+        /// The request's schemas as they are sent. Their order of members changes the response, but not equality.
+        private var schemas: [[UInt8]]
+
+        init(account: SpendingAccount, request: ChatRequest, providers: [ProviderID]) {
+            (self.account, self.request, self.providers) = (account, request, providers)
+            schemas = request.tools.map { $0.parameters.written() }
+            if case .jsonSchema(_, let schema, _) = request.format { schemas.append(schema.written()) }
+        }
     }
 
     struct Entry: Sendable {

@@ -1,3 +1,5 @@
+import JSON
+
 extension JSONValue {
     /// An object of the fields that have a value.
     static func fields(_ fields: KeyValuePairs<String, JSONValue?>) -> JSONValue {
@@ -5,6 +7,11 @@ extension JSONValue {
         for (name, value) in fields { if let value { members.append(.init(name: name, value: value)) } }
         return .object(JSONObject(members))
     }
+
+    static func whole(_ number: Int) -> JSONValue { .integer(Int64(number)) }
+
+    /// A whole number that fits, nil for other values.
+    var integer: Int? { integerValue.map(Int.init) }
 
     /// The arguments of a tool call as text, which some vendors send as an object.
     var asArguments: String {
@@ -17,7 +24,7 @@ extension JSONValue {
 
     /// An array of numbers.
     var vector: [Float]? {
-        guard let elements else { return nil }
+        guard let elements = arrayValue else { return nil }
         var vector: [Float] = []
         vector.reserveCapacity(elements.count)
         for element in elements {

@@ -1,5 +1,6 @@
 import Egress
 import FoundationEssentials
+import JSON
 
 /// The error body of a provider, in any of the shapes that they use:
 /// `{"error":{"message","type","code"}}`, `{"error":"…"}`, `{"message":"…"}`, `{"detail":"…"}`, `{"detail":[…]}`,
@@ -29,16 +30,16 @@ struct VendorError {
             [
                 error?["message"], error, json["message"], json["detail"], json["detail"]?[0]?["msg"],
                 json["message"]?["detail"]?[0]?["msg"], json["title"],
-            ].lazy.compactMap { $0?.text }.first
+            ].lazy.compactMap { $0?.stringValue }.first
         message = VendorError.presentable(found ?? raw, keys: keys, limits: limits)
         let places = [
             error?["code"], error?["type"], error?["status"], error?["details"]?[0]?["reason"], json["code"],
             json["type"],
         ]
-        codes = places.compactMap { $0?.text?.lowercased() ?? $0?.integer.map { "\($0)" } }
+        codes = places.compactMap { $0?.stringValue?.lowercased() ?? $0?.integer.map { "\($0)" } }
         status = (error?["code"] ?? json["code"])?.integer.flatMap { (400..<600).contains($0) ? $0 : nil }
         retryAfter =
-            error?["details"]?.elements?.lazy.compactMap { $0["retryDelay"]?.text }.first
+            error?["details"]?.arrayValue?.lazy.compactMap { $0["retryDelay"]?.stringValue }.first
             ?? VendorError.wait(in: message)
     }
 

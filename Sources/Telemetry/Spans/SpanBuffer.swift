@@ -1,5 +1,5 @@
+import JSON
 import Synchronization
-import TextEncoding
 import Tracing
 
 /// A node's finished spans: the last ones for whoever asks, and those that wait for the collector. Adding one never waits

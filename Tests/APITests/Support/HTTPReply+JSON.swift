@@ -1,4 +1,5 @@
 import HTTPTypes
+import JSON
 import LoopbackClient
 import Testing
 

@@ -1,6 +1,7 @@
-import Access
 import API
-import Agents
+import Access
+import AgentRuntime
+import BuiltinAgents
 import Foundation
 import Logging
 import Providers

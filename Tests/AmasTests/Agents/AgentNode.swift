@@ -1,4 +1,5 @@
-import Agents
+import AgentRuntime
+import JSON
 import LoopbackClient
 
 /// One node whose agents are given tasks as by any client.

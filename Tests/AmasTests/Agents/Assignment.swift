@@ -1,4 +1,6 @@
-import Agents
+import AgentRuntime
+import BuiltinAgents
+import JSON
 import PlantedFaults
 
 /// A task for one agent, and what it has to find.

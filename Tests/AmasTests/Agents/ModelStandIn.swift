@@ -1,5 +1,6 @@
-import Agents
+import AgentRuntime
 import Foundation
+import JSON
 import LoopbackClient
 
 /// A running `provider-sim` in the place of one provider.

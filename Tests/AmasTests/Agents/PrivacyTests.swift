@@ -1,5 +1,6 @@
-import Agents
+import AgentRuntime
 import Foundation
+import JSON
 import Testing
 
 /// Each place that texts leave a real node for.

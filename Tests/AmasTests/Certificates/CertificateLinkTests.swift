@@ -3,10 +3,10 @@ import Logging
 import NIOCore
 import Raft
 import RaftServer
-import Testing
 import TestSupport
+import Testing
 
-@testable import amas
+@testable import Node
 
 @Suite("Certificates in use")
 struct CertificateLinkTests {

@@ -1,9 +1,9 @@
 import Foundation
 import Raft
-import Testing
 import TestSupport
+import Testing
 
-@testable import amas
+@testable import Node
 
 @Suite("Certificates of a cluster")
 struct CertificateTests {

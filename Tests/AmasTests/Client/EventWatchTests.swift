@@ -1,7 +1,7 @@
-import Agents
+import JSON
 import Testing
 
-@testable import amas
+@testable import CLI
 
 @Suite("Following a task")
 struct EventWatchTests {

@@ -1,6 +1,7 @@
-import Agents
+import AgentRuntime
 import Foundation
 import Glibc
+import JSON
 import LoopbackServer
 import Testing
 

@@ -1,9 +1,11 @@
-import Agents
+import AgentRuntime
 import Foundation
+import JSON
 import LoopbackServer
 import Testing
 
-@testable import amas
+@testable import CLI
+@testable import Node
 
 @Suite("What agents have made")
 struct TaskArtifactTests {

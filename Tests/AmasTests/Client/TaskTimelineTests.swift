@@ -1,7 +1,7 @@
-import Agents
+import JSON
 import Testing
 
-@testable import amas
+@testable import CLI
 
 @Suite("What happened to a task")
 struct TaskTimelineTests {

@@ -1,8 +1,8 @@
-import Testing
 import TestSupport
+import Testing
 import TextEncoding
 
-@testable import amas
+@testable import Node
 
 @Suite("Usage")
 struct UsageTests {

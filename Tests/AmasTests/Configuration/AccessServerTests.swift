@@ -1,6 +1,6 @@
 import Testing
 
-@testable import amas
+@testable import Node
 
 @Suite("Settings of servers that judge users")
 struct AccessServerTests {

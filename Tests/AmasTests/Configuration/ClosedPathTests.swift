@@ -2,7 +2,7 @@ import ArgumentParser
 import Foundation
 import Testing
 
-@testable import amas
+@testable import CLI
 
 @Suite("What agents may not read")
 struct ClosedPathTests {

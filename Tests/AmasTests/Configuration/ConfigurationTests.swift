@@ -2,7 +2,7 @@ import Foundation
 import Raft
 import Testing
 
-@testable import amas
+@testable import Node
 
 @Suite("Configuration")
 struct ConfigurationTests {

@@ -1,6 +1,6 @@
 import Testing
 
-@testable import amas
+@testable import Node
 
 @Suite("Privacy settings")
 struct PrivacySettingsTests {

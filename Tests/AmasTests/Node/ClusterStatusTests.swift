@@ -1,9 +1,9 @@
-import Agents
 import Foundation
 import Glibc
+import JSON
 import Testing
 
-@testable import amas
+@testable import Node
 
 @Suite("What three nodes say of their cluster")
 struct ClusterStatusTests {

@@ -1,8 +1,9 @@
-import Agents
 import Foundation
+import JSON
 import Testing
 
-@testable import amas
+@testable import CLI
+@testable import Node
 
 @Suite("amas doctor")
 struct DoctorTests {

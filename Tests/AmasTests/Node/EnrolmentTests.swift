@@ -2,7 +2,7 @@ import Foundation
 import RaftServer
 import Testing
 
-@testable import amas
+@testable import Node
 
 @Suite("Nodes that enrol themselves", .serialized, .timeLimit(.minutes(5)))
 struct EnrolmentTests {

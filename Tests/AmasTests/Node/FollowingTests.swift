@@ -1,9 +1,8 @@
-import Agents
+import AgentRuntime
 import Foundation
 import Glibc
+import JSON
 import Testing
-
-@testable import amas
 
 @Suite("Following a task on real nodes")
 struct FollowingTests {

@@ -1,11 +1,11 @@
-import Agents
 import Foundation
 import Glibc
+import JSON
 import LoopbackClient
 import NIOSSL
 import Testing
 
-@testable import amas
+@testable import Node
 
 @Suite("A node's life")
 struct LifeTests {

@@ -3,7 +3,7 @@ import Providers
 import Telemetry
 import Testing
 
-@testable import amas
+@testable import Node
 
 @Suite("Figures of AI providers")
 struct ProviderMetricsTests {

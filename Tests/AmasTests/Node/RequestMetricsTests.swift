@@ -4,7 +4,7 @@ import Synchronization
 import Telemetry
 import Testing
 
-@testable import amas
+@testable import Node
 
 @Suite("Figures of elections and of what waits for them")
 struct RequestMetricsTests {

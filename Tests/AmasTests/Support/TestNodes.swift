@@ -1,4 +1,3 @@
-import Agents
 import Foundation
 import Glibc
 import LoopbackServer

@@ -1,4 +1,5 @@
-import Agents
+import AgentRuntime
+import JSON
 import LoopbackClient
 
 extension HTTPReply {

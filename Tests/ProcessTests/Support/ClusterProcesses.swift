@@ -1,6 +1,7 @@
-import Agents
+import AgentRuntime
 import Foundation
 import Glibc
+import JSON
 import LoopbackClient
 import Programs
 import Synchronization

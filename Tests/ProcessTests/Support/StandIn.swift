@@ -1,5 +1,6 @@
-import Agents
+import AgentRuntime
 import Foundation
+import JSON
 import LoopbackClient
 import Programs
 import TestSupport

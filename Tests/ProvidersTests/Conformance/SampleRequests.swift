@@ -1,3 +1,5 @@
+import JSON
+
 @testable import Providers
 
 /// The requests whose wire form every file shows.

@@ -1,5 +1,6 @@
 import Egress
 import FoundationEssentials
+import JSON
 
 @testable import Providers
 

@@ -1,0 +1,90 @@
+public import AnalysisKit
+
+/// The executor that all agents share: tools first, model second.
+///
+/// It runs the declaration's tools one after the other, then has the evidence composed into a result: by the reasoner
+/// where one is given and answers well, else by the `Synthesiser`. It holds no state and may run many inputs at once.
+public struct Agent: Sendable {
+    public let declaration: AgentDeclaration
+
+    public init(_ declaration: AgentDeclaration) {
+        self.declaration = declaration
+    }
+
+    /// Does the work. Nothing is left running when it returns or throws.
+    ///
+    /// A tool that fails is recorded in `AgentResult.tools` and costs quality; `success` is false where nothing at all
+    /// could be examined.
+    /// - Throws: `invalidInput`, `outsideWorkspace`, `targetNotFound`, `cancelled`, `deadlineExceeded`, `shutDown`.
+    public func run(_ input: AgentInput, in context: AgentContext) async throws(AgentError) -> AgentResult {
+        let started = ContinuousClock.now
+        let problems = declaration.validate(input, in: context.workspace, limits: context.limits)
+        guard problems.isEmpty else { throw .invalidInput(problems) }
+
+        var gathered = try await gather(input, in: context)
+        var result = try await compose(&gathered, for: input, in: context)
+        result.tools = gathered.runs
+        result.durationSeconds = (ContinuousClock.now - started).seconds
+        context.progress(AgentProgress(percent: 100, step: "done"))
+        return result.redacted(by: context.redact).fitted(to: context.limits)
+    }
+
+    private struct Gathered {
+        var evidence: [Evidence] = []
+        var runs: [ToolRun] = []
+
+        /// What a tool has found when it looked closer, and not before.
+        mutating func add(_ closer: [Evidence]) {
+            var known = Set(evidence.flatMap(\.findings).map(\.id))
+            for more in closer {
+                guard let place = evidence.firstIndex(where: { $0.tool == more.tool }) else { continue }
+                evidence[place].findings += more.findings.filter { known.insert($0.id).inserted }
+            }
+        }
+    }
+
+    private func gather(_ input: AgentInput, in context: AgentContext) async throws(AgentError) -> Gathered {
+        // Composing takes the last share of the bar.
+        let (names, shares) = (declaration.tools.map(\.name.rawValue), declaration.tools.count + 1)
+        let session = ToolSession(deadline: context.deadline, effects: context.effects) { place in
+            context.progress(AgentProgress(percent: place * 100 / shares, step: names[place]))
+        }
+        let outcomes = try await context.tools.run(declaration.tools, input.arguments, in: session)
+        return Gathered(evidence: outcomes.compactMap(\.evidence), runs: outcomes.map(\.run))
+    }
+
+    private func compose(
+        _ gathered: inout Gathered, for input: AgentInput, in context: AgentContext
+    ) async throws(AgentError) -> AgentResult {
+        let share = declaration.tools.count * 100 / (declaration.tools.count + 1)
+        let synthesiser = Synthesiser(declaration: declaration, limits: context.limits)
+        let result = synthesiser.compose(input: input, evidence: gathered.evidence, runs: gathered.runs)
+        guard let reasoner = context.reasoner, result.success else {
+            context.progress(AgentProgress(percent: share, step: "composing"))
+            return result
+        }
+        context.progress(AgentProgress(percent: share, step: "reasoning"))
+        let prompt = ReasoningPrompt(declaration: declaration, input: input, limits: context.limits)
+        let loop = ReasoningLoop(declaration: declaration, input: input, reasoner: reasoner, context: context)
+        let course = try await loop.run(prompt.request(evidence: gathered.evidence, deadline: context.deadline))
+        gathered.add(course.closer)
+        var reasoned = synthesiser.compose(
+            input: input, evidence: gathered.evidence, runs: gathered.runs, models: course.participation)
+        gathered.runs += course.runs
+        reasoned.apply(course, limits: context.limits)
+        return reasoned
+    }
+
+    static func checkTime(_ deadline: ContinuousClock.Instant?) throws(AgentError) {
+        if Task.isCancelled { throw .cancelled }
+        if let deadline, ContinuousClock.now >= deadline { throw .deadlineExceeded }
+    }
+}
+
+extension Duration {
+    /// In seconds, to the microsecond.
+    public var seconds: Double {
+        let (seconds, attoseconds) = components
+        return Double(seconds) + Double(attoseconds / 1_000_000_000_000) / 1_000_000
+    }
+}

@@ -1,0 +1,120 @@
+import AnalysisKit
+import JSON
+
+extension AgentResult {
+    /// Equal results give equal bytes. Each task's is written and kept, so not by way of `Encodable`.
+    public var json: [UInt8] {
+        JSONWriter.document(capacity: 2_048 + output.utf8.count) { json in json.object(write) }
+    }
+
+    private func write(_ json: inout JSONWriter) {
+        json.name("artifacts")
+        json.array(of: artifacts) { $1.write(to: &$0) }
+        json.name("attempts")
+        json.array(of: attempts) { $1.write(to: &$0) }
+        json.field("confidence", number: confidence)
+        json.field("cost_usd", number: Double(costMicroUSD) / 1_000_000)
+        json.field("duration_seconds", number: durationSeconds)
+        json.field(
+            "finding_counts",
+            object: { json in
+                for severity in Severity.allCases {
+                    guard let count = findingCounts[severity] else { continue }
+                    json.name(severity.rawValue)
+                    json.integer(count)
+                }
+            })
+        json.name("findings")
+        json.array(of: findings) { $1.write(to: &$0) }
+        json.field("model", model)
+        json.field("notes", strings: notes)
+        json.field("omitted_findings", omittedFindings)
+        json.field("output", output)
+        json.field("provider", provider)
+        json.field("quality_score", number: qualityScore)
+        json.field("recommendations", strings: recommendations)
+        json.field("safety", object: { $0.field("flags", strings: safety.flags) })
+        json.field("success", success)
+        json.field("summary", summary)
+        json.field("tokens", object: tokens.write)
+        json.name("tools")
+        json.array(of: tools) { $1.write(to: &$0) }
+    }
+}
+
+extension JSONWriter {
+    fileprivate mutating func field(_ name: StaticString, number: Double) {
+        self.name(name)
+        self.number(number)
+    }
+
+    /// Without its name where there is nothing to say.
+    fileprivate mutating func field(_ name: StaticString, ifAny text: String?) {
+        if let text { field(name, text) }
+    }
+}
+
+extension Artifact {
+    fileprivate func write(to json: inout JSONWriter) {
+        json.object { json in
+            json.field("content", content)
+            json.field("media_type", mediaType)
+            json.field("name", name)
+        }
+    }
+}
+
+extension ProviderAttempt {
+    fileprivate func write(to json: inout JSONWriter) {
+        json.object { json in
+            if let costUSD { json.field("cost_usd", number: costUSD) }
+            json.field("elapsed_ms", elapsedMilliseconds)
+            json.field("error", ifAny: error)
+            json.field("outcome", outcome)
+            json.field("provider", provider)
+            if let tokens { json.field("tokens", object: tokens.write) }
+        }
+    }
+}
+
+extension Finding {
+    fileprivate func write(to json: inout JSONWriter) {
+        json.object { json in
+            json.field("certainty", certainty.rawValue)
+            json.field("cwe", ifAny: cwe)
+            json.field("description", description)
+            json.field("evidence", evidence)
+            json.field("id", id)
+            json.field(
+                "location",
+                object: { json in
+                    json.field("line", location.line)
+                    json.field("path", location.path)
+                    json.field("pointer", ifAny: location.pointer)
+                })
+            json.field("remediation", remediation)
+            json.field("rule", rule)
+            json.field("severity", severity.rawValue)
+            json.field("title", title)
+        }
+    }
+}
+
+extension TokenCount {
+    fileprivate func write(_ json: inout JSONWriter) {
+        json.field("input", input)
+        json.field("output", output)
+    }
+}
+
+extension ToolRun {
+    fileprivate func write(to json: inout JSONWriter) {
+        json.object { json in
+            json.field("duration_seconds", number: durationSeconds)
+            json.field("error", ifAny: error)
+            json.field("name", name.rawValue)
+            json.field("ok", ok)
+            if let isTemporary { json.field("temporary", isTemporary) }
+        }
+    }
+}

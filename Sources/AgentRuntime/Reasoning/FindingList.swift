@@ -1,0 +1,41 @@
+import AnalysisKit
+
+/// The findings of a report as a numbered list: what is wrong, how sure that is, where, what it was read from, and why
+/// it matters.
+struct FindingList {
+    /// The worst first.
+    var findings: [Finding]
+    /// Findings beside those.
+    var omitted: Int
+    /// Who has made a finding; empty where the reader knows.
+    var makers: (Finding) -> [String] = { _ in [] }
+
+    private static let shownMakers = 3
+
+    var markdown: String {
+        guard !findings.isEmpty else { return "" }
+        // Once is enough for what a rule says each time.
+        var explained: Set<String> = [""]
+        let items = findings.enumerated().map { place, finding -> String in
+            var lines = ["\(place + 1). \(head(finding))", SafeMarkdown.code(finding.evidence)]
+            if explained.insert(finding.description).inserted { lines.append(SafeMarkdown.text(finding.description)) }
+            return lines.joined(separator: "\\\n   ")
+        }
+        let rest = omitted > 0 ? "\n\nand \(Grouped.count(omitted)) more." : ""
+        return "## Findings\n\n" + items.joined(separator: "\n") + rest
+    }
+
+    private func head(_ finding: Finding) -> String {
+        let doubt = finding.certainty == .possible ? " · perhaps" : ""
+        let weakness = finding.cwe.map { " (\($0))" } ?? ""
+        return "**\(finding.severity.rawValue)**\(doubt) · \(SafeMarkdown.text(finding.title))\(weakness) — "
+            + SafeMarkdown.code("\(finding.location)") + origin(makers(finding))
+    }
+
+    private func origin(_ makers: [String]) -> String {
+        guard !makers.isEmpty else { return "" }
+        let shown = makers.prefix(Self.shownMakers).map { SafeMarkdown.text($0) }.joined(separator: ", ")
+        let rest = makers.count - Self.shownMakers
+        return " · found by \(shown)" + (rest > 0 ? " and \(Grouped.count(rest)) more" : "")
+    }
+}

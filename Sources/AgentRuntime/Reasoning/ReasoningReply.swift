@@ -1,0 +1,93 @@
+import AnalysisKit
+import JSON
+import TextEncoding
+
+/// A reasoner's answer, checked. What does not fit is no answer.
+struct ReasoningReply {
+    var summary: String
+    var report: String
+    var recommendations: [String]
+    var keyFindings: [String]
+    var confidence: Double
+
+    static let schema: JSONValue = [
+        "type": "object",
+        "additionalProperties": false,
+        "required": ["summary", "report", "recommendations", "key_findings", "confidence"],
+        "properties": [
+            "summary": ["type": "string"],
+            "report": ["type": "string"],
+            "recommendations": ["type": "array", "items": ["type": "string"]],
+            "key_findings": ["type": "array", "items": ["type": "string"]],
+            "confidence": ["type": "number", "minimum": 0, "maximum": 1],
+        ],
+    ]
+
+    /// Why an answer cannot be used, in words for the model and for people.
+    struct Misfit: Error {
+        var reason: String
+    }
+
+    /// Reads an answer. Many models put words, thoughts or a code fence around the object that they were asked for.
+    init(text: String, limits: Limits) throws(Misfit) {
+        guard text.utf8.count <= limits.replyBytes else {
+            throw Misfit(reason: "it is longer than \(limits.replyBytes) bytes")
+        }
+        guard let answer = EmbeddedObject.first(in: text, having: "report") else {
+            throw Misfit(reason: "there is no valid JSON object in it")
+        }
+        func words(_ name: String) throws(Misfit) -> String {
+            guard let text = answer[name]?.stringValue?.trimmed, !text.isEmpty else {
+                throw Misfit(reason: "'\(name)' must be a string that says something")
+            }
+            return text
+        }
+        func list(_ name: String) throws(Misfit) -> [String] {
+            let texts = answer[name]?.arrayValue?.map(\.stringValue)
+            guard let texts, !texts.contains(nil) else { throw Misfit(reason: "'\(name)' must be an array of strings") }
+            return texts.compactMap(\.self)
+        }
+        summary = try words("summary")
+        report = try words("report")
+        recommendations = try list("recommendations")
+        keyFindings = try list("key_findings")
+        guard let confidence = answer["confidence"]?.numberValue, (0...1).contains(confidence) else {
+            throw Misfit(reason: "'confidence' must be a number from 0 to 1")
+        }
+        self.confidence = confidence
+    }
+}
+
+extension AgentResult {
+    /// Takes over a reasoner's answer, or keeps what the synthesiser composed; the attempts and the cost are kept
+    /// either way.
+    ///
+    /// Findings stay those of the tools: an answer can only put known ones first.
+    mutating func apply(_ course: ReasoningLoop.Course, limits: Limits) {
+        attempts = course.attempts
+        tokens = course.tokens
+        costMicroUSD = course.costMicroUSD
+        safety.flags = course.flags
+        guard let reply = course.reply else { return }
+        provider = course.provider
+        model = course.model
+        summary = SecretScanner.masked(SafeMarkdown.sanitised(reply.summary))
+        let words = SecretScanner.masked(SafeMarkdown.sanitised(reply.report))
+        // The evidence stays below, within what is left: a reader can check what the model says.
+        // Once more, for the cut may have left code open.
+        output =
+            SafeMarkdown.sanitised(words.shortened(toBytes: limits.reportBytes * 2 / 3, atLine: true)) + "\n\n---\n\n"
+            + output.replacing(
+                "_Composed from the evidence", with: "_From here on composed from the evidence")
+        recommendations = reply.recommendations.filter { !$0.trimmed.isEmpty }
+            .map { SecretScanner.masked(SafeMarkdown.sanitised($0.trimmed)) }
+        confidence = Scores.rounded(min(confidence, reply.confidence))
+        let unknown = reply.keyFindings.contains { !course.knownFindings.contains($0) }
+        if unknown { safety.flags.append("unknown_finding_cited") }
+        let places = Dictionary(
+            reply.keyFindings.enumerated().map { ($1, $0) }, uniquingKeysWith: { first, _ in first })
+        let keyed = findings.filter { places[$0.id] != nil }
+            .sorted { (places[$0.id] ?? 0) < (places[$1.id] ?? 0) }
+        findings = keyed + findings.filter { places[$0.id] == nil }
+    }
+}

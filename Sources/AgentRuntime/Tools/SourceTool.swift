@@ -1,0 +1,60 @@
+public import AnalysisKit
+public import JSON
+
+/// A tool over source files: reads them once per run, then examines them on a tool thread.
+public protocol SourceTool: Tool {
+    var name: ToolName { get }
+    var summary: String { get }
+
+    /// Blocks; asks `interrupt` between files.
+    func examine(_ sources: Sources) throws(AgentError) -> Evidence
+}
+
+/// What a `SourceTool` works on.
+public struct Sources {
+    public let tree: SourceTree
+    public let arguments: JSONValue
+    public let limits: Limits
+    public let interrupt: Interrupt
+
+    public init(tree: SourceTree, arguments: JSONValue, limits: Limits, interrupt: Interrupt) {
+        self.tree = tree
+        self.arguments = arguments
+        self.limits = limits
+        self.interrupt = interrupt
+    }
+
+    public var files: [SourceFile] { tree.files }
+
+    /// Evidence about all these files, still without findings.
+    public func evidence(_ tool: ToolName) -> Evidence {
+        Evidence(tool: tool, headline: "", coverage: tree.coverage)
+    }
+}
+
+extension SourceTool {
+    public var inputSchema: JSONValue {
+        [
+            "type": "object",
+            "properties": [
+                "target": [
+                    "type": "string",
+                    "description":
+                        "a path in the workspace; '.' is its first root. A .zip, .tar or .tar.gz is read like a folder",
+                ],
+                "code": ["type": "string", "description": "source text, instead of a target"],
+                "language": ["type": "string", "description": "of the code"],
+                "filename": ["type": "string", "description": "of the code"],
+            ],
+            "oneOf": [["required": ["target"]], ["required": ["code"]]],
+        ]
+    }
+
+    public func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {
+        let limits = context.limits
+        if try WebTool.address(arguments, limits) != nil { return .nothingToDo(name) }
+        return try await context.examine(arguments) { tree, interrupt throws(AgentError) in
+            try examine(Sources(tree: tree, arguments: arguments, limits: limits, interrupt: interrupt))
+        }
+    }
+}

@@ -1,0 +1,39 @@
+public import AnalysisKit
+
+/// The sources that a run looks at: files of the workspace or of an archive in it, or one file made from `parameters.code`.
+public struct SourceTree: Sendable {
+    /// How a report names it: the target as written, or the file name.
+    public var name: String
+    /// In the order of their paths' bytes within each folder.
+    public var files: [SourceFile]
+    public var skipped: Skipped
+    /// Nil for code that came with the task, and for an archive: the workspace has nothing beside its files.
+    public var path: WorkspacePath?
+    /// Of an archive: the folder around all of its files, with a slash. Releases are mostly packed like that.
+    public var wrapper = ""
+
+    public init(name: String, files: [SourceFile], skipped: Skipped, path: WorkspacePath? = nil, wrapper: String = "") {
+        self.name = name
+        self.files = files
+        self.skipped = skipped
+        self.path = path
+        self.wrapper = wrapper
+    }
+
+    /// Bytes read, and bytes that should have been read.
+    public var coverage: Coverage {
+        let examined = files.reduce(0) { $0 + $1.bytes.count }
+        return Coverage(examined: examined, seen: examined + skipped.tooLargeBytes + skipped.beyondLimitsBytes)
+    }
+}
+
+extension SourceTree {
+    /// What an archive holds.
+    /// - Parameter files: by their paths inside of it.
+    init(name: String, archived files: [SourceFile], skipped: Skipped) {
+        self.init(name: name, files: files, skipped: skipped, path: nil)
+        guard let first = files.first?.path, let slash = first.firstIndex(of: "/") else { return }
+        let folder = String(first[...slash])
+        if files.allSatisfy({ $0.path.hasPrefix(folder) }) { wrapper = folder }
+    }
+}

@@ -1,0 +1,49 @@
+/// What a rule says about every finding it makes.
+public struct Rule: Sendable {
+    public var id: String
+    public var severity: Severity
+    public var certainty: Certainty
+    public var title: String
+    public var description: String
+    public var remediation: String
+    public var cwe: String?
+
+    public init(
+        id: String, severity: Severity, certainty: Certainty, title: String, description: String, remediation: String,
+        cwe: String? = nil
+    ) {
+        self.id = id
+        self.severity = severity
+        self.certainty = certainty
+        self.title = title
+        self.description = description
+        self.remediation = remediation
+        self.cwe = cwe
+    }
+}
+
+extension SourceFile {
+    /// A finding of `rule` at a byte of this file, with the line it was read from.
+    public func finding(_ rule: Rule, at offset: Int, limits: Limits) -> Finding {
+        Finding(
+            id: "", rule: rule.id, severity: rule.severity, certainty: rule.certainty, title: rule.title,
+            description: rule.description, location: Location(path: path, line: line(at: offset)),
+            evidence: evidence(at: offset, limit: limits.evidenceTextBytes), remediation: rule.remediation,
+            cwe: rule.cwe)
+    }
+
+    /// True for a file that tests something: by the folders and the name that its language's people use.
+    public var isTest: Bool {
+        let parts = path.lowercased().split(separator: "/")
+        let folders: Set<Substring> = [
+            "test", "tests", "spec", "specs", "__tests__", "testdata", "fixtures", "examples",
+        ]
+        if parts.dropLast().contains(where: folders.contains) { return true }
+        // `CartTests/` and `CartTests.swift`, but not `contests/`.
+        if path.split(separator: "/").contains(where: { $0.hasSuffix("Tests") || $0.contains("Tests.") }) {
+            return true
+        }
+        guard let name = parts.last else { return false }
+        return name.hasPrefix("test_") || name.contains("_test.") || name.contains(".test.") || name.contains(".spec.")
+    }
+}

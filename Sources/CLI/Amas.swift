@@ -1,0 +1,74 @@
+import ArgumentParser
+import ClusterState
+import Glibc
+import Node
+
+/// The command line: one executable is a node, its tools, and the client of a cluster.
+struct Amas: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "amas",
+        abstract: "A highly available cluster that runs AI agents.",
+        discussion: """
+            Clients name their cluster by --url or AMAS_URL (several, separated by commas: the next one is tried when one fails) \
+            and their key by AMAS_TOKEN or --token-file, or log in once (amas login).
+
+            Exit codes: 0 ok, 1 failed, 2 usage, 3 degraded, 4 no quorum, 5 timeout, 6 access.
+            """,
+        version: Version.text,
+        subcommands: [
+            InitCommand.self, ServeCommand.self, TaskCommand.self, DeadLettersCommand.self, AgentsCommand.self,
+            ClusterCommand.self, ProvidersCommand.self,
+            BreakersCommand.self, LoginCommand.self, LogoutCommand.self, UsersCommand.self, KeysCommand.self,
+            TopCommand.self, EventsCommand.self, TraceCommand.self, SupportCommand.self, DoctorCommand.self,
+            CertsCommand.self, BackupCommand.self,
+            ConfigCommand.self, PIICommand.self, RecoverQuorumCommand.self, RescueCommand.self,
+            VersionCommand.self, AuditCommand.self, WorkerCommand.self,
+        ])
+
+    static func main() async {
+        // A reader that went away is an error of that write, not the end of the process.
+        signal(SIGPIPE, SIG_IGN)
+        do {
+            var command = try parseAsRoot()
+            if var asynchronous = command as? any AsyncParsableCommand {
+                try await asynchronous.run()
+            } else {
+                try command.run()
+            }
+            end(0)
+        } catch let failure as CommandFailure {
+            // Something may be wrong there, but not with the command.
+            Terminal.error(failure.code == .degraded ? failure.message : "error: \(failure.message)")
+            end(failure.code.rawValue)
+        } catch {
+            let code = exitCode(for: error)
+            let text = fullMessage(for: error)
+            if code.isSuccess {
+                Terminal.output(text)
+                end(0)
+            }
+            if !text.isEmpty { Terminal.error(text) }
+            end(code == .validationFailure ? FailureCode.usage.rawValue : code.rawValue)
+        }
+    }
+
+    /// Not `exit`: threads that still run, such as the one that applies the log, use what its handlers take down (OpenSSL).
+    private static func end(_ code: Int32) -> Never { _exit(code) }
+}
+
+struct VersionCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "version", abstract: "Print the version and the commit.")
+
+    @TaskLocal static var commit: String = "unknown"
+
+    func run() {
+        Terminal.output("\(Version.text)\ncommit \(Self.commit)")
+    }
+}
+
+/// Runs the command that the process's arguments name, then exits.
+/// - Parameter commit: passed in by the executable, so that a new commit does not rebuild this module.
+public func runCommandLine(commit: String) async {
+    await VersionCommand.$commit.withValue(commit) { await Amas.main() }
+}

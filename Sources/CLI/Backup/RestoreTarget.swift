@@ -1,0 +1,102 @@
+import ClusterState
+import Logging
+import Node
+import Postgres
+import Storage
+
+/// The node and the database that a backup is restored to. Only reads.
+struct RestoreTarget {
+    struct Findings {
+        /// In which the cluster goes on. The database may have seen a later one than the backup.
+        var generation: UInt16
+        /// Lines of the audit chain in which somebody has taken something back since the backup: the restore undoes that.
+        var undone: [String] = []
+    }
+
+    /// The schema of PostgreSQL ends here.
+    private static let lastGeneration = UInt16(Int16.max)
+    private static let revocations = [
+        "user.delete", "user.change", "user.update", "account.change", "api_key.delete", "user_api_key.delete",
+        "auth.logout", "task.cancel",
+    ]
+
+    let backup: ClusterState
+    let node: NodeConfiguration
+    let allowsMissingHistory: Bool
+    let allowsConnectedNodes: Bool
+
+    /// Throws unless the three belong together.
+    func check() async throws(CommandFailure) -> Findings {
+        guard backup.clusterID == node.clusterID else {
+            throw refusal("the backup is of cluster \(backup.clusterID ?? "none"), and cluster.id is \(node.clusterID)")
+        }
+        guard let url = node.postgresOwner ?? node.postgres else { return Findings(generation: try generation(nil)) }
+        let pool = PostgresPool(
+            configuration: try CommandFailure.reporting { try PostgresConfiguration(connectionString: url) },
+            connections: 1, logger: Logger(label: "amas.restore") { _ in SwiftLogNoOpLogHandler() })
+        let findings: Result<Findings, CommandFailure>
+        do {
+            findings = .success(try await check(pool))
+        } catch {
+            findings = .failure(
+                error as? CommandFailure ?? refusal("PostgreSQL cannot be compared with the backup: \(error)"))
+        }
+        await pool.close()
+        return try findings.get()
+    }
+
+    private func check(_ pool: PostgresPool) async throws -> Findings {
+        let sessions = try await NodeSessions.count(in: pool)
+        let database = try await ProjectionPosition.read(from: pool)
+        var findings = Findings(generation: try generation(database))
+        guard sessions == 0 || allowsConnectedNodes else {
+            throw refusal(
+                "nodes have \(sessions) connections to this database, and the restored node would shut their cluster out of "
+                    + "it. To try a backup, give it a database of its own. If their voters are lost: --allow-connected-nodes"
+            )
+        }
+        if let database { findings.undone = try await undone(in: AuditQueries(pool: pool), of: database.cluster) }
+        return findings
+    }
+
+    private func generation(_ database: ProjectionPosition?) throws(CommandFailure) -> UInt16 {
+        if let other = database?.cluster.clusterID, other != node.clusterID {
+            throw refusal("PostgreSQL holds cluster \(other), and the backup is of \(node.clusterID)")
+        }
+        let watermark = database?.watermark ?? .zero
+        guard watermark >= backup.projectedThrough || allowsMissingHistory else {
+            throw refusal(
+                "PostgreSQL is at revision \(watermark), and the backup needs \(backup.projectedThrough): first restore "
+                    + "a dump begun after the backup, or give up what only that has with --allow-missing-history")
+        }
+        let generation = max(backup.generation, database?.cluster.generation ?? 0)
+        guard generation < Self.lastGeneration else { throw refusal("generation \(generation) is the last") }
+        return generation + 1
+    }
+
+    /// The restored cluster's chain goes on from the backup's, and will not show these.
+    private func undone(in audit: AuditQueries, of cluster: ClusterIdentity) async throws(StorageError) -> [String] {
+        do throws(StorageError) {
+            return try await audit.lines(ofActions: Self.revocations, after: backup, of: cluster)
+        } catch {
+            // A cluster of an early machine version has no audit chain.
+            guard error == .notMigrated else { throw error }
+            return []
+        }
+    }
+
+    private func refusal(_ reason: String) -> CommandFailure { CommandFailure(code: .failed, message: reason) }
+}
+
+extension RestoreTarget.Findings {
+    /// For people; nil if nothing is undone.
+    var table: String? {
+        guard !undone.isEmpty else { return nil }
+        let rows = undone.map { line in
+            func member(_ name: String) -> String { AuditLine.member(name, of: line) ?? "" }
+            let time = UTCTime.text((Int(member("time_us")) ?? 0) / 1_000_000)
+            return ["undone", time] + ["actor", "action", "resource"].map(member)
+        }
+        return Terminal.table(rows)
+    }
+}

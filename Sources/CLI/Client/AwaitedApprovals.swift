@@ -1,0 +1,62 @@
+import AgentRuntime
+import Egress
+import JSON
+import Synchronization
+import TextEncoding
+
+/// The steps of a task that wait for a person's word. Each is named once on the standard error, with the command that gives it.
+final class AwaitedApprovals: Sendable {
+    private let client: ClusterClient
+    private let taskID: String
+    private let named = Mutex<Set<String>>([])
+
+    /// Of a step's parameters; amas task submit can have brought a whole file.
+    private static let intentionBytes = 2_000
+
+    /// An answer to this must not hold up the events that come meanwhile.
+    private static let patience = Duration.seconds(5)
+
+    init(client: ClusterClient, taskID: String) {
+        self.client = client
+        self.taskID = taskID
+    }
+
+    /// Names what waits already: its events may be older than the subscription.
+    func look() async {
+        for sentence in await sentences(besides: named.withLock { $0 }) { Terminal.error(sentence) }
+    }
+
+    /// What to do for each step that waits now; empty where nobody can say.
+    func sentences(besides known: Set<String> = []) async -> [String] {
+        let path = "/api/v1/tasks/\(taskID.percentEncoded)/progress?consistency=strong"
+        let progress = try? await client.request(.get, path, patience: Self.patience).body
+        let steps = (progress?["steps"]?.arrayValue ?? []).filter { $0["approval"]?["state"]?.stringValue == "awaited" }
+            .filter { !known.contains(TaskPrinting.plain($0["id"])) }
+        let names = steps.map { TaskPrinting.plain($0["id"]) }
+        named.withLock { $0.formUnion(names) }
+        return zip(names, steps).map { name, step in Self.intention(name, step) + sentence(name) }
+    }
+
+    /// A line that says what the step is to do, where its plan says more than the task.
+    private static func intention(_ name: String, _ step: JSONValue) -> String {
+        guard let parameters = step["approval"]?["parameters"], parameters != .null,
+            let json = try? AgentJSON.encode(parameters)
+        else { return "" }
+        let text = String(decoding: json, as: UTF8.self)
+        let shown = text.cut(toBytes: intentionBytes)
+        return "step \(name) is to run \(TaskPrinting.plain(step["agent"])) with \(shown)\(shown == text ? "" : "…")\n"
+    }
+
+    func take(_ event: JSONValue) {
+        guard let step = event["data"]?["step"]?.stringValue else { return }
+        guard event["event"]?.stringValue == "approval_required" else {
+            // It may have to ask again.
+            return named.withLock { _ = $0.remove(step) }
+        }
+        if named.withLock({ $0.insert(step).inserted }) { Terminal.error(sentence(step)) }
+    }
+
+    private func sentence(_ step: String) -> String {
+        "step \(step) waits for a person: amas task approve \(taskID), or reject"
+    }
+}

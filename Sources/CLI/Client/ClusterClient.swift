@@ -1,0 +1,283 @@
+import AgentRuntime
+import Egress
+import FoundationEssentials
+import JSON
+import Logging
+import Node
+import Synchronization
+
+/// Talks to a cluster's API. Tries its endpoints in turn until one answers; a request that creates something carries a key, so
+/// that trying again elsewhere cannot do it twice.
+struct ClusterClient: Sendable {
+    struct Answer: Sendable {
+        var status: Int
+        var headers: [HTTPHeader]
+        var body: JSONValue
+        /// The body as it came.
+        var bytes: [UInt8]
+
+        /// Whether its node had applied less of the log than the other's.
+        func isOlder(than other: Answer) -> Bool { position.lexicographicallyPrecedes(other.position) }
+
+        /// Generation and index.
+        private var position: [UInt64] {
+            (headers["x-amas-index"] ?? "").split(separator: ".").compactMap { UInt64($0) }
+        }
+    }
+
+    private let endpoints: [EgressURL]
+    private let credential: ClientCredential
+    private let egress: EgressClient
+    private let order: EndpointOrder
+    /// For one command as a whole.
+    let timeout: Duration
+
+    init(urls: [String], credential: ClientCredential, timeout: Duration) throws(CommandFailure) {
+        var endpoints: [EgressURL] = []
+        for text in urls {
+            guard text.contains("://") else {
+                throw CommandFailure(code: .usage, message: "\(text) has no scheme: write http://\(text)")
+            }
+            do {
+                endpoints.append(try EgressURL(text))
+            } catch {
+                throw CommandFailure(code: .usage, message: "\(text) is not a URL: \(error)")
+            }
+        }
+        guard !endpoints.isEmpty else {
+            throw CommandFailure(code: .usage, message: "name a cluster with --url or AMAS_URL")
+        }
+        var policy = EgressPolicy()
+        policy.operatorEndpoints = Set(endpoints.map(\.endpoint))
+        self.endpoints = endpoints
+        self.credential = credential
+        self.timeout = timeout
+        order = EndpointOrder(count: endpoints.count)
+        egress = EgressClient(policy: policy, logger: Logger(label: "amas.client") { _ in SwiftLogNoOpLogHandler() })
+    }
+
+    /// Closes its connections and ends its thread, for a process that goes on without it.
+    func shutdown() async { await egress.shutdown() }
+
+    /// The shortest time that one of several endpoints is given: longer than a node holds a request through an election.
+    private static let shortestPatience = Duration.seconds(8)
+    private static let longestDownload = Duration.seconds(6 * 3600)
+    /// Read of an answer that refuses a download.
+    private static let problemBytes = 64 << 10
+
+    /// One request, on the first endpoint that answers with less than 500, beginning with the one that answered last.
+    /// Where the cluster wants a newer login, the person at the terminal is asked for the password.
+    /// - Parameters:
+    ///   - json: a body that is written already.
+    ///   - patience: how long each endpoint may take; by default its share of the time-out.
+    ///   - suffices: whether the answer will do, or another endpoint may give a better one.
+    /// - Throws: `CommandFailure` with the problem's own words and the code that its kind has.
+    func request(
+        _ method: HTTPMethod, _ path: String, body: JSONValue? = nil, json: [UInt8] = [], headers: [HTTPHeader] = [],
+        patience: Duration? = nil, suffices: (Answer) -> Bool = { _ in true }
+    ) async throws(CommandFailure) -> Answer {
+        do throws(CommandFailure) {
+            return try await attempt(method, path, body, json, headers, patience, suffices)
+        } catch {
+            guard error.needsFreshLogin, case .login(let file) = credential, let login = file.read(),
+                let password = try? SecretPrompt.ask("Password of \(login.name), once more")
+            else { throw error }
+            try await file.renew(login, with: password, timeout: timeout)
+            return try await attempt(method, path, body, json, headers, patience, suffices)
+        }
+    }
+
+    private func attempt(
+        _ method: HTTPMethod, _ path: String, _ body: JSONValue?, _ json: [UInt8], _ headers: [HTTPHeader],
+        _ patience: Duration?, _ suffices: (Answer) -> Bool
+    ) async throws(CommandFailure) -> Answer {
+        let share = min(timeout, max(Self.shortestPatience, timeout / endpoints.count))
+        var all = headers + [HTTPHeader("accept", "application/json")]
+        if let token = try await credential.token(timeout: timeout) {
+            all.append(HTTPHeader("authorization", prefix: "Bearer ", secret: token))
+        }
+        let bytes = body.flatMap { try? AgentJSON.encode($0) } ?? json
+        if !bytes.isEmpty { all.append(HTTPHeader("content-type", "application/json")) }
+        var last = CommandFailure(code: .failed, message: "no endpoint answered")
+        var insufficient: Answer?
+        // What a node says of the cluster tells more than that another could not be asked.
+        var isRefused = false
+        for place in order.places {
+            let endpoint = endpoints[place]
+            let answer: Answer
+            do throws(EgressError) {
+                answer = try await send(method, endpoint, path, headers: all, body: bytes, within: patience ?? share)
+            } catch {
+                guard !isRefused else { continue }
+                last = CommandFailure(
+                    code: error.isTimeout ? .timeout : .failed, message: "\(endpoint): \(error.sentence)")
+                continue
+            }
+            if answer.status < 400 {
+                order.answered(place)
+                if suffices(answer) { return answer }
+                insufficient = answer
+                continue
+            }
+            last = lacksLogin(path, answer) ? Self.nobody : Self.failure(answer)
+            isRefused = true
+            // What one node refuses for good, another will refuse as well.
+            if answer.status < 500 { throw last }
+        }
+        if let insufficient { return insufficient }
+        throw last
+    }
+
+    /// Hands on the body of a GET, of any length, as it comes from the first endpoint that begins to give it.
+    func download(_ path: String, into take: ([UInt8]) throws -> Void) async throws(CommandFailure) {
+        let token = try await credential.token(timeout: timeout)
+        let headers = token.map { [HTTPHeader("authorization", prefix: "Bearer ", secret: $0)] } ?? []
+        let deadlines = EgressDeadlines(firstByte: timeout, idle: timeout, total: Self.longestDownload)
+        var refusal: CommandFailure?
+        var last = CommandFailure(code: .failed, message: "no endpoint answered")
+        for endpoint in endpoints {
+            var hasBegun = false
+            do {
+                let response = try await egress.send(
+                    EgressRequest(
+                        .get, try endpoint.appending(path: path), for: .operatorConfigured(endpoint.endpoint),
+                        headers: headers, deadlines: deadlines, maximumResponseBytes: .max))
+                guard response.status == 200 else {
+                    let answer = try await Self.problem(in: response)
+                    refusal = lacksLogin(path, answer) ? Self.nobody : Self.failure(answer)
+                    if answer.status < 500 { break }
+                    continue
+                }
+                hasBegun = true
+                for try await piece in response.body { try take(piece) }
+                return
+            } catch let error as EgressError {
+                last = CommandFailure(
+                    code: error.isTimeout ? .timeout : .failed, message: "\(endpoint): \(error.sentence)")
+                // What was handed on cannot be taken back.
+                if hasBegun { throw last }
+            } catch {
+                throw CommandFailure(code: .failed, message: "\(error)")
+            }
+        }
+        throw refusal ?? last
+    }
+
+    private static func problem(in response: EgressResponse) async throws -> Answer {
+        var bytes: [UInt8] = []
+        for try await piece in response.body {
+            bytes += piece
+            if bytes.count > problemBytes { break }
+        }
+        let value = (try? AgentJSON.decode(JSONValue.self, from: bytes)) ?? .null
+        return Answer(status: response.status, headers: response.head.headers, body: value, bytes: bytes)
+    }
+
+    /// A WebSocket to the first endpoint that gives one; nil if none does.
+    /// - Parameter attempt: counts up, so that the endpoint that was left is the last to be tried again.
+    func openSocket(_ path: String, attempt: Int) async -> ClientSocket? {
+        let token = try? await credential.token(timeout: timeout)
+        for place in endpoints.indices.map({ ($0 + attempt) % endpoints.count }) {
+            let endpoint = endpoints[place]
+            guard !Task.isCancelled, let url = try? endpoint.appending(path: path) else { return nil }
+            let host = "\(endpoint.endpoint.host)".filter { $0 != "[" && $0 != "]" }
+            let headers = token.map { [("authorization", "Bearer \($0.reveal())")] } ?? []
+            let address = ClientSocket.Address(
+                host: host, port: Int(endpoint.endpoint.port), isSecure: endpoint.endpoint.scheme == .https,
+                authority: "\(endpoint.endpoint.host):\(endpoint.endpoint.port)")
+            if let socket = try? await ClientSocket.open(address, path: url.pathAndQuery, headers: headers) {
+                return socket
+            }
+        }
+        return nil
+    }
+
+    private func send(
+        _ method: HTTPMethod, _ endpoint: EgressURL, _ path: String, headers: [HTTPHeader], body: [UInt8],
+        within limit: Duration
+    ) async throws(EgressError) -> Answer {
+        let deadlines = EgressDeadlines(connect: min(limit, .seconds(2)), firstByte: limit, idle: limit, total: limit)
+        let url: EgressURL
+        do throws(PolicyDenial) {
+            url = try endpoint.appending(path: path)
+        } catch {
+            throw .policyDenied(error)
+        }
+        let reply = try await egress.collect(
+            EgressRequest(
+                method, url, for: .operatorConfigured(endpoint.endpoint), headers: headers,
+                body: body, deadlines: deadlines))
+        let value = (try? AgentJSON.decode(JSONValue.self, from: reply.body)) ?? .null
+        return Answer(status: reply.head.status, headers: reply.head.headers, body: value, bytes: reply.body)
+    }
+
+    /// Whether the cluster asks who is calling, of somebody who has not said it.
+    private func lacksLogin(_ path: String, _ answer: Answer) -> Bool {
+        guard case .anonymous = credential, answer.status == 401 else { return false }
+        return !["/api/v1/auth/login", "/api/v1/auth/refresh"].contains(path)
+    }
+
+    private static let nobody = CommandFailure(
+        code: .access, message: "nobody is logged in here: amas login NAME --url URL, or set AMAS_TOKEN")
+
+    /// A problem document in a person's words, with the exit code of its kind.
+    private static func failure(_ answer: Answer) -> CommandFailure {
+        let title = answer.body["title"]?.stringValue ?? "HTTP status \(answer.status)"
+        let fields = (answer.body["errors"]?.arrayValue ?? []).map { error in
+            "  \(error["field"]?.stringValue ?? "?"): \(error["message"]?.stringValue ?? "")"
+        }
+        // Where fields are wrong, the detail is the first of them.
+        let detail = fields.isEmpty ? answer.body["detail"]?.stringValue : nil
+        let lines = [title + (detail.map { ": \($0)" } ?? "")] + fields
+        let type = answer.body["type"]?.stringValue ?? ""
+        let code: FailureCode =
+            switch answer.status {
+            case 400, 413, 415, 422: .usage
+            case 401, 403: .access
+            case 503 where type.isEmpty || type.hasSuffix("no_quorum"): .noQuorum
+            case 504: .timeout
+            default: .failed
+            }
+        return CommandFailure(
+            code: code, message: lines.joined(separator: "\n"), needsFreshLogin: type.hasSuffix("login_too_old"))
+    }
+}
+
+/// Which endpoint is asked first: the one that answered last, so that a dead one costs its time once.
+private final class EndpointOrder: Sendable {
+    private let count: Int
+    private let first = Atomic<Int>(0)
+
+    init(count: Int) {
+        self.count = count
+    }
+
+    var places: [Int] {
+        let first = first.load(ordering: .relaxed)
+        return (0..<count).map { ($0 + first) % count }
+    }
+
+    func answered(_ place: Int) { first.store(place, ordering: .relaxed) }
+}
+
+extension EgressError {
+    /// For a person at a terminal.
+    fileprivate var sentence: String {
+        switch self {
+        case .connect(let reason), .tls(let reason), .invalidRequest(let reason): reason
+        case .connectionLost(let reason): "the connection was lost: \(reason)"
+        case .protocolViolation(let reason): "the answer is not HTTP: \(reason)"
+        case .policyDenied(let denial): "refused here: \(denial)"
+        case .resolution(let failure): "its name has no address: \(failure)"
+        case .timeout: "no answer in time"
+        case .tooLarge: "the answer is too large"
+        case .cancelled, .shutDown: "given up"
+        case .overloaded: "too many requests at once"
+        }
+    }
+
+    var isTimeout: Bool {
+        if case .timeout = self { return true }
+        return false
+    }
+}

@@ -1,0 +1,89 @@
+import AgentRuntime
+import JSON
+import Node
+
+/// Tasks as a person or a script wants to read them.
+enum TaskPrinting {
+    static func print(_ task: JSONValue, _ format: OutputFormat) {
+        switch format {
+        case .json: printJSON(task)
+        case .table: Terminal.output(text(task))
+        }
+    }
+
+    /// - Throws: with code 1 if the task has ended otherwise than well.
+    static func checkSuccess(_ task: JSONValue) throws(CommandFailure) {
+        let status = plain(task["status"])
+        guard status == "completed" else { throw CommandFailure(code: .failed, message: "the task is \(status)") }
+    }
+
+    static func printList(_ page: JSONValue, _ format: OutputFormat) {
+        guard format == .table else { return printJSON(page) }
+        let tasks = page["tasks"]?.arrayValue ?? []
+        let rows = tasks.map { task in
+            ["task_id", "status", "task_type", "priority", "created_at", "title"].map { plain(task[$0]) }
+        }
+        Terminal.output(Terminal.table([["TASK", "STATUS", "TYPE", "PRIORITY", "CREATED", "TITLE"]] + rows))
+        guard let total = page["total"]?.integerValue, total > tasks.count else { return }
+        let next = page["next_cursor"]?.stringValue.map { "; the next: --cursor '\($0)'" } ?? ""
+        Terminal.error("\(tasks.count) of \(total)\(next)")
+    }
+
+    static func printJSON(_ value: JSONValue) {
+        let bytes = (try? AgentJSON.encode(value)) ?? []
+        Terminal.output(String(decoding: bytes, as: UTF8.self))
+    }
+
+    static func plain(_ value: JSONValue?) -> String {
+        switch value {
+        case nil, .null: ""
+        case .string(let text): text
+        case .bool(let flag): flag ? "yes" : "no"
+        case .integer(let number): "\(number)"
+        case .number(let number): "\(number)"
+        case .array(let items): items.map { plain($0) }.joined(separator: ", ")
+        case .object: "…"
+        }
+    }
+
+    /// Why something has failed or was cancelled, with whom or what it is about: `dependency_failed (task_1)`,
+    /// `cancelled by ann: the wrong folder`.
+    static func words(ofFailure failure: JSONValue?) -> String {
+        var text = plain(failure?["reason"])
+        let (subject, message) = (plain(failure?["subject"]), plain(failure?["message"]))
+        let isDecision = ["cancelled", "rejected"].contains(text)
+        if !subject.isEmpty { text += isDecision ? " by \(subject)" : " (\(subject))" }
+        return [text, message].filter { !$0.isEmpty }.joined(separator: ": ")
+    }
+
+    /// Whether a person has to decide before the task goes on.
+    static func isWaiting(_ task: JSONValue) -> Bool { task["status"]?.stringValue == "waiting_approval" }
+
+    /// What there is to decide on: the reports of the steps that have ended.
+    private static func reports(_ task: JSONValue) -> [String] {
+        (task["agent_results"]?.objectValue ?? [:]).sorted { $0.key < $1.key }.map { step, result in
+            "step \(step) has ended:\n\n\(PlainReport.text(plain(result["output"])))"
+        }
+    }
+
+    private static func text(_ task: JSONValue) -> String {
+        let names = [
+            ("task", "task_id"), ("title", "title"), ("type", "task_type"), ("target", "target"), ("status", "status"),
+            ("agents", "assigned_agents"), ("created", "created_at"), ("duration", "duration_seconds"),
+            ("quality", "quality_score"), ("summary", "summary"),
+        ]
+        var rows = names.map { [$0.0, plain(task[$0.1])] }.filter { !$0[1].isEmpty }
+        let failure = words(ofFailure: task["error_details"])
+        if !failure.isEmpty { rows.append(["error", failure]) }
+        let artifacts = TaskArtifacts(task).documents.map(\.name).joined(separator: ", ")
+        if !artifacts.isEmpty {
+            rows.append([
+                "artifacts", "\(artifacts) (amas task get \(plain(task["task_id"])) --artifacts DIR writes them)",
+            ])
+        }
+        var text = Terminal.table(rows)
+        if let output = task["output"]?.stringValue, !output.isEmpty { text += "\n\n" + PlainReport.text(output) }
+        if isWaiting(task) { text += reports(task).map { "\n\n" + $0 }.joined() }
+        return text
+    }
+}

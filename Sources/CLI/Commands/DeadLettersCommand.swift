@@ -1,0 +1,56 @@
+import ArgumentParser
+import Egress
+import JSON
+import Node
+
+struct DeadLettersCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "dead-letters",
+        abstract: "Tasks that failed by deadline, poison or max_attempts, until somebody has looked.",
+        subcommands: [List.self, Replay.self, Purge.self])
+    static let path = "/api/v1/dead-letters"
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "The last one first.", discussion: "Exit code 3 if there is one.")
+        @OptionGroup var options: ClientOptions
+
+        func run() async throws {
+            let body = try await options.client().request(.get, DeadLettersCommand.path).body
+            let letters = body["dead_letters"]?.arrayValue ?? []
+            switch options.output {
+            case .json: TaskPrinting.printJSON(body)
+            case .table:
+                let names = ["task_id", "reason", "attempts", "failed_at", "title", "message"]
+                let rows = letters.map { letter in names.map { TaskPrinting.plain(letter[$0]) } }
+                Terminal.output(
+                    Terminal.table([["TASK", "REASON", "ATTEMPTS", "FAILED", "TITLE", "MESSAGE"]] + rows))
+            }
+            guard let total = body["total"]?.integerValue, total > 0 else { return }
+            throw CommandFailure(code: .degraded, message: "\(total) in all")
+        }
+    }
+
+    struct Replay: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Run a task again.")
+        @OptionGroup var options: ClientOptions
+        @Argument(help: "The task's id.") var id: String
+
+        func run() async throws {
+            let answer = try await options.client().request(
+                .post, "\(DeadLettersCommand.path)/\(id.percentEncoded)/replay", body: .object([:]))
+            TaskPrinting.print(answer.body, options.output)
+        }
+    }
+
+    struct Purge: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Take a task off the list; the task itself stays readable.")
+        @OptionGroup var options: ClientOptions
+        @Argument(help: "The task's id.") var id: String
+
+        func run() async throws {
+            _ = try await options.client().request(.delete, "\(DeadLettersCommand.path)/\(id.percentEncoded)")
+        }
+    }
+}

@@ -1,0 +1,78 @@
+import ArgumentParser
+import JSON
+import TextEncoding
+
+/// A new task as options describe it.
+struct NewTask: ParsableArguments {
+    @Option(name: .long, help: "What kind of task it is, such as code_analysis.")
+    var type: String?
+    @Option(name: .long, help: "A title (default: the type and the target).")
+    var title: String?
+    @Option(name: .long, help: "More about it, for people and models.")
+    var description: String?
+    @Option(name: .long, help: "What it is about, such as a folder inside the workspace.")
+    var target: String?
+    @Option(name: .long, help: "A parameter as name=value; may be given several times. JSON needs no further quotes.")
+    var parameter: [String] = []
+    @Option(name: .long, help: "An agent to do it; may be given several times (default: AMAS chooses).")
+    var agent: [String] = []
+    @Flag(name: .long, help: "The agents work one after the other, each knowing what those before it have found.")
+    var sequential = false
+    @Option(
+        name: [.customLong("depends-on"), .customLong("after")],
+        help: "A task that must be completed first; may be given several times.")
+    var dependencies: [String] = []
+    @Option(name: .long, help: "1 (most urgent) to 10.")
+    var priority: Int?
+    @Option(name: .long, help: "Seconds after which it fails if it has not ended.")
+    var deadline: Double?
+    @Option(name: .long, help: "How often it may be begun.")
+    var maxAttempts: Int?
+    @Option(name: .customLong("budget-usd"), help: "What its models may cost, in dollars.")
+    var budget: Double?
+    @Flag(name: .long, help: "Only accept it: amas task execute runs it.")
+    var hold = false
+
+    /// What was given, as members of the body of `POST /api/v1/tasks`; a title always goes with a type.
+    func members() throws -> [String: JSONValue] {
+        var members: [String: JSONValue] = [:]
+        let heading = title ?? type.map { "\($0) \(target ?? "")".trimmed }
+        members["task_type"] = type.map(JSONValue.string)
+        members["title"] = heading.map(JSONValue.string)
+        members["description"] = description.map(JSONValue.string)
+        members["target"] = target.map(JSONValue.string)
+        if !parameter.isEmpty { members["parameters"] = JSONValue(members: try parameters()) }
+        if !agent.isEmpty { members["agents"] = .array(agent.map(JSONValue.string)) }
+        if sequential { members["strategy"] = "sequential" }
+        if !dependencies.isEmpty { members["depends_on"] = .array(dependencies.map(JSONValue.string)) }
+        members["priority"] = priority.map { JSONValue.integer(Int64($0)) }
+        members["deadline_seconds"] = deadline.map(JSONValue.number)
+        members["max_attempts"] = maxAttempts.map { JSONValue.integer(Int64($0)) }
+        members["budget_usd"] = budget.map(JSONValue.number)
+        if hold { members["auto_execute"] = false }
+        return members
+    }
+
+    private func parameters() throws -> [String: JSONValue] {
+        var result: [String: JSONValue] = [:]
+        for pair in parameter {
+            guard let equals = pair.firstIndex(of: "=") else {
+                throw ValidationError("--parameter is name=value, not \(pair)")
+            }
+            result[String(pair[..<equals])] = Self.value(String(pair[pair.index(after: equals)...]))
+        }
+        return result
+    }
+
+    /// Agents take texts, whole numbers and flags. Where one wants a text the API makes it of the others, so nothing is lost here
+    /// as long as a number is written as it would be written back.
+    private static func value(_ text: String) -> JSONValue {
+        switch text {
+        case "true": return .bool(true)
+        case "false": return .bool(false)
+        default:
+            guard let number = Int64(text), "\(number)" == text else { return .string(text) }
+            return .integer(number)
+        }
+    }
+}

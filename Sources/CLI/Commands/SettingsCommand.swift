@@ -1,0 +1,57 @@
+import ArgumentParser
+import Egress
+import JSON
+import Node
+
+extension ClusterCommand {
+    struct SettingsCommand: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "settings", abstract: "Show the settings that all nodes share, or change some.",
+            discussion: """
+                `amas cluster settings tasks_per_user=20 type_limits.research=4` lets a user run twenty tasks at once, and all \
+                users together four of type research; 0 lifts such a limit, and `default` brings back what was. They hold as soon \
+                as the command ends, on every node.
+                """)
+        @Argument(help: "NAME=VALUE; none to show them.") var changes: [String] = []
+        @OptionGroup var options: ClientOptions
+
+        func run() async throws {
+            let client = try options.client()
+            let path = "/api/v1/cluster/settings"
+            // The literal nil would be JSON's null.
+            let body = changes.isEmpty ? Optional<JSONValue>.none : try Self.body(changes)
+            let settings = try await client.request(body == nil ? .get : .patch, path, body: body).body
+            switch options.output {
+            case .json: TaskPrinting.printJSON(settings)
+            case .table: Terminal.output(Terminal.table([["SETTING", "VALUE"]] + Self.rows(settings)))
+            }
+        }
+
+        static func body(_ changes: [String]) throws(CommandFailure) -> JSONValue {
+            var (settings, types): ([String: JSONValue], [String: JSONValue]) = ([:], [:])
+            for change in changes {
+                let parts = change.split(separator: "=", maxSplits: 1).map(String.init)
+                guard parts.count == 2,
+                    let value = parts[1] == "default" ? .null : Int64(parts[1]).map(JSONValue.integer)
+                else {
+                    throw CommandFailure(code: .usage, message: "\(change) is not NAME=NUMBER or NAME=default")
+                }
+                if parts[0].hasPrefix("type_limits.") {
+                    types[String(parts[0].dropFirst("type_limits.".count))] = value
+                } else {
+                    settings[parts[0]] = value
+                }
+            }
+            if !types.isEmpty { settings["type_limits"] = JSONValue(members: types) }
+            return JSONValue(members: settings)
+        }
+
+        private static func rows(_ settings: JSONValue) -> [[String]] {
+            guard let members = settings.objectValue else { return [] }
+            return members.sorted { $0.key < $1.key }.flatMap { name, value -> [[String]] in
+                guard let types = value.objectValue else { return [[name, TaskPrinting.plain(value)]] }
+                return types.sorted { $0.key < $1.key }.map { ["\(name).\($0.key)", TaskPrinting.plain($0.value)] }
+            }
+        }
+    }
+}

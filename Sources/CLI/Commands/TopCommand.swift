@@ -1,0 +1,54 @@
+import AnalysisKit
+import ArgumentParser
+import Glibc
+
+struct TopCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "top", abstract: "Watch members, commit latency, tasks, breakers, sockets and the error budget.",
+        discussion: """
+            It asks each node (--url or AMAS_NODES) by itself, so it works without a quorum; after five minutes \
+            of that, only with the nodes' own key. Rates and latencies are those \
+            of the last interval. Ctrl-C ends it; where the output is no terminal it prints once.
+            """)
+    @Option(help: "Seconds between two views.") var interval = 2
+    @Flag(help: "Print one view, and end.") var once = false
+    @OptionGroup var options: ClientOptions
+
+    func validate() throws {
+        guard (1...3600).contains(interval) else { throw ValidationError("--interval is from 1 to 3600 seconds") }
+        guard options.output == .table else {
+            throw ValidationError("top is for people; programs read /metrics, or amas cluster status -o json")
+        }
+    }
+
+    func run() async throws {
+        let nodes = try options.nodes()
+        let isLive = !once && isatty(STDOUT_FILENO) == 1
+        for path in ["/metrics", "/api/v1/cluster"] { _ = try await nodes.get(path).answers() }
+        var before = await Self.read(nodes)
+        if isLive { Self.draw(ClusterOverview(now: before, before: [])) }
+        while true {
+            try await Task.sleep(for: .seconds(interval))
+            let overview = ClusterOverview(now: await Self.read(nodes), before: before)
+            guard isLive else { return Terminal.output(overview.text) }
+            Self.draw(overview)
+            before = overview.now
+        }
+    }
+
+    private static func draw(_ overview: ClusterOverview) {
+        let clearScreen = "\u{1B}[H\u{1B}[J"
+        Terminal.write(clearScreen + Terminal.printable(overview.text) + "\n", to: STDOUT_FILENO)
+    }
+
+    private static func read(_ nodes: NodeClients) async -> [ClusterOverview.Reading] {
+        let time = ContinuousClock.now
+        async let clusters = nodes.get("/api/v1/cluster")
+        async let scrapes = nodes.get("/metrics")
+        var seen: Set<String?> = []
+        return await zip(clusters, scrapes).compactMap { cluster, scrape in
+            try? ClusterOverview.Reading(
+                cluster: cluster.result.get().body, metrics: Scrape(scrape.result.get().bytes), time: time)
+        }.filter { seen.insert($0.node).inserted }
+    }
+}

@@ -1,0 +1,89 @@
+import Egress
+import FoundationEssentials
+import JSON
+import Node
+
+/// What a cluster says of itself.
+struct ClusterCheckup: Sendable {
+    /// Beyond, deadlines, tokens and logs of two nodes no longer fit together.
+    private static let clockTolerance = 2.0
+
+    let client: ClusterClient
+    /// One client for each address, to ask every node for the time.
+    let nodes: [ClusterClient]
+
+    /// - Throws: if nobody answers, or not to this key.
+    func findings() async throws(CommandFailure) -> [Finding] {
+        var findings = Self.findings(ofCluster: try await client.request(.get, "/api/v1/cluster").body)
+        findings += Self.findings(ofHealth: try await client.request(.get, "/api/v1/health").body)
+        findings += Self.findings(ofUsers: try await client.list(UsersCommand.path, "users"))
+        for node in nodes {
+            // A balancer answers for a node that is asked by itself, too.
+            if let finding = await Self.clock(of: node), !findings.contains(where: { $0.subject == finding.subject }) {
+                findings.append(finding)
+            }
+        }
+        return findings
+    }
+
+    static func findings(ofCluster cluster: JSONValue) -> [Finding] {
+        var findings: [Finding] = []
+        if cluster["has_quorum"] != .bool(true) {
+            findings.append(
+                Finding(
+                    subject: "cluster", problem: "there is no quorum: nothing can be written",
+                    advice: "start the members that are down; amas cluster status names them"))
+        } else if cluster["failure_tolerance"]?.integerValue ?? 0 == 0 {
+            findings.append(
+                Finding(
+                    subject: "cluster", problem: "no member may fail",
+                    advice: "bring back those that are down, or add members: amas cluster add"))
+        }
+        return findings
+            + (cluster["alarms"]?.arrayValue ?? []).map { alarm in
+                Finding(
+                    subject: "member \(TaskPrinting.plain(alarm["member"]))",
+                    problem: "alarm \(TaskPrinting.plain(alarm["alarm"]))", advice: "see its log")
+            }
+    }
+
+    static func findings(ofHealth health: JSONValue) -> [Finding] {
+        (health["components"]?.arrayValue ?? []).filter { $0["status"]?.stringValue != "ok" }.map { component in
+            Finding(
+                subject: TaskPrinting.plain(component["name"]),
+                problem: "is \(TaskPrinting.plain(component["status"])): \(TaskPrinting.plain(component["detail"]))",
+                advice: "see the log of node \(TaskPrinting.plain(health["node"]))")
+        }
+    }
+
+    static func findings(ofUsers users: JSONValue) -> [Finding] {
+        let hasAdministrator = (users["users"]?.arrayValue ?? []).contains { user in
+            user["disabled"] != .bool(true) && (user["roles"]?.arrayValue ?? []).contains("admin")
+        }
+        guard !hasAdministrator else { return [] }
+        return [
+            Finding(
+                subject: "users", problem: "only the nodes' own key can administer the cluster",
+                advice: "amas users create NAME --role admin, and keep the key for emergencies")
+        ]
+    }
+
+    /// Half of the way there and back is taken for the way back.
+    private static func clock(of node: ClusterClient) async -> Finding? {
+        let asked = Date()
+        guard let health = try? await node.request(.get, "/api/v1/health").body,
+            let time = health["time"]?.stringValue.flatMap(Self.date)
+        else { return nil }
+        let way = Date().timeIntervalSince(asked) / 2
+        let offset = time.timeIntervalSince(asked.addingTimeInterval(way))
+        guard abs(offset) > clockTolerance + way else { return nil }
+        return Finding(
+            subject: "clock of \(TaskPrinting.plain(health["node"]))",
+            problem: "it is \(Int(abs(offset).rounded())) s \(offset > 0 ? "ahead of" : "behind") this machine's",
+            advice: "have both follow a time server (chrony, systemd-timesyncd)")
+    }
+
+    private static func date(_ text: String) -> Date? {
+        try? Date(text, strategy: Date.ISO8601FormatStyle(includingFractionalSeconds: true))
+    }
+}

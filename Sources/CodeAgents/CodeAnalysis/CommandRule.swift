@@ -1,0 +1,76 @@
+import AnalysisKit
+
+/// Commands for a shell that no name in `CallRule` shows: in Node by whatever name a file calls the module for
+/// processes, and between the marks by which Ruby and PHP run a text.
+enum CommandRule {
+    private static func call(_ pattern: String) -> CallRule {
+        CallRule(
+            "script.exec", [.javascript, .typescript], pattern, .high, cwe: 78, "Shell command",
+            "The text goes to a shell.", fix: "Use execFile or spawn with an argument list.",
+            when: .notLiteral(argument: 0))
+    }
+
+    private static let onModule = [call("* . exec ("), call("* . execSync (")]
+    private static let onRequirement = [call(") . exec ("), call(") . execSync (")]
+    private static let direct = call("* (")
+
+    private static let marks = Rule(
+        id: "dangerous.shell-command", severity: .high, certainty: .likely, title: "Shell command put together",
+        description: "The text goes to a shell.", remediation: "Start the program itself with an argument list.",
+        cwe: "CWE-78")
+
+    static func matches(in view: CodeView) -> [(rule: Rule, offset: Int)] {
+        switch view.file.language {
+        case .javascript, .typescript, .unrecognised: scriptMatches(in: view)
+        case .ruby, .php:
+            view.tokens.filter { $0.kind == .interpolation && view.file.bytes[$0.start] == Ascii.backtick }
+                .map { (marks, $0.start) }
+        default: []
+        }
+    }
+
+    private static func scriptMatches(in view: CodeView) -> [(rule: Rule, offset: Int)] {
+        var found: [(rule: Rule, offset: Int)] = []
+        var names: Set<String> = []
+        for position in 0..<view.count where view.kind(position) == .string && isModule(view.text(position)) {
+            names.formUnion(self.names(before: position, in: view))
+            if onRequirement.contains(where: { $0.matches(view, at: position + 1) }) {
+                found.append((direct.rule, view.tokens[position].start))
+            }
+        }
+        guard !names.isEmpty else { return found }
+        let functions = names.intersection(["exec"]).union(wrappers(in: view))
+        for position in 0..<view.count where view.isName(position) {
+            let name = view.text(position)
+            let isCommand =
+                names.contains(name) && onModule.contains { $0.matches(view, at: position) }
+                || functions.contains(name) && direct.matches(view, at: position)
+            if isCommand { found.append((direct.rule, view.tokens[position].start)) }
+        }
+        return found
+    }
+
+    private static func isModule(_ literal: String) -> Bool {
+        ["child_process", "node:child_process"].contains(literal.dropFirst().dropLast())
+    }
+
+    /// What a file calls the module, or takes out of it: `const cp = require(…)`, `import { exec } from …`.
+    private static func names(before module: Int, in view: CodeView) -> Set<String> {
+        var end = module - 1
+        if view.symbol(end) == .openParenthesis, view.text(end - 1) == "require" { end -= 2 }
+        guard [.equals, .from].contains(view.symbol(end)) else { return [] }
+        guard view.symbol(end - 1) == .closeBrace, let open = view.partner(end - 1) else { return [view.text(end - 1)] }
+        return Set((open..<end).filter(view.isName).map(view.text))
+    }
+
+    /// Names such as that in `const run = util.promisify(exec)`.
+    private static func wrappers(in view: CodeView) -> [String] {
+        (0..<view.count).compactMap { position -> String? in
+            guard view.isName(position), view.text(position) == "promisify", let end = view.partner(position + 1),
+                view.text(end - 1) == "exec"
+            else { return nil }
+            let start = view.symbol(position - 1) == .dot ? position - 2 : position
+            return view.symbol(start - 1) == .equals ? view.text(start - 2) : nil
+        }
+    }
+}

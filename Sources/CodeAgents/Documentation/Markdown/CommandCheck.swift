@@ -1,0 +1,134 @@
+import AnalysisKit
+
+/// Follows the commands of a document through the project and finds those that need a file, a target or a script that
+/// is not there.
+///
+/// It believes a document that makes a file, moves to a folder that it cannot see, or runs a build: what comes from
+/// there on is only judged where it can be known.
+struct CommandCheck {
+    let project: ProjectFolder
+    let limits: Limits
+    private var made: Set<String> = []
+    private var hasBuilt = false
+
+    init(project: ProjectFolder, limits: Limits) {
+        self.project = project
+        self.limits = limits
+    }
+
+    struct Problem {
+        /// From 1, in the script.
+        var line: Int
+        /// What is missing, in a few words.
+        var missing: String
+        var command: String
+    }
+
+    private static let scriptEndings = [
+        ".sh", ".py", ".js", ".mjs", ".ts", ".rb", ".pl", ".php", ".swift", ".go", ".bash", ".r",
+    ]
+    private static let interpreters: Set<String> = [
+        "python", "python3", "node", "bash", "sh", "zsh", "ruby", "perl", "php", "source", ".", "swift", "Rscript",
+        "deno",
+    ]
+    private static let makers: Set<String> = [
+        "cp", "mv", "touch", "mkdir", "ln", "tee", "tar", "unzip", "curl", "wget", "git",
+    ]
+    private static let builders: Set<String> = [
+        "make", "cmake", "gcc", "g++", "cc", "clang", "go", "cargo", "npm", "yarn", "pnpm", "mvn", "gradle", "bazel",
+        "./configure", "./gradlew", "./mvnw", "ninja", "meson", "swift", "autoreconf", "docker",
+    ]
+
+    /// - Parameter folder: where the reader of the document stands, absolute.
+    mutating func problems(in script: String, from start: String) -> [Problem] {
+        var folder: String? = start
+        var problems: [Problem] = []
+        for command in ShellCommand.all(in: script) {
+            let words = Self.withoutPreamble(command.words)
+            guard let program = words.first else { continue }
+            if program == "cd" || program == "pushd" {
+                folder = words.count == 2 ? folder.flatMap { move(to: words[1], from: $0) } : nil
+                continue
+            }
+            if let folder, let missing = missing(words, from: folder) {
+                problems.append(Problem(line: command.line, missing: missing, command: words.joined(separator: " ")))
+            }
+            noteMade(words)
+            if Self.builders.contains(program) { hasBuilt = true }
+        }
+        return problems
+    }
+
+    /// Without settings of variables and programs that run another.
+    private static func withoutPreamble(_ words: [String]) -> [String] {
+        let wrappers: Set<String> = ["sudo", "time", "exec", "nohup", "env", "command"]
+        return Array(
+            words.drop { word in
+                wrappers.contains(word)
+                    || (word.firstIndex(of: "=").map { word[..<$0].allSatisfy { $0.isLetter || $0 == "_" } } ?? false)
+            })
+    }
+
+    /// Nil for a folder that is not there: what follows `git clone` is usually called like the project itself.
+    private func move(to path: String, from folder: String) -> String? {
+        guard isPlain(path) else { return nil }
+        if project.presence(of: path, from: folder) == .present { return project.join(folder, path) }
+        return made.contains("git") ? folder : nil
+    }
+
+    private func isPlain(_ path: String) -> Bool {
+        !path.isEmpty && !path.hasPrefix("/") && !path.hasPrefix("~") && !path.hasPrefix("-") && !path.contains("://")
+            && path.allSatisfy { $0.isLetter || $0.isNumber || "._-/@+".contains($0) }
+    }
+
+    private mutating func noteMade(_ words: [String]) {
+        guard let program = words.first else { return }
+        if Self.makers.contains(program) { made.formUnion(words.dropFirst().map(Self.plainName)) }
+        if program == "git", words.count > 1, words[1] == "clone" { made.insert("git") }
+        for (place, word) in words.enumerated() where [">", "-o", "--output", "-O", "--out"].contains(word) {
+            if place + 1 < words.count { made.insert(Self.plainName(words[place + 1])) }
+        }
+    }
+
+    private static func plainName(_ path: String) -> String { path.hasPrefix("./") ? String(path.dropFirst(2)) : path }
+
+    /// What a command needs and does not find.
+    private func missing(_ words: [String], from folder: String) -> String? {
+        let program = words[0]
+        let arguments = Array(words.dropFirst())
+        func absent(_ path: String) -> String? {
+            let name = Self.plainName(path)
+            guard isPlain(path), !made.contains(name), !Self.isMadeByTools(name) else { return nil }
+            return project.presence(of: path, from: folder) == .absent ? "no file \(path)" : nil
+        }
+        func isScript(_ path: String) -> Bool { Self.scriptEndings.contains { path.lowercased().hasSuffix($0) } }
+        if program.contains("/"), isScript(program) || (program.hasPrefix("./") && !hasBuilt) { return absent(program) }
+        switch program {
+        case _ where Self.interpreters.contains(program):
+            // Behind `-c` or `-m` stands no file.
+            guard let first = arguments.first, isScript(first) else { return nil }
+            return absent(first)
+        case "pip", "pip3":
+            guard let mark = arguments.firstIndex(of: "-r"), mark + 1 < arguments.count else { return nil }
+            return absent(arguments[mark + 1])
+        case "cp" where arguments.count == 2: return absent(arguments[0])
+        case "docker", "docker-compose", "kubectl":
+            guard let mark = arguments.firstIndex(of: "-f"), mark + 1 < arguments.count, arguments[mark + 1] != "-",
+                !arguments.contains("exec"), !arguments.contains("logs")
+            else { return nil }
+            return absent(arguments[mark + 1])
+        case "make": return ProjectScripts(project: project, folder: folder, limits: limits).missingTarget(arguments)
+        case "npm", "pnpm", "yarn":
+            guard arguments.count >= 2, arguments[0] == "run", isPlain(arguments[1]) else { return nil }
+            return ProjectScripts(project: project, folder: folder, limits: limits).missingScript(arguments[1])
+        default: return nil
+        }
+    }
+
+    /// Folders that builds and package managers fill.
+    private static func isMadeByTools(_ path: String) -> Bool {
+        let first = path.split(separator: "/").first.map(String.init) ?? ""
+        return ["build", "dist", "target", "out", "bin", "node_modules", "venv", ".venv", "env", ".env"].contains(first)
+            || first.hasPrefix(".build")
+    }
+}

@@ -1,0 +1,118 @@
+import AnalysisKit
+import TextEncoding
+
+/// Finds links of a document that lead to no file, or to no heading.
+struct LinkCheck {
+    let project: ProjectFolder
+    let limits: Limits
+    /// The anchors of documents that others link to, each read once; nil for what is no document.
+    private var anchors: [String: Set<String>?] = [:]
+
+    init(project: ProjectFolder, limits: Limits) {
+        self.project = project
+        self.limits = limits
+    }
+
+    static let deadFile = Rule(
+        id: "markdown.dead-link", severity: .medium, certainty: .measured, title: "Link to a file that does not exist",
+        description: "Whoever follows the link finds an error page, and does not know what else to trust.",
+        remediation: "Correct the paths of dead links, or take the links out.")
+    static let deadHeading = Rule(
+        id: "markdown.dead-anchor", severity: .low, certainty: .measured,
+        title: "Link to a heading that does not exist",
+        description: "The link leads to the top of the page instead: the heading has another name now.",
+        remediation: "Name the headings in links as they are called now.")
+
+    /// The rule that a link breaks, if any.
+    mutating func problem(_ link: MarkdownDocument.Link, in path: String, _ document: MarkdownDocument) -> Rule? {
+        let destination = link.destination.trimmed
+        guard !isElsewhere(destination) else { return nil }
+        let (written, fragment) = destination.halves(at: "#") ?? (destination, "")
+        let target = Self.decoded(String(written.prefix { $0 != "?" }))
+        let file = project.absolute(path)
+        let folder = ProjectFolder.folder(of: file)
+        if target.isEmpty {
+            guard destination.isEmpty || !fragment.isEmpty else { return nil }
+            if destination.isEmpty { return Self.deadFile }
+            return hasAnchor(fragment, in: document.anchors) ? nil : Self.deadHeading
+        }
+        // DocC finds symbols and images by their names, wherever they lie.
+        guard !path.contains(".docc/") else { return nil }
+        var place = (path: target, folder: folder)
+        if target.hasPrefix("/") {
+            // Only where a hoster shows the file does a path begin at the top of the project.
+            guard FrontPage.isNamed(path) else { return nil }
+            place = (String(target.drop { $0 == "/" }), project.top)
+        }
+        switch project.presence(of: place.path, from: place.folder) {
+        case .unknown: return nil
+        case .absent: return isMadeBySite(place.path, from: place.folder, linkedIn: path) ? nil : Self.deadFile
+        case .present:
+            guard !fragment.isEmpty, let known = anchors(of: place.path, from: place.folder) else { return nil }
+            return hasAnchor(fragment, in: known) ? nil : Self.deadHeading
+        }
+    }
+
+    /// Another site, a mail address, a template's variable, or a page of the hoster.
+    private func isElsewhere(_ destination: String) -> Bool {
+        if destination.hasPrefix("//") || destination.hasPrefix("data:") { return true }
+        if let (scheme, _) = destination.halves(at: ":"), !scheme.isEmpty,
+            scheme.allSatisfy({ $0.isLetter || $0.isNumber || $0 == "+" || $0 == "-" || $0 == "." })
+        {
+            return true
+        }
+        if destination.contains(where: { "{}$<>*|".contains($0) }) || destination.contains("%7B") { return true }
+        let pages = [
+            "issues", "pulls", "releases", "wiki", "actions", "discussions", "tree", "blob", "compare", "tags",
+        ]
+        return pages.contains { destination.hasPrefix("../../\($0)") }
+    }
+
+    /// Site generators make pages without an ending, or with another one, from documents.
+    private func isMadeBySite(_ path: String, from folder: String, linkedIn document: String) -> Bool {
+        guard !FrontPage.isNamed(document) else { return false }
+        var stem = path.hasSuffix("/") ? String(path.dropLast()) : path
+        if stem.hasSuffix(".html") { stem = String(stem.dropLast(5)) }
+        return [".md", ".mdx", ".rst", "/index.md", "/README.md"].contains {
+            project.presence(of: stem + $0, from: folder) == .present
+        }
+    }
+
+    private func hasAnchor(_ fragment: String, in anchors: Set<String>) -> Bool {
+        let name = Self.decoded(fragment)
+        // `#L12` names a line, `#:~:text=` a passage; `#top` always exists.
+        if name.hasPrefix(":~:") || name.lowercased() == "top" { return true }
+        if name.hasPrefix("L"), name.dropFirst().first?.isNumber == true { return true }
+        let plain = name.hasPrefix("user-content-") ? String(name.dropFirst("user-content-".count)) : name
+        return anchors.contains(MarkdownAnchor.key(plain))
+    }
+
+    private mutating func anchors(of path: String, from folder: String) -> Set<String>? {
+        guard path.hasSuffix(".md") || path.hasSuffix(".markdown"), let full = project.join(folder, path) else {
+            return nil
+        }
+        if let known = anchors[full] { return known }
+        let bytes = project.bytes(of: path, from: folder, limit: limits.code.markdownBytes)
+        let found = bytes.map { MarkdownDocument($0).anchors }
+        anchors[full] = .some(found)
+        return found
+    }
+
+    /// `%20` and the like as what they stand for.
+    private static func decoded(_ text: String) -> String {
+        guard text.contains("%") else { return text }
+        var bytes: [UInt8] = []
+        var rest = Array(text.utf8)[...]
+        while let byte = rest.popFirst() {
+            if byte == 37, rest.count >= 2,
+                let value = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
+            {
+                bytes.append(value)
+                rest = rest.dropFirst(2)
+            } else {
+                bytes.append(byte)
+            }
+        }
+        return String(decoding: bytes, as: UTF8.self)
+    }
+}

@@ -1,0 +1,78 @@
+import AgentRuntime
+import AnalysisKit
+import Egress
+import JSON
+import TextEncoding
+
+/// Follows links of Markdown documents to the web, a bounded number of them.
+struct WebLinksTool: Tool {
+    let name: ToolName = "web_links"
+    let summary = "Follows links of Markdown documents to web pages, and finds those whose page is gone."
+    let inputSchema = MarkdownTool().inputSchema
+
+    private static let dead = Rule(
+        id: "markdown.dead-web-link", severity: .medium, certainty: .measured, title: "Link to a web page that is gone",
+        description: "Whoever follows the link finds an error page, and does not know what else to trust.",
+        remediation: "Correct the addresses of dead links, or take the links out.")
+
+    /// Asked for at a time.
+    private static let step = 4
+
+    private struct Link: Sendable {
+        var url: EgressURL
+        var file: SourceFile
+        var line: Int
+    }
+
+    func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {
+        let limits = context.limits
+        if try WebTool.address(arguments, limits) != nil { return .nothingToDo(name) }
+        let links = try await context.examine(arguments) { tree, interrupt throws(AgentError) in
+            try Self.links(in: tree.files, limits, interrupt)
+        }
+        guard !links.isEmpty else { return .nothingToDo(name) }
+        let followed = Array(links.prefix(limits.code.documentLinks))
+        var answers: [WebPage?] = []
+        let end = ContinuousClock.now + limits.code.documentLinkTime
+        while answers.count < followed.count, ContinuousClock.now < end {
+            answers += try await context.answers(of: followed.dropFirst(answers.count).prefix(Self.step).map(\.url))
+        }
+        let judged = answers.count { $0 != nil }
+        var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: judged, seen: links.count))
+        let findings = zip(followed, answers).compactMap { link, answer -> Finding? in
+            guard let answer, answer.isGone else { return nil }
+            var finding = link.file.finding(Self.dead, line: link.line, limits: limits)
+            finding.evidence = SecretScanner.masked("\(link.url.text) answers \(answer.status)")
+                .shortened(toBytes: limits.evidenceTextBytes)
+            return finding
+        }
+        evidence.setFindings(findings, limit: limits.findingsPerTool)
+        evidence.headline =
+            "\(Grouped.many(judged, "link")) to web pages followed, \(Grouped.count(findings.count)) of them dead"
+        if judged < links.count {
+            let others = Grouped.many(links.count - judged, "link")
+            evidence.notes = ["\(others) to web pages not judged: without an answer, or beyond the limit."]
+        }
+        return evidence
+    }
+
+    /// Each address once, where it stands first.
+    private static func links(
+        in files: [SourceFile], _ limits: Limits, _ interrupt: Interrupt
+    ) throws(AgentError) -> [Link] {
+        var links: [Link] = []
+        var known: Set<EgressURL> = []
+        for file in files where file.isMarkdown && !file.isTest && file.bytes.count <= limits.code.markdownBytes {
+            try interrupt.check()
+            for link in MarkdownDocument(file.bytes).links {
+                let address = link.destination.trimmed
+                // Templates are no addresses yet.
+                guard address.hasPrefix("http"), !address.contains(where: { "{}$<>*|".contains($0) }),
+                    let url = try? EgressURL(address), known.insert(url).inserted
+                else { continue }
+                links.append(Link(url: url, file: file, line: link.line))
+            }
+        }
+        return links
+    }
+}

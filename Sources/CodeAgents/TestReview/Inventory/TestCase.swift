@@ -1,0 +1,89 @@
+import AnalysisKit
+
+/// One test as its source declares it.
+struct TestCase: Sendable {
+    enum Framework: String, Sendable, CaseIterable {
+        case swiftTesting = "Swift Testing"
+        case xctest = "XCTest"
+        case pytest = "pytest"
+        case unittest = "unittest"
+        case jest = "Jest"
+        case vitest = "Vitest"
+        case mocha = "Mocha"
+        case nodeTest = "node:test"
+        case playwright = "Playwright"
+        case go = "go test"
+        case junit = "JUnit"
+        case cargo = "cargo test"
+    }
+
+    var framework: Framework
+    var name: String
+    /// Where it begins in its file, in bytes.
+    var offset: Int
+    /// Its statements, as positions in the file's `CodeView`.
+    var body: Range<Int>
+    /// Never runs, whatever the machine; a condition does not count.
+    var isSkipped = false
+    /// Keeps all others from running.
+    var isFocused = false
+    /// Its declaration says what must happen, such as an exception.
+    var hasExpectation = false
+    /// Holds tests and is none itself.
+    var isGroup = false
+}
+
+/// Finds the tests of a file by the rules of the frameworks that its language's people use.
+struct TestFinder {
+    let view: CodeView
+    var found: [TestCase] = []
+
+    /// In the order of the file.
+    static func tests(in file: SourceFile, _ view: CodeView) -> [TestCase] {
+        // Rust keeps unit tests beside the code.
+        guard file.isTest || file.language == .rust else { return [] }
+        var finder = TestFinder(view: view)
+        switch file.language {
+        case .swift: finder.findSwift()
+        case .python: finder.findPython()
+        case .javascript, .typescript: finder.findScript()
+        case .go: finder.findGo()
+        case .java: finder.findJava()
+        case .rust: finder.findRust()
+        default: break
+        }
+        return finder.found
+    }
+
+    /// The statements between the braces that open behind a position.
+    func braces(after position: Int, within tokens: Int = 80) -> Range<Int>? {
+        let end = min(view.count, position + tokens)
+        guard let open = view.first([.openBrace, .semicolon, .closeBrace], from: position, before: end),
+            view.symbol(open) == .openBrace, let close = view.partner(open)
+        else { return nil }
+        return (open + 1)..<max(open + 1, close)
+    }
+
+    /// A row of attributes or annotations: their names, each with the text of its arguments, and what stands behind.
+    func attributes(from position: Int) -> (arguments: [String: String], next: Int) {
+        var arguments: [String: String] = [:]
+        var next = position
+        while next < view.count {
+            var name = next + 1
+            var end: Int?
+            if view.symbol(next) == .hash, view.symbol(name) == .openBracket {
+                end = view.skip(name, before: view.count)
+                name += 1
+            } else if view.symbol(next) != .at {
+                break
+            }
+            while [.dot, .pathSeparator].contains(view.symbol(name + 1)) { name += 2 }
+            let list = name + 1
+            let hasList = view.symbol(list) == .openParenthesis
+            let behind = hasList ? view.skip(list, before: view.count) : list
+            arguments[view.text(name)] = hasList ? view.text(list..<behind) : ""
+            next = end ?? behind
+        }
+        return (arguments, next)
+    }
+}

@@ -1,0 +1,161 @@
+import AnalysisKit
+
+extension TestFinder {
+    /// Functions with `@Test`, and methods `test…()` where XCTest is imported.
+    mutating func findSwift() {
+        let hasXCTest = (0..<view.count).contains { view.symbol($0) == .import && view.text($0 + 1) == "XCTest" }
+        var position = 0
+        while position < view.count {
+            if view.symbol(position) == .at {
+                let (attributes, next) = attributes(from: position)
+                if let arguments = attributes["Test"],
+                    let function = view.first([.func, .openBrace], from: next, before: min(view.count, next + 8)),
+                    view.symbol(function) == .func, let body = braces(after: function + 2)
+                {
+                    // `.disabled(if: …)` depends on the machine.
+                    let isSkipped =
+                        arguments.replacing(" ", with: "").contains(".disabled(") && !arguments.contains("if:")
+                        && !isConditional(position...function)
+                    found.append(
+                        TestCase(
+                            framework: .swiftTesting, name: view.text(function + 1),
+                            offset: view.tokens[function + 1].start,
+                            body: body, isSkipped: isSkipped))
+                    position = body.upperBound
+                    continue
+                }
+                position = max(position + 1, next)
+                continue
+            }
+            if hasXCTest, view.symbol(position) == .func, view.text(position + 1).hasPrefix("test"),
+                view.symbol(position + 3) == .closeParenthesis, let body = braces(after: position + 4)
+            {
+                found.append(
+                    TestCase(
+                        framework: .xctest, name: view.text(position + 1), offset: view.tokens[position + 1].start,
+                        body: body,
+                        isSkipped: view.symbol(body.lowerBound) == .throw && view.text(body.lowerBound + 1) == "XCTSkip"
+                            && !isConditional(body.lowerBound...body.lowerBound)
+                    ))
+                position = body.upperBound
+                continue
+            }
+            position += 1
+        }
+    }
+
+    /// A line such as `#if os(Linux)` stands among the tokens, or directly before them.
+    private func isConditional(_ tokens: ClosedRange<Int>) -> Bool {
+        let file = view.file
+        let before = tokens.lowerBound > 0 ? view.tokens[tokens.lowerBound - 1].end : 0
+        let all = file.firstToken(from: before)..<file.firstToken(from: view.tokens[tokens.upperBound].start)
+        return all.contains { file.tokens[$0].kind == .directive }
+    }
+
+    /// Functions `test…`, in classes as well, with a decorator that skips them.
+    mutating func findPython() {
+        let isUnittest = (0..<view.count).contains { view.isName($0) && view.text($0) == "TestCase" }
+        var skips = false
+        var expects = false
+        for position in 0..<view.count where view.newlineBefore(position) {
+            if view.symbol(position) == .at {
+                let words = ((position + 1)..<view.lineEnd(position)).filter(view.isName).map(view.text)
+                skips = skips || words.contains("skip")
+                expects = expects || words.contains("xfail") || words.contains("expectedFailure")
+                continue
+            }
+            let keyword = view.symbol(position) == .async ? position + 1 : position
+            guard view.symbol(keyword) == .def || view.symbol(keyword) == .class else {
+                // The arguments of a decorator may stand on lines of their own.
+                if view.indentation(position) == 0, ![.closeParenthesis, .closeBracket].contains(view.symbol(position))
+                {
+                    (skips, expects) = (false, false)
+                }
+                continue
+            }
+            if view.symbol(keyword) == .def, view.text(keyword + 1).hasPrefix("test") {
+                found.append(
+                    TestCase(
+                        framework: isUnittest ? .unittest : .pytest, name: view.text(keyword + 1),
+                        offset: view.tokens[keyword + 1].start, body: pythonBody(of: keyword), isSkipped: skips,
+                        hasExpectation: expects))
+            }
+            (skips, expects) = (false, false)
+        }
+    }
+
+    private func pythonBody(of keyword: Int) -> Range<Int> {
+        let column = view.indentation(keyword)
+        let head = view.skip(keyword + 2, before: view.count)
+        let start = min(view.count, (view.first([.colon], from: head, before: min(view.count, head + 60)) ?? head) + 1)
+        var next = start
+        while next < view.count {
+            if next > start, view.newlineBefore(next), view.indentation(next) <= column { break }
+            next = view.skip(next, before: view.count)
+        }
+        return start..<next
+    }
+
+    /// `func TestName(t *testing.T)`.
+    mutating func findGo() {
+        for position in 0..<view.count where view.symbol(position) == .func {
+            let name = view.text(position + 1)
+            guard name.hasPrefix("Test"), name != "TestMain", name.dropFirst(4).first?.isLowercase != true,
+                view.symbol(position + 2) == .openParenthesis, let body = braces(after: position + 2)
+            else { continue }
+            let first = body.lowerBound
+            found.append(
+                TestCase(
+                    framework: .go, name: name, offset: view.tokens[position + 1].start, body: body,
+                    isSkipped: view.symbol(first + 1) == .dot && view.text(first + 2).hasPrefix("Skip")))
+        }
+    }
+
+    /// Methods with `@Test` and its relatives.
+    mutating func findJava() {
+        var position = 0
+        while position < view.count {
+            guard view.symbol(position) == .at else {
+                position += 1
+                continue
+            }
+            let (attributes, next) = attributes(from: position)
+            position = max(position + 1, next)
+            let kinds = ["Test", "ParameterizedTest", "RepeatedTest", "Property"]
+            guard let kind = kinds.first(where: { attributes[$0] != nil }),
+                let list = view.first(
+                    [.openParenthesis, .openBrace, .semicolon], from: next, before: min(view.count, next + 20)),
+                view.symbol(list) == .openParenthesis, let body = braces(after: list)
+            else { continue }
+            found.append(
+                TestCase(
+                    framework: .junit, name: view.text(list - 1), offset: view.tokens[list - 1].start, body: body,
+                    isSkipped: attributes["Disabled"] != nil || attributes["Ignore"] != nil,
+                    hasExpectation: attributes[kind]?.contains("expected") == true))
+            position = body.upperBound
+        }
+    }
+
+    /// Functions with `#[test]`, or an attribute of a runtime that ends so.
+    mutating func findRust() {
+        var position = 0
+        while position < view.count {
+            guard view.symbol(position) == .hash else {
+                position += 1
+                continue
+            }
+            let (attributes, next) = attributes(from: position)
+            position = max(position + 1, next)
+            guard attributes["test"] != nil,
+                let function = view.first([.fn, .openBrace], from: next, before: min(view.count, next + 8)),
+                view.symbol(function) == .fn, let body = braces(after: function + 2)
+            else { continue }
+            found.append(
+                TestCase(
+                    framework: .cargo, name: view.text(function + 1), offset: view.tokens[function + 1].start,
+                    body: body,
+                    isSkipped: attributes["ignore"] != nil, hasExpectation: attributes["should_panic"] != nil))
+            position = body.upperBound
+        }
+    }
+}

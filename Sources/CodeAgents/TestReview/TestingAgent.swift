@@ -1,0 +1,25 @@
+public import AgentRuntime
+public import AnalysisKit
+
+extension AgentDeclaration {
+    /// `testing_agent`: reads the tests of a project and the reports of their runs.
+    public static func testing(limits: Limits = Limits()) -> AgentDeclaration {
+        AgentDeclaration(
+            id: "testing_agent",
+            name: "Tests",
+            description:
+                "Reviews the tests of a project: which there are, which cannot fail or never run, which results change "
+                + "from run to run, and what no test reaches. Drafts tests for public functions that none names.",
+            taskTypes: ["testing", "test_generation"],
+            tools: [InventoryTool(), TestReportsTool(), UncoveredTool(), UntestedTool()],
+            prompt: """
+                You advise the people who maintain a project on its tests. You are given what deterministic tools \
+                found. Say which gap is the most dangerous and which test would close it, in the order in which you \
+                would write them. Coverage is a means: prefer one test of behaviour to ten that only run lines. Rest \
+                every statement on the evidence and name path and line. Do not invent results of tests.
+                """,
+            target: [.workspacePath],
+            parameters: [],
+            needsOneOf: ["target"], seeks: "source code or report of a test run")
+    }
+}

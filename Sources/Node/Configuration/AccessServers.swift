@@ -1,0 +1,122 @@
+import Access
+import Egress
+import TextEncoding
+
+/// Other servers that have a say in who may use the cluster.
+public struct AccessServers: Sendable {
+    /// Nil: whoever logs in has a password here.
+    var identityProvider: IdentityProviderSettings?
+    /// Empty for a client without a secret.
+    var clientSecretFile = ""
+    /// Nil: the roles alone decide.
+    var policy: PolicySettings?
+    var policyServer = ""
+    var policyPath = ""
+    var policyMilliseconds = 0
+    /// Empty for an agent that asks for none.
+    var policyTokenFile = ""
+
+    var endpoints: Set<Endpoint> {
+        Set([identityProvider?.endpoint, policy?.url.endpoint].compactMap(\.self))
+    }
+
+    var secretFiles: [String] { [clientSecretFile, policyTokenFile].filter { !$0.isEmpty } }
+}
+
+extension SettingReader {
+    mutating func accessServers(read: (String) -> String?) -> AccessServers {
+        var servers = AccessServers()
+        servers.clientSecretFile = text("access.oidc.client_secret_file")
+        servers.identityProvider = identityProvider(secret: secret("access.oidc.client_secret_file", read))
+        servers.policyServer = text("access.opa.url")
+        servers.policyPath = text("access.opa.path")
+        servers.policyTokenFile = text("access.opa.token_file")
+        servers.policyMilliseconds = integer("access.opa.timeout_ms")
+        let token = secret("access.opa.token_file", read)
+        if servers.policyServer.isEmpty { return servers }
+        do throws(PolicyDenial) {
+            let url = try EgressURL(servers.policyServer).appending(path: servers.policyPath)
+            let timeout = Duration.milliseconds(servers.policyMilliseconds)
+            servers.policy = PolicySettings(url: url, timeout: timeout, token: token)
+        } catch {
+            report("access.opa.url", "with access.opa.path is no address: \(error)")
+        }
+        return servers
+    }
+
+    private mutating func identityProvider(secret: Secret?) -> IdentityProviderSettings? {
+        let (issuer, client, redirect) = (
+            text("access.oidc.issuer"), text("access.oidc.client_id"), text("access.oidc.redirect_url")
+        )
+        let (scopes, claim) = (list("access.oidc.scopes"), text("access.oidc.roles_claim"))
+        let (map, standard) = (roleMap("access.oidc.role_map"), roles("access.oidc.default_roles"))
+        if issuer.isEmpty { return nil }
+        if client.isEmpty { report("access.oidc.client_id", "is not set: the identity provider gives one") }
+        for (key, url) in [("access.oidc.issuer", issuer), ("access.oidc.redirect_url", redirect)]
+        where !Self.isProtected(url) {
+            report(key, "is no https URL, or http of this host: \(url)")
+        }
+        guard var settings = try? IdentityProviderSettings(issuer: issuer, clientID: client, redirectURL: redirect)
+        else { return nil }
+        settings.clientSecret = secret
+        settings.scopes = scopes
+        settings.rolesClaim = claim.isEmpty ? nil : claim
+        settings.roleMap = map
+        settings.defaultRoles = standard
+        return settings
+    }
+
+    /// Whether nobody on the way can read or change what is said there.
+    private static func isProtected(_ text: String) -> Bool {
+        guard let url = try? EgressURL(text) else { return false }
+        return url.endpoint.scheme == .https || ["localhost", "127.0.0.1"].contains("\(url.endpoint.host)")
+    }
+
+    /// Nil for a setting that names no file.
+    private mutating func secret(_ key: String, _ read: (String) -> String?) -> Secret? {
+        let path = text(key)
+        if path.isEmpty { return nil }
+        let content = (read(path) ?? "").trimmed
+        if content.isEmpty { report(key, "cannot be read, or is empty: \(path)") }
+        return Secret(content)
+    }
+
+    private mutating func roles(_ key: String) -> [Role] { list(key).compactMap { role($0, of: key) } }
+
+    /// Pairs such as `operators=cluster_admin`.
+    private mutating func roleMap(_ key: String) -> [(group: String, role: Role)] {
+        list(key).compactMap { text in
+            // A group may have the character, a role has none.
+            guard let equals = text.lastIndex(of: "=") else {
+                report(key, "is group=role, not \(text)")
+                return nil
+            }
+            let name = String(text[text.index(after: equals)...]).trimmed
+            return role(name, of: key).map { (group: String(text[..<equals]).trimmed, role: $0) }
+        }
+    }
+
+    private mutating func role(_ text: String, of key: String) -> Role? {
+        if let role = Role(rawValue: text) { return role }
+        report(key, "is none of \(Role.allCases.map(\.rawValue).joined(separator: ", ")): \(text)")
+        return nil
+    }
+}
+
+extension AccessServers {
+    /// As lines of YAML within `access`.
+    public var description: [String] {
+        func quoted(_ texts: [String]) -> String { texts.map { "\"\($0)\"" }.joined(separator: ", ") }
+        let provider = identityProvider
+        return [
+            "  oidc:", "    issuer: \"\(provider?.issuer ?? "")\"", "    client_id: \"\(provider?.clientID ?? "")\"",
+            "    client_secret_file: \"\(clientSecretFile)\"", "    scopes: [\(quoted(provider?.scopes ?? []))]",
+            "    redirect_url: \"\(provider?.redirectURL ?? "")\"",
+            "    roles_claim: \"\(provider?.rolesClaim ?? "")\"",
+            "    role_map: [\(quoted((provider?.roleMap ?? []).map { "\($0.group)=\($0.role.rawValue)" }))]",
+            "    default_roles: [\(quoted((provider?.defaultRoles ?? []).map(\.rawValue)))]",
+            "  opa:", "    url: \"\(policyServer)\"", "    path: \"\(policyPath)\"",
+            "    timeout_ms: \(policyMilliseconds)", "    token_file: \"\(policyTokenFile)\"",
+        ]
+    }
+}

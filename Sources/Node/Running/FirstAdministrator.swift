@@ -1,0 +1,84 @@
+import Access
+import ClusterState
+import FoundationEssentials
+import Logging
+import Orchestration
+import Raft
+import RaftServer
+import Synchronization
+import TextEncoding
+
+/// Sees to it that somebody can log in to a new cluster: whoever leads it makes the user `admin`.
+public final class FirstAdministrator: Sendable {
+    private static let pause = Duration.milliseconds(500)
+    public static let fileName = "admin-password"
+
+    private let cluster: Cluster
+    private let access: AccessControl
+    private let passwordFile: String?
+    private let dataFolder: String
+    private let logger: Logger
+    private let task = Mutex<Task<Void, Never>?>(nil)
+
+    /// - Parameter passwordFile: nil to have the password made up, and written into the data folder.
+    init(cluster: Cluster, access: AccessControl, passwordFile: String?, dataFolder: String, logger: Logger) {
+        self.cluster = cluster
+        self.access = access
+        self.passwordFile = passwordFile
+        self.dataFolder = dataFolder
+        self.logger = logger
+    }
+
+    func start() {
+        task.withLock { task in
+            if task == nil { task = Task { await run() } }
+        }
+    }
+
+    func stop() { task.withLock { $0?.cancel() } }
+
+    /// Returns when the cluster has a user, whoever has made it.
+    private func run() async {
+        repeat {
+            let state = cluster.state
+            guard cluster.hasRecovered, state.machineVersion >= ClusterState.accessSince else { continue }
+            if state.hasUsers { return }
+            if cluster.status?.standing.role == .leader { await make() }
+        } while (try? await Task.sleep(for: Self.pause)) != nil
+    }
+
+    private func make() async {
+        do throws(AccessFailure) {
+            let password = try givenPassword()
+            guard let made = try await access.makeFirstAdministrator(password: password) else { return }
+            guard password == nil else {
+                return logger.notice("the first user has been made", metadata: ["user": "\(made.name)"])
+            }
+            keep(made.password, of: made.name)
+        } catch {
+            logger.warning("the first user could not be made yet", metadata: ["reason": "\(error)"])
+        }
+    }
+
+    private func givenPassword() throws(AccessFailure) -> String? {
+        guard let passwordFile else { return nil }
+        guard let text = try? String(contentsOfFile: passwordFile, encoding: .utf8).trimmed, !text.isEmpty else {
+            throw .invalid(field: "admin.password_file", reason: "cannot be read, or is empty")
+        }
+        return text
+    }
+
+    private func keep(_ password: String, of name: String) {
+        let path = "\(dataFolder)/\(Self.fileName)"
+        do throws(FileError) {
+            try DurableFile.write(Array("\(password)\n".utf8), to: path, mode: 0o600, force: true)
+            logger.notice(
+                "the first user has been made; its password is in a file",
+                metadata: ["user": "\(name)", "file": "\(path)"])
+        } catch {
+            logger.error(
+                "the password of the first user could not be written; set one with `amas users change` and the API key",
+                metadata: ["user": "\(name)", "reason": "\(error)"])
+        }
+    }
+}

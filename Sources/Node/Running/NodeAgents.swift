@@ -1,0 +1,32 @@
+import AgentRuntime
+import BuiltinAgents
+import Orchestration
+import Providers
+
+/// The agents of this build, and what they work with.
+struct NodeAgents {
+    let catalog: AgentCatalog
+    let workspace: Workspace
+    /// The processes in which tools run.
+    let tools: ToolWorkers
+
+    init(_ configuration: NodeConfiguration) throws(CommandFailure) {
+        workspace = try CommandFailure.reporting {
+            try Workspace(roots: configuration.workspaceRoots, closed: configuration.closedPaths)
+        }
+        catalog = AgentCatalog.builtIn(sources: configuration.domainSources)
+        var limits = WorkerLimits()
+        limits.processes = configuration.toolThreads
+        tools = ToolWorkers(ToolSettings(configuration).program, limits: limits)
+    }
+
+    /// Without providers agents compose their reports from the evidence alone.
+    /// - Parameter redact: takes out of results what may not be kept.
+    func runner(asking router: ProviderRouter, redact: @escaping @Sendable (String) -> String) -> StepRunner {
+        StepRunner(
+            catalog: catalog, workspace: workspace, tools: tools,
+            reasoner: { task, model in
+                router.providers.isEmpty ? nil : ProviderReasoner(router, for: task, model: model)
+            }, redact: redact)
+    }
+}

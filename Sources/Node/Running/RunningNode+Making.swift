@@ -1,0 +1,101 @@
+import API
+import Access
+import Egress
+import Logging
+import Orchestration
+import Providers
+import Raft
+import SecurityAgents
+import Storage
+import Telemetry
+
+extension RunningNode {
+    /// Makes every part from the configuration; nothing runs yet.
+    /// - Parameter wishes: takes what the cluster wants of this process.
+    static func make(
+        _ configuration: NodeConfiguration, wishes: AsyncStream<ProcessSignals.Request>.Continuation
+    ) async throws(CommandFailure) -> RunningNode {
+        let registry = MetricsRegistry()
+        let configuration = countingRedactions(configuration, in: registry)
+        let standing = LoggedStanding()
+        let output = startLogging(configuration, standing: standing, registry: registry)
+        let logger = Logger(label: "amas")
+        ProcessMetrics.register(in: registry)
+        BuildInfo(version: Version.number).register(in: registry)
+        registry.info("amas_node_info", help: "The member that answers.", labels: ["name": configuration.name])
+
+        let metrics = NodeMetrics(registry: registry)
+        let hooks = Cluster.Hooks(metrics: metrics, standing: standing, output: output, logger: logger, wishes: wishes)
+        let cluster = try await Cluster.open(configuration, hooks: hooks, logger: logger)
+        metrics.register(cluster)
+
+        let agents = try NodeAgents(configuration)
+        let egress = EgressClient(
+            configuration: configuration.egress, policy: configuration.egressPolicy, logger: logger,
+            lookup: configuration.domainSources.hostLookup)
+        let traces = NodeTraces(configuration, client: egress, registry: registry, logger: logger)
+        let providers = providers(configuration, cluster: cluster, client: egress, registry: registry, logger: logger)
+        let stores = try NodeStores(configuration, cluster: cluster, registry: registry, logger: logger)
+        let executor = Executor(
+            cluster: cluster,
+            runner: agents.runner(
+                asking: providers.router, redact: configuration.privacy.redactor(for: .storedOutput).redactDocument),
+            reporter: ProgressReporter(cluster: cluster), counters: ExecutionCounters(registry: registry),
+            archive: stores?.archive(of: cluster), logger: logger)
+        let accounts = try NodeAccounts(configuration, cluster: cluster, client: egress, logger: logger)
+        var services = APIServices(
+            cluster: cluster, store: stores?.history.tasks, accounts: accounts.access, trail: accounts.trail,
+            catalog: agents.catalog, workspace: agents.workspace, router: providers.router,
+            catalogue: configuration.catalogue, registry: registry,
+            components: { NodeHealth.components(cluster: cluster, stores: stores, executor: executor) })
+        ResourceMetrics.register(configuration, components: services.components, in: registry)
+        services.tracer = traces.tracer
+        services.history = stores?.history
+        services.egress = { egress.policy }
+        services.policy = accounts.policy
+        services.auditStore = stores?.audit
+        return RunningNode(
+            configuration: configuration, output: output, logger: logger, cluster: cluster, egress: egress,
+            traces: traces, providers: providers, agents: agents, stores: stores, executor: executor,
+            accounts: accounts,
+            server: APIServer(configuration.api, services, logger: logger))
+    }
+
+    private static func countingRedactions(
+        _ configuration: NodeConfiguration, in registry: MetricsRegistry
+    ) -> NodeConfiguration {
+        let redactions = registry.counters(
+            "amas_pii_redactions_total", help: "Personal data and credentials taken out of logs, results and prompts.",
+            labels: [.known("entity", PIIKind.allCases.map(\.rawValue))])
+        var configuration = configuration
+        configuration.privacy.observe = { redactions.with($0.rawValue).increment() }
+        return configuration
+    }
+
+    /// From here on every logger of the process writes there.
+    private static func startLogging(
+        _ configuration: NodeConfiguration, standing: LoggedStanding, registry: MetricsRegistry
+    ) -> LogOutput {
+        let output = LogOutput(
+            source: configuration.logSource, format: configuration.logFormat == "text" ? .text : .json,
+            level: Logger.Level(rawValue: configuration.logLevel) ?? .info, registry: registry,
+            clock: { WallTime.system() }, redact: configuration.privacy.redactor(for: .logs).redact,
+            sink: .standardError)
+        LoggingSystem.bootstrap(
+            output.makeHandler, metadataProvider: .multiplex([LogContext.metadataProvider, standing.metadataProvider]))
+        return output
+    }
+
+    private static func providers(
+        _ configuration: NodeConfiguration, cluster: Cluster, client: EgressClient, registry: MetricsRegistry,
+        logger: Logger
+    ) -> ProviderAgreement {
+        let providers = ProviderAgreement(
+            configuration.providers, settings: configuration.router, cluster: cluster, client: client,
+            outgoing: configuration.privacy.outgoing, observe: RouterMetrics(registry: registry).observe,
+            logger: logger)
+        ModelDeprecation.warn(of: configuration.providers, logger: logger)
+        ProviderMetrics.register(providers.router, cluster, in: registry)
+        return providers
+    }
+}

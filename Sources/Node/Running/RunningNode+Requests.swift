@@ -1,0 +1,81 @@
+import API
+import AgentRuntime
+import Egress
+import Logging
+import Orchestration
+import Providers
+import RaftServer
+import Telemetry
+
+extension RunningNode {
+    /// Why a node runs no more.
+    public enum Ending {
+        case stopped
+        /// The node can take part again if the process begins anew: it had withdrawn and is wanted back, or had a data folder that was no
+        /// good.
+        case wanted
+    }
+
+    /// Runs until the process is told to end. Throws if it cannot start.
+    /// - Parameter reload: reads the configuration again.
+    public static func run(
+        _ configuration: NodeConfiguration, signals: ProcessSignals,
+        reload: () throws(CommandFailure) -> NodeConfiguration
+    ) async throws(CommandFailure) -> Ending {
+        let node = try await make(configuration, wishes: signals.continuation)
+        try await node.start()
+        var steps = Departure.Step.allCases[...]
+        for await request in signals.requests {
+            switch request {
+            case .reload: await node.reload(Result(catching: reload))
+            case .withdraw:
+                node.logger.notice("the cluster goes on without this node: ending tasks and clients")
+                await node.depart(Departure.withdrawal)
+                node.cluster.withdraw()
+                steps = steps.dropFirst(Departure.withdrawal.count)
+            case .rejoin:
+                node.logger.notice("the cluster goes on with this node after all: starting anew")
+                await node.stop(steps)
+                return signals.isToldToEnd ? .stopped : .wanted
+            case .distrust(let reason):
+                if let obstacle = configuration.raftServer().replacementObstacle {
+                    node.logger.critical(
+                        "this node stays out", metadata: ["reason": "\(reason)", "advice": "\(obstacle)"])
+                    continue
+                }
+                await node.stop(steps)
+                try await Cluster.distrustFolder(of: configuration, because: reason)
+                return signals.isToldToEnd ? .stopped : .wanted
+            case .end:
+                await node.stop(steps)
+                return .stopped
+            }
+        }
+        return .stopped
+    }
+
+    /// What can be read anew without a restart: the providers, the router, the limits of callers, which hosts tasks may
+    /// name, the log's level, and the certificates.
+    private func reload(_ configuration: Result<NodeConfiguration, CommandFailure>) async {
+        switch configuration {
+        case .success(let new):
+            // Endpoints first: a provider that is asked must be known to the policy.
+            var policy = new.egressPolicy
+            policy.operatorEndpoints.formUnion(self.configuration.serviceEndpoints)
+            egress.policy = policy
+            agents.tools.change(settings: ToolSettings(new).json)
+            providers.router.reload(new.providers, settings: new.router)
+            ModelDeprecation.warn(of: new.providers, logger: logger)
+            output.level = Logger.Level(rawValue: new.logLevel) ?? output.level
+            server.change(new.http.rates)
+            logger.notice("reloaded the providers", metadata: ["providers": "\(new.providers.count)"])
+        case .failure(let failure):
+            logger.error("the configuration is not reloaded", metadata: ["reason": "\(failure.message)"])
+        }
+        if let files = ((try? configuration.get()) ?? self.configuration).http.tls { await server.reload(files) }
+        guard self.configuration.peerTLS != nil else { return }
+        // A failure is in the log already, with its reason.
+        guard await cluster.reloadCertificates() else { return }
+        logger.notice("reloaded the certificates of the links; other settings need a restart")
+    }
+}

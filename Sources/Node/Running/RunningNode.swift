@@ -1,0 +1,121 @@
+import API
+import Access
+import AgentRuntime
+import Egress
+import Glibc
+import Logging
+import NIOCore
+import Orchestration
+import Postgres
+import RaftServer
+import Telemetry
+
+/// One running node: its parts, and the order in which they begin and end.
+///
+/// `make` joins the parts (`RunningNode+Making.swift`); `run` does what the process is asked for until it ends
+/// (`RunningNode+Requests.swift`). Why they end in this order, `Departure` says.
+public struct RunningNode: Sendable {
+    let configuration: NodeConfiguration
+    let output: LogOutput
+    let logger: Logger
+    /// The replicated log, and the state that every node makes of it.
+    let cluster: Cluster
+    /// How everything gets out that asks other servers.
+    let egress: EgressClient
+    let traces: NodeTraces
+    /// The AI providers, and what the cluster agrees on about them.
+    let providers: ProviderAgreement
+    let agents: NodeAgents
+    /// Nil without PostgreSQL.
+    let stores: NodeStores?
+    /// Runs the tasks that the cluster gives this node.
+    let executor: Executor
+    let accounts: NodeAccounts
+    /// HTTP and WebSocket.
+    let server: APIServer
+
+    // MARK: Beginning
+
+    func start() async throws(CommandFailure) {
+        do {
+            try await cluster.start()
+            providers.start()
+            accounts.access.start()
+            accounts.trail.start()
+            accounts.checkpoints.start()
+            try await server.start()
+        } catch let error as ListenError {
+            let reason = (error.cause as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error.cause)"
+            throw CommandFailure(code: .failed, message: "cannot listen on \(error.address): \(reason)")
+        } catch {
+            throw CommandFailure(code: .failed, message: "\(error)")
+        }
+        // Last: a node that does not serve should not have begun anybody's task.
+        executor.start()
+        stores?.projector.start()
+        accounts.administrator.start()
+        logger.notice(
+            "serving",
+            metadata: [
+                "http": "\(configuration.httpListen)", "peer": "\(configuration.peerListen)",
+                "boot": "\(cluster.identity.boot)",
+            ])
+    }
+
+    // MARK: End
+
+    private var departure: Departure { Departure(balancerWait: .milliseconds(configuration.balancerMilliseconds)) }
+
+    func stop(_ steps: ArraySlice<Departure.Step>) async {
+        logger.notice(
+            "stopping", metadata: ["longest_seconds": .stringConvertible(departure.longest.components.seconds)])
+        await depart(steps)
+        logger.notice("stopped")
+        _ = output.shutdown()
+    }
+
+    func depart(_ steps: ArraySlice<Departure.Step>) async {
+        for step in steps {
+            let start = ContinuousClock.now
+            let isDone = await Patience.wait(departure.patience(of: step)) { await perform(step) }
+            let metadata: Logger.Metadata = [
+                "step": "\(step.rawValue)",
+                "duration_ms": .stringConvertible(Int((ContinuousClock.now - start) / .milliseconds(1))),
+            ]
+            if isDone {
+                logger.info("stopping: done", metadata: metadata)
+            } else {
+                logger.warning("stopping: took too long, going on", metadata: metadata)
+            }
+        }
+    }
+
+    private func perform(_ step: Departure.Step) async {
+        switch step {
+        case .awaitBalancer:
+            server.leave()
+            cluster.drain()
+            try? await Task.sleep(for: departure.balancerWait)
+        case .handOverLeadership:
+            guard await !cluster.handOverLeadership() else { return }
+            logger.info("nobody has taken over leadership")
+        case .finishTasks: await executor.stop(patience: departure.patience(of: step) - .seconds(1))
+        case .closeClients:
+            await server.stop()
+            accounts.administrator.stop()
+            // What the last clients did is written through the log, which is still there.
+            await accounts.checkpoints.stop()
+            await accounts.trail.stop()
+            await accounts.access.stop()
+        case .stopProjector:
+            await providers.stop()
+            await stores?.projector.stop()
+        case .leaveCluster: await cluster.stop()
+        case .closeStores:
+            for pool in stores?.pools ?? [] { await pool.close() }
+            await traces.stop()
+            await egress.shutdown()
+            agents.tools.shutDown()
+        }
+    }
+}

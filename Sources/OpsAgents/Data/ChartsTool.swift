@@ -1,0 +1,77 @@
+import AgentRuntime
+import AnalysisKit
+import JSON
+
+/// Charts of the columns, as Vega-Lite specifications with the counted data inside.
+struct ChartsTool: DataTool {
+    let name: ToolName = "charts"
+    let summary = "Draws a histogram or bars for the columns, as Vega-Lite specifications."
+
+    private static let charts = 4
+    private static let bars = 20
+    private static let bins = 20
+
+    func examine(_ data: ExaminedData) throws(AgentError) -> Evidence {
+        var evidence = data.evidence(name)
+        for column in data.table.columns where evidence.artifacts.count < Self.charts {
+            try data.interrupt.check()
+            guard let chart = histogram(column) ?? bars(column) else { continue }
+            let name = "\(column.name.map { $0.isLetter || $0.isNumber ? String($0) : "-" }.joined()).vl.json"
+            guard let bytes = try? AgentJSON.encode(chart),
+                !evidence.artifacts.contains(where: { $0.name == name })
+            else { continue }
+            evidence.artifacts.append(
+                Artifact(
+                    name, mediaType: "application/vnd.vegalite.v5+json", content: String(decoding: bytes, as: UTF8.self)
+                ))
+        }
+        evidence.headline = evidence.artifacts.isEmpty ? "" : "\(Grouped.many(evidence.artifacts.count, "chart")) made"
+        return evidence
+    }
+
+    private func histogram(_ column: DataColumn) -> JSONValue? {
+        guard column.kind == .number, let least = column.present.first, let greatest = column.present.last,
+            least < greatest
+        else { return nil }
+        let width = (greatest - least) / Double(Self.bins)
+        // Between the greatest numbers that there are no distance can be told, nor between the least.
+        guard width.isNormal else { return nil }
+        var counts = [Int64](repeating: 0, count: Self.bins)
+        for value in column.present { counts[min(Self.bins - 1, Int((value - least) / width))] += 1 }
+        let values = counts.enumerated().map { place, count -> JSONValue in
+            let start = least + Double(place) * width
+            return ["from": .number(start), "to": .number(start + width), "rows": .integer(count)]
+        }
+        return chart(
+            column, values, mark: "bar",
+            encoding: [
+                "x": ["field": "from", "type": "quantitative", "bin": ["binned": true], "title": .string(column.name)],
+                "x2": ["field": "to"],
+                "y": ["field": "rows", "type": "quantitative"],
+            ])
+    }
+
+    private func bars(_ column: DataColumn) -> JSONValue? {
+        guard column.kind == .text || column.kind == .boolean else { return nil }
+        var counts: [String: Int64] = [:]
+        for text in column.texts.lazy.compactMap(\.self) { counts[text, default: 0] += 1 }
+        guard (2...Self.bars).contains(counts.count) else { return nil }
+        let values = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { text, count -> JSONValue in
+            ["value": .string(text.shortened(toBytes: 80)), "rows": .integer(count)]
+        }
+        return chart(
+            column, values, mark: "bar",
+            encoding: [
+                "x": ["field": "rows", "type": "quantitative"],
+                "y": ["field": "value", "type": "nominal", "sort": "-x", "title": .string(column.name)],
+            ])
+    }
+
+    private func chart(_ column: DataColumn, _ values: [JSONValue], mark: String, encoding: JSONValue) -> JSONValue {
+        [
+            "$schema": "https://vega.github.io/schema/vega-lite/v5.json",
+            "title": .string(column.name), "data": ["values": .array(values)], "mark": .string(mark),
+            "encoding": encoding,
+        ]
+    }
+}

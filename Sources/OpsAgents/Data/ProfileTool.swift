@@ -1,0 +1,134 @@
+import AgentRuntime
+import AnalysisKit
+
+/// What each column holds, and where it does not hold what it should.
+struct ProfileTool: DataTool {
+    let name: ToolName = "profile"
+    let summary = "Describes every column of a data set: kind, missing and distinct values, range, quantiles."
+
+    private static let missing = Rule(
+        id: "data.missing", severity: .low, certainty: .measured, title: "Many values are missing",
+        description: "What is computed from this column says little about the rows without a value.",
+        remediation: "Find out why the values are missing before you fill them in or leave the rows out.")
+    private static let wrongKind = Rule(
+        id: "data.wrong-kind", severity: .medium, certainty: .likely, title: "A value of another kind",
+        description:
+            "Nearly all values of the column are of one kind and this one is not: programs will drop or misread it.",
+        remediation: "Correct the values that do not fit their column.")
+    private static let uneven = Rule(
+        id: "data.uneven-row", severity: .medium, certainty: .measured, title: "A row of another length",
+        description: "The row has more or fewer fields than the header, so its values may stand in the wrong columns.",
+        remediation:
+            "Correct the rows whose number of fields differs from the header's; look for separators without quotes.")
+    private static let unread = Rule(
+        id: "data.unread-row", severity: .medium, certainty: .measured, title: "A row that cannot be read",
+        description: "Where a JSON object should stand there is something else. The row is missing from all figures.",
+        remediation: "Correct the rows that are no JSON objects; look for lines that were cut or written at once.")
+    private static let columnName = Rule(
+        id: "data.column-name", severity: .medium, certainty: .measured, title: "A column without a name of its own",
+        description: "Programs that find columns by name read the wrong one, or none.",
+        remediation: "Give every column a name of its own.")
+    private static let constant = Rule(
+        id: "data.constant", severity: .info, certainty: .measured, title: "A column with one value",
+        description: "The column tells no row from another.", remediation: "")
+
+    func examine(_ data: ExaminedData) throws(AgentError) -> Evidence {
+        let (table, limits) = (data.table, data.limits)
+        var evidence = data.evidence(name)
+        var findings = columnNames(table, limits)
+        findings += table.uneven.map { row in
+            table.finding(
+                Self.uneven, line: row.line, evidence: "\(row.fields) fields instead of \(table.columns.count)",
+                limits: limits)
+        }
+        findings += table.unread.map { row in
+            table.finding(Self.unread, line: row.line, evidence: row.text, limits: limits)
+        }
+        var rows: [[String]] = []
+        for column in table.columns {
+            try data.interrupt.check()
+            let distinct = Set(column.texts.lazy.compactMap(\.self)).count
+            findings += self.findings(column, distinct: distinct, in: table, limits)
+            rows.append(row(column, distinct: distinct, of: table.lines.count))
+        }
+        evidence.setFindings(findings, limit: limits.findingsPerTool)
+        let missing = table.columns.reduce(0) { $0 + $1.missing }
+        let values = table.lines.count * table.columns.count
+        let share = values > 0 ? 100 * Double(missing) / Double(values) : 0
+        evidence.metrics = [
+            Metric("rows", "rows", Double(table.lines.count)),
+            Metric("columns", "columns", Double(table.columns.count)),
+            Metric("missing", "missing values", share, unit: .percent),
+        ]
+        evidence.headline =
+            "\(Grouped.many(table.lines.count, "row")) of \(Grouped.many(table.columns.count, "column")), "
+            + (missing == 0 ? "no value is missing" : "\(Grouped.tenths(share)) % of the values are missing")
+        evidence.tables = [
+            EvidenceTable(
+                title: "Columns",
+                columns: [
+                    .init("Column"), .init("Kind"), .init("Missing", isNumber: true), .init("Distinct", isNumber: true),
+                    .init("Least", isNumber: true), .init("Lower quarter", isNumber: true),
+                    .init("Median", isNumber: true), .init("Upper quarter", isNumber: true),
+                    .init("Greatest", isNumber: true), .init("Most frequent"),
+                ], rows: rows, limit: limits.tableRows)
+        ]
+        evidence.notes = table.notes + table.columns.compactMap(\.note)
+        if table.omittedRows > 0 {
+            evidence.notes.append("\(Grouped.many(table.omittedRows, "row")) beyond the limit were not read.")
+        }
+        return evidence
+    }
+
+    private func columnNames(_ table: DataTable, _ limits: Limits) -> [Finding] {
+        var seen: Set<String> = []
+        return table.columns.enumerated().compactMap { place, column in
+            let isNew = seen.insert(column.name).inserted
+            guard column.name.isEmpty || !isNew else { return nil }
+            let evidence = column.name.isEmpty ? "column \(place + 1) has no name" : "\(column.name) stands there twice"
+            return table.finding(Self.columnName, line: 1, evidence: evidence, limits: limits)
+        }
+    }
+
+    private func findings(_ column: DataColumn, distinct: Int, in table: DataTable, _ limits: Limits) -> [Finding] {
+        var findings = column.strays.map { row in
+            table.finding(
+                Self.wrongKind, row: row,
+                evidence: "\(column.name) = \(column.texts[row] ?? "") is no \(column.kind.rawValue)",
+                limits: limits)
+        }
+        let share = Double(column.missing) / Double(max(1, table.lines.count))
+        if share >= 0.2, let first = column.texts.firstIndex(where: { $0 == nil }) {
+            var rule = Self.missing
+            if share >= 0.5 { rule.severity = .medium }
+            findings.append(
+                table.finding(
+                    rule, row: first,
+                    evidence: "\(column.name): \(Grouped.count(column.missing)) of "
+                        + "\(Grouped.many(table.lines.count, "value")) missing, the first here", limits: limits))
+        } else if distinct == 1, table.lines.count > 1 {
+            let evidence = "\(column.name) = \(column.texts.lazy.compactMap(\.self).first ?? "")"
+            findings.append(table.finding(Self.constant, row: 0, evidence: evidence, limits: limits))
+        }
+        return findings
+    }
+
+    private func row(_ column: DataColumn, distinct: Int, of rows: Int) -> [String] {
+        let missing = rows > 0 ? "\(Grouped.tenths(100 * Double(column.missing) / Double(rows))) %" : "–"
+        let quantiles = [0, 0.25, 0.5, 0.75, 1].map { share in
+            column.present.isEmpty ? "" : column.shown(Statistics.quantile(share, of: column.present))
+        }
+        return [column.name, column.kind.rawValue, missing, Grouped.count(distinct)] + quantiles + [
+            mostFrequent(column)
+        ]
+    }
+
+    private func mostFrequent(_ column: DataColumn) -> String {
+        guard column.kind == .text || column.kind == .boolean else { return "" }
+        var counts: [String: Int] = [:]
+        for text in column.texts.lazy.compactMap(\.self) { counts[text, default: 0] += 1 }
+        let first = counts.max { ($0.value, $1.key) < ($1.value, $0.key) }
+        guard let first, first.value > 1 else { return "" }
+        return "\(first.key.shortened(toBytes: 40)) (\(Grouped.count(first.value)))"
+    }
+}

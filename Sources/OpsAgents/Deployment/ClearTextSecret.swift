@@ -1,0 +1,64 @@
+import AnalysisKit
+import TextEncoding
+
+/// A credential written out under a name that says what it is: `DB_PASSWORD=hunter2`.
+///
+/// Unlike `SecretScanner` it does not ask for randomness: in a configuration the name alone tells.
+enum ClearTextSecret {
+    /// The last words of names whose values are secret.
+    private static let endings = [
+        "PASSWORD", "PASSWD", "PWD", "PASS", "PASSPHRASE", "SECRET", "TOKEN", "API_KEY", "APIKEY", "ACCESS_KEY",
+        "SECRET_KEY", "PRIVATE_KEY", "ENCRYPTION_KEY", "SIGNING_KEY", "MASTER_KEY", "SECRET_KEY_BASE",
+    ]
+    /// What people write where the value belongs.
+    private static let placeholders = [
+        "changeme", "change-me", "change_me", "placeholder", "replace", "redacted", "your-", "your_", "xxxx", "****",
+        "todo", "example", "dummy",
+    ]
+    private static let words: Set<String> = [
+        "true", "false", "yes", "no", "none", "null", "optional", "required", "disabled",
+    ]
+
+    static func isTelling(_ name: String) -> Bool {
+        let plain = words(of: name)
+        return endings.contains { plain == $0 || plain.hasSuffix("_\($0)") }
+    }
+
+    /// `dbPassword`, `db-password` and `db.password` as `DB_PASSWORD`.
+    private static func words(of name: String) -> String {
+        var text: [UInt8] = []
+        var isAfterSmall = false
+        for byte in name.utf8.prefix(200) {
+            let isCapital = byte &- 65 < 26
+            if isCapital, isAfterSmall { text.append(95) }
+            text.append(Ascii.isName(byte) ? (byte &- 97 < 26 ? byte & 0xDF : byte) : 95)
+            isAfterSmall = Ascii.isName(byte) && !isCapital && byte != 95
+        }
+        return String(decoding: text, as: UTF8.self)
+    }
+
+    /// A value rather than a reference to one, a path, a switch or a placeholder.
+    static func isLiteral(_ value: String) -> Bool {
+        let text = value.trimmed.lowercased()
+        guard text.utf8.count >= 3, !words.contains(text), DataText.number(text) == nil || text.utf8.count >= 6 else {
+            return false
+        }
+        guard !text.contains("$"), !text.contains("{{"), !text.contains("("), text.first != "/", text.first != "<",
+            !text.contains("://"), !text.hasPrefix("enc["), !text.hasPrefix("vault:"), !text.hasPrefix("arn:")
+        else { return false }
+        return !placeholders.contains { text.contains($0) }
+    }
+
+    /// The evidence for a credential, or nil where name and value hold none.
+    static func masked(name: String, value: String) -> String? {
+        if isTelling(name), isLiteral(value) { return "\(name): [\(value.utf8.count) characters masked]" }
+        // A value may be a whole file: the first line with a credential is shown.
+        for line in value.split(separator: "\n") {
+            let bytes = Array(line.utf8)
+            let secrets = SecretScanner.secrets(in: bytes, range: 0..<bytes.count, unquotedValues: true)
+            guard !secrets.isEmpty else { continue }
+            return "\(name): \(SecretScanner.masked(bytes, range: 0..<bytes.count, secrets: secrets).trimmed)"
+        }
+        return nil
+    }
+}

@@ -1,0 +1,82 @@
+import AnalysisKit
+
+extension ComposeLint {
+    private static let privileged = DeploymentRule(
+        "compose.privileged", .security, .high, "A privileged container",
+        "It can do on the machine whatever root can.",
+        fix: "Remove privileged; name the devices or capabilities that are needed.", cwe: 250)
+    private static let hostNamespace = DeploymentRule(
+        "compose.host-namespace", .security, .high, "A container inside the machine's own network or processes",
+        "It sees and reaches what was never published to it.",
+        fix: "Publish the ports and share the volumes that are needed.",
+        cwe: 653)
+    private static let runtimeSocket = DeploymentRule(
+        "compose.runtime-socket", .security, .high, "A container that commands the container runtime",
+        "Whoever has this socket, read-only or not, can start a privileged container and is root on the machine.",
+        fix: "Remove the mount, or put a proxy between that allows single requests.", cwe: 250)
+    private static let sensitiveMount = DeploymentRule(
+        "compose.host-mount", .security, .high, "A folder of the system inside a container",
+        "The container can change, or read, what the machine runs by.",
+        fix: "Mount only the files that are needed, read-only.", cwe: 668)
+    private static let capability = DeploymentRule(
+        "compose.capability", .security, .high, "A capability that leads out of the container",
+        "With it the limits of the container can be overcome.", fix: "Remove the capability, or name a lesser one.",
+        cwe: 250)
+    private static let unconfined = DeploymentRule(
+        "compose.unconfined", .security, .medium, "A container without the usual confinement",
+        "System calls that programs do not need, but attackers do, are open to it.",
+        fix: "Remove the exception, or write a profile of its own.", cwe: 693)
+    private static let secret = DeploymentRule(
+        "compose.secret", .security, .high, "A credential in clear text",
+        "Everyone who can read the file can use it, and it stays in the version history.",
+        fix: "Change the credential, and take it from a secret or from the environment of whoever starts the services.",
+        cwe: 798, certainty: .likely)
+    private static let openPort = DeploymentRule(
+        "compose.open-store", .security, .medium, "A data store open to the network",
+        "Published ports go around the machine's firewall: everyone who reaches the machine reaches the data store.",
+        fix: "Remove the port, as the other services do not need it, or publish it on 127.0.0.1 only.", cwe: 668)
+
+    /// Ports of data stores and brokers that trust whoever is inside the network.
+    private static let stores: Set<Int> = [
+        1433, 2379, 3306, 5432, 5672, 5984, 6379, 7687, 8086, 9042, 9092, 9200, 9300, 11211, 15672, 27017,
+    ]
+
+    mutating func checkAccess(of service: ComposeFile.Service) {
+        let node = service.node
+        if node["privileged"]?.bool ?? false { add(Self.privileged, line: node.line(of: "privileged")) }
+        for name in ["network_mode", "pid", "ipc", "userns_mode", "uts", "cgroup"] where node[name]?.text == "host" {
+            add(Self.hostNamespace.with(name == "network_mode" ? .medium : .high), line: node.line(of: name))
+        }
+        for element in node["cap_add"]?.elements ?? [] where HostAccess.isDangerous(capability: element.text ?? "") {
+            add(Self.capability, line: element.line)
+        }
+        for element in node["security_opt"]?.elements ?? [] {
+            let text = element.text?.replacing("=", with: ":") ?? ""
+            if text.hasSuffix(":unconfined") || text == "label:disable" { add(Self.unconfined, line: element.line) }
+        }
+        for mount in service.mounts {
+            if HostAccess.isRuntimeSocket(mount.source) {
+                add(Self.runtimeSocket, line: mount.line)
+            } else if HostAccess.isSensitive(mount.source) {
+                add(Self.sensitiveMount.with(mount.isReadOnly ? .medium : .high), line: mount.line)
+            }
+        }
+    }
+
+    mutating func checkSecrets(of service: ComposeFile.Service) {
+        for (name, value, line) in service.environment {
+            guard let value, let masked = ClearTextSecret.masked(name: name, value: ShellVariables.resolved(value))
+            else {
+                continue
+            }
+            add(compose.isForDevelopment ? Self.secret.with(.low) : Self.secret, line: line, masked: masked)
+        }
+    }
+
+    mutating func checkExposure(of service: ComposeFile.Service) {
+        guard !compose.isForDevelopment else { return }
+        for port in service.ports where Self.stores.contains(port.target) && !port.isOnLoopback {
+            add(Self.openPort, line: port.line)
+        }
+    }
+}

@@ -1,0 +1,83 @@
+import AnalysisKit
+
+/// What a rule of deployment protects.
+public enum DeploymentConcern: String, Sendable, Hashable, CaseIterable {
+    /// The marker of the rules that an agent for security runs, too.
+    case security
+    case reliability
+    /// Size, speed and cost.
+    case efficiency
+}
+
+/// A rule about how something is built, started or kept running.
+struct DeploymentRule: Sendable {
+    var rule: Rule
+    var concern: DeploymentConcern
+
+    /// - Parameters:
+    ///   - description: what happens if nothing is done.
+    ///   - fix: what to do.
+    ///   - cwe: the number of the weakness in the Common Weakness Enumeration.
+    init(
+        _ id: String, _ concern: DeploymentConcern, _ severity: Severity, _ title: String, _ description: String,
+        fix: String, cwe: Int? = nil, certainty: Certainty = .measured
+    ) {
+        rule = Rule(
+            id: id, severity: severity, certainty: certainty, title: title, description: description, remediation: fix,
+            cwe: cwe.map { "CWE-\($0)" })
+        self.concern = concern
+    }
+
+    /// The same rule where it matters less, or more.
+    func with(_ severity: Severity) -> DeploymentRule {
+        var rule = self
+        rule.rule.severity = severity
+        return rule
+    }
+}
+
+/// A place where a file breaks a rule.
+struct Remark: Sendable {
+    var rule: DeploymentRule
+    var file: SourceFile
+    /// From 1.
+    var line: Int
+    /// Shown instead of the line, which holds a credential: no other remark about that line may quote it either.
+    var masked: String?
+
+    init(_ rule: DeploymentRule, _ file: SourceFile, line: Int, masked: String? = nil) {
+        self.rule = rule
+        self.file = file
+        self.line = max(1, min(line, file.lineStarts.count))
+        self.masked = masked
+    }
+
+    struct Place: Hashable {
+        var path: String
+        var line: Int
+    }
+
+    var place: Place { Place(path: file.path, line: line) }
+
+    /// True where this line or the one above says `amas:ignore` and the rule's id.
+    var isIgnored: Bool {
+        let mark = Array("amas:ignore \(rule.rule.id)".utf8)
+        return (max(1, line - 1)...line).contains { number in
+            guard number <= file.lineStarts.count else { return false }
+            let text = file.lineBytes(number)
+            // A longer line was written by a program.
+            guard text.count < 2_000, let start = ByteSearch.first(mark, in: text) else { return false }
+            // `kubernetes.host` is not `kubernetes.host-port`.
+            let next = text.dropFirst(start + mark.count).first
+            return next.map { !Ascii.isName($0) && $0 != 45 && $0 != 46 } ?? true
+        }
+    }
+
+    func finding(evidence: String?, limits: Limits) -> Finding {
+        let start = file.lineStarts.isEmpty ? 0 : Int(file.lineStarts[line - 1])
+        var finding = file.finding(rule.rule, at: start, limits: limits)
+        finding.location.line = line
+        if let evidence { finding.evidence = evidence.shortened(toBytes: limits.evidenceTextBytes) }
+        return finding
+    }
+}

@@ -1,0 +1,100 @@
+import AgentRuntime
+import AnalysisKit
+import TextEncoding
+
+extension DocumentNode {
+    /// With the members that `<<` takes over from other mappings; what a mapping says itself comes first.
+    var merged: DocumentNode {
+        switch value {
+        case .null, .bool, .number, .string: return self
+        case .sequence(let elements): return DocumentNode(value: .sequence(elements.map(\.merged)), line: line)
+        case .mapping(let members):
+            var own = members.filter { $0.name != "<<" }.map {
+                Member(name: $0.name, line: $0.line, value: $0.value.merged)
+            }
+            if own.count < members.count {
+                var names = Set(own.map(\.name))
+                for source in members where source.name == "<<" {
+                    let sources = source.value.elements.isEmpty ? [source.value] : source.value.elements
+                    for member in sources.flatMap(\.merged.members) where names.insert(member.name).inserted {
+                        own.append(member)
+                    }
+                }
+            }
+            return DocumentNode(value: .mapping(own), line: line)
+        }
+    }
+
+    /// Single values as texts by name: labels, selectors, annotations.
+    var texts: [String: String] {
+        Dictionary(members.compactMap { member in member.value.text.map { (member.name, $0) } }) { first, _ in first }
+    }
+
+    /// The texts of a sequence, or the one text that stands for it.
+    var textElements: [String] { text.map { [$0] } ?? elements.compactMap(\.text) }
+
+    /// Equal but for where it stands.
+    func says(sameAs other: DocumentNode) -> Bool {
+        switch (value, other.value) {
+        case (.sequence(let left), .sequence(let right)):
+            left.count == right.count && zip(left, right).allSatisfy { $0.says(sameAs: $1) }
+        case (.mapping(let left), .mapping(let right)):
+            left.count == right.count
+                && left.allSatisfy { member in other[member.name]?.says(sameAs: member.value) ?? false }
+        case (.null, .null): true
+        case (.null, _), (.bool, _), (.number, _), (.string, _), (.sequence, _), (.mapping, _):
+            text != nil && text == other.text
+        }
+    }
+}
+
+/// The YAML and JSON files of one kind among the sources, and what became of the others that look like them.
+struct DocumentFiles {
+    struct Opened {
+        let file: SourceFile
+        let documents: [DocumentNode]
+    }
+
+    private(set) var opened: [Opened] = []
+    /// What cannot be read, and what was left out. Whoever knows the kind counts the files.
+    private(set) var lint = Lint()
+
+    private static let malformed = DeploymentRule(
+        "deployment.malformed", .reliability, .high, "A file that cannot be read",
+        "Whatever is to use this file will refuse it.", fix: "Correct the syntax where the parser stopped.")
+
+    /// - Parameter isOfKind: asked before a file is parsed, so that it must be quick.
+    init(_ sources: Sources, where isOfKind: (SourceFile) -> Bool) throws(AgentError) {
+        var templates = 0
+        for file in sources.files where (file.language == .yaml || file.language == .json) && isOfKind(file) {
+            try sources.interrupt.check()
+            let hasBraces = ByteSearch.contains("{{", in: file.bytes)
+            if hasBraces, file.path.split(separator: "/").dropLast().contains("templates") {
+                templates += 1
+                continue
+            }
+            do throws(AgentError) {
+                let documents = try DocumentNode.read(file.bytes, named: file.path, limits: sources.limits)
+                opened.append(Opened(file: file, documents: documents.map(\.merged)))
+            } catch {
+                let (line, reason) = Self.place(of: error)
+                lint.remarks.append(Remark(Self.malformed, file, line: line, masked: reason))
+            }
+        }
+        if templates > 0 {
+            lint.notes = [
+                "\(Grouped.many(templates, "template")) not read: render them first, as with `helm template`."
+            ]
+        }
+    }
+
+    /// The parser says `12:3: error: …`, or `… in line 12, column 3` further down. It also quotes the file, which may
+    /// hold a credential, so that only its first line is shown.
+    private static func place(of error: AgentError) -> (line: Int, reason: String) {
+        guard case .unreadable(_, let reason) = error else { return (1, "\(error)") }
+        let first = reason.prefix { $0 != "\n" }
+        let line = first.split(separator: ":").lazy.compactMap { Int($0.trimmed) }.first
+        let later = reason.split(separator: " in line ").dropFirst().first.flatMap { Int($0.prefix { $0.isNumber }) }
+        return (line ?? later ?? 1, String(first))
+    }
+}

@@ -1,0 +1,65 @@
+import AnalysisKit
+
+extension KubernetesLint {
+    private static let noReadiness = DeploymentRule(
+        "kubernetes.no-readiness-probe", .reliability, .medium, "Requests before the program is ready",
+        "Each new pod gets its share of the requests at once, and fails them until it has started.",
+        fix: "Add a readinessProbe that asks the program whether it can serve.")
+    private static let noLiveness = DeploymentRule(
+        "kubernetes.no-liveness-probe", .reliability, .low, "A hung program that nobody restarts",
+        "Kubernetes sees that a process has ended, not that it hangs.",
+        fix: "Add a livenessProbe that asks for nothing but a sign of life, with much patience.")
+    private static let sameProbes = DeploymentRule(
+        "kubernetes.same-probes", .reliability, .medium, "Restarted where a pause would do",
+        "Readiness and liveness ask the same with the same patience: a short overload restarts every pod at once.",
+        fix: "Let the livenessProbe wait several times as long, and ask for nothing that depends on other services.")
+    private static let unknownPort = DeploymentRule(
+        "kubernetes.unknown-probe-port", .reliability, .high, "A probe of a port that does not exist",
+        "The probe always fails, and the pod is never ready.", fix: "Name a port that the container declares.")
+
+    private static let handlers = ["httpGet", "tcpSocket", "exec", "grpc"]
+
+    mutating func checkProbes(of workload: Workload) {
+        guard workload.isLasting else { return }
+        let isServed = !view.services(of: workload).isEmpty && workload.main.count == 1
+        for container in workload.main {
+            let (readiness, liveness) = (container.node["readinessProbe"], container.node["livenessProbe"])
+            for probe in [readiness, liveness, container.node["startupProbe"]].compactMap(\.self) {
+                checkPort(of: probe, in: container, of: workload)
+            }
+            // Whoever serves nobody need not say when it is ready; what runs on every node mostly serves that node.
+            guard isServed || (!container.ports.isEmpty && workload.kind != "DaemonSet") else { continue }
+            if readiness == nil { add(Self.noReadiness, workload.object, line: container.line) }
+            if liveness == nil { add(Self.noLiveness, workload.object, line: container.line) }
+            guard let readiness, let liveness, Self.patience(liveness) <= Self.patience(readiness) else { continue }
+            if Self.asksSame(readiness, liveness) {
+                add(Self.sameProbes, workload.object, line: container.node.line(of: "livenessProbe"))
+            }
+        }
+    }
+
+    /// Headers aside: the same page is the same question.
+    private static func asksSame(_ readiness: DocumentNode, _ liveness: DocumentNode) -> Bool {
+        handlers.contains { name in
+            guard var left = readiness[name], var right = liveness[name] else { return false }
+            left.set("httpHeaders", to: nil)
+            right.set("httpHeaders", to: nil)
+            return left.says(sameAs: right)
+        }
+    }
+
+    /// How long a program may fail, in seconds, with the defaults of Kubernetes.
+    private static func patience(_ probe: DocumentNode) -> Double {
+        (probe["periodSeconds"]?.number ?? 10) * (probe["failureThreshold"]?.number ?? 3)
+    }
+
+    private mutating func checkPort(of probe: DocumentNode, in container: WorkloadContainer, of workload: Workload) {
+        for name in ["httpGet", "tcpSocket"] {
+            guard let port = probe[name]?["port"], let portName = port.string, Int(portName) == nil,
+                !portName.contains("$")
+            else { continue }
+            let isKnown = container.ports.contains { $0["name"]?.text == portName }
+            if !isKnown { add(Self.unknownPort, workload.object, line: port.line) }
+        }
+    }
+}

@@ -1,0 +1,66 @@
+import AgentRuntime
+import AnalysisKit
+
+/// A linter over the files of one kind: finds them among the sources, reads them, and remarks on them.
+///
+/// Other agents may run it for some concerns only: `DockerfileTool(concerns: [.security])`.
+protocol LintTool: SourceTool {
+    /// The files that it reads, as its name has them.
+    static var subject: String { get }
+    var concerns: Set<DeploymentConcern> { get }
+    /// Blocks; asks the interrupt between files.
+    func lint(_ sources: Sources) throws(AgentError) -> Lint
+}
+
+/// What a linter has read and what it has to say.
+struct Lint {
+    var remarks: [Remark] = []
+    /// In bytes of the files of its kind.
+    var coverage = Coverage(examined: 0, seen: 0)
+    /// What was read, in words: `2 Dockerfiles`.
+    var subject = ""
+    var notes: [String] = []
+
+    mutating func count(_ file: SourceFile, isRead: Bool) {
+        coverage.seen += file.bytes.count
+        if isRead { coverage.examined += file.bytes.count }
+    }
+}
+
+extension LintTool {
+    /// `dockerfiles`, or `dockerfiles_security`: a process for tools knows them by name only.
+    var name: ToolName {
+        let all = DeploymentConcern.allCases
+        let some = concerns.count == all.count ? [] : all.filter(concerns.contains).map(\.rawValue)
+        return ToolName(rawValue: ([Self.subject] + some).joined(separator: "_"))
+    }
+
+    public func examine(_ sources: Sources) throws(AgentError) -> Evidence {
+        let lint = try lint(sources)
+        var evidence = Evidence(tool: name, headline: "", coverage: lint.coverage)
+        evidence.notes = lint.notes
+        guard lint.coverage.seen > 0 else { return evidence }
+
+        var masked: [Remark.Place: String] = [:]
+        for remark in lint.remarks { masked[remark.place] = masked[remark.place] ?? remark.masked }
+        var seen: Set<String> = []
+        var (findings, ignored): ([Finding], Int) = ([], 0)
+        for remark in lint.remarks where concerns.contains(remark.rule.concern) {
+            // What an alias repeats stands in the file once.
+            let text = remark.masked ?? masked[remark.place]
+            let key = "\(remark.rule.rule.id)\u{0}\(remark.file.path)\u{0}\(remark.line)\u{0}\(text ?? "")"
+            guard seen.insert(key).inserted else { continue }
+            if remark.isIgnored {
+                ignored += 1
+            } else {
+                findings.append(remark.finding(evidence: text, limits: sources.limits))
+            }
+        }
+        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
+        evidence.metrics = [Metric("\(name)_findings", "findings in \(lint.subject)", Double(findings.count))]
+        evidence.headline =
+            "\(lint.subject), \(findings.isEmpty ? "no finding" : Grouped.many(findings.count, "finding"))"
+        if ignored > 0 { evidence.notes.append("\(Grouped.many(ignored, "finding")) ignored, as comments ask.") }
+        return evidence
+    }
+}

@@ -1,0 +1,76 @@
+import AgentRuntime
+import AnalysisKit
+import JSON
+
+/// Judges alerting and recording rules: those of files, or those that a Prometheus has loaded.
+struct AlertRulesTool: Tool {
+    let name: ToolName = "alert_rules"
+    let summary = "Finds alerts that never fire, always fire or explain nothing, and rules that Prometheus refuses."
+    let inputSchema = MonitoringAgent.inputSchema
+
+    func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {
+        let limits = context.limits
+        switch try await context.monitoredIfReachable(arguments) {
+        case .files(let path) where !path.hasSuffix(MetricsTool.fileEnding):
+            let tree = try await context.sources(for: ["target": .string(path)])
+            return try await context.threads.run(deadline: context.deadline) { interrupt throws(AgentError) in
+                var found = RuleFiles()
+                for file in tree.files {
+                    try interrupt.check()
+                    try found.read(file, isTarget: tree.files.count == 1, limits: limits)
+                }
+                return try evidence(found, limits: limits, interrupt)
+            }
+        case .prometheus(let server):
+            guard case .data(let data) = try await context.ask(server, "rules") else { return .nothingToDo(name) }
+            return try await context.threads.run(deadline: context.deadline) { interrupt throws(AgentError) in
+                try evidence(RuleFiles(loadedBy: server, data, limits: limits), limits: limits, interrupt)
+            }
+        case .files, .endpoint, .missing: return .nothingToDo(name)
+        }
+    }
+
+    private func evidence(_ found: RuleFiles, limits: Limits, _ interrupt: Interrupt) throws(AgentError) -> Evidence {
+        let rules = found.files.flatMap(\.rules)
+        let alerts = rules.filter { $0.kind == .alert }
+        let unjudged = rules.count { rule in
+            guard case .failure(let fault) = rule.query else { return false }
+            return fault.isUnjudged
+        }
+        var evidence = Evidence(
+            tool: name, headline: "", coverage: Coverage(examined: rules.count - unjudged, seen: rules.count))
+        var findings = found.findings
+        for file in found.files { findings += try RuleLint(file, limits: limits).findings(interrupt) }
+        evidence.setFindings(findings, limit: limits.findingsPerTool)
+        evidence.notes = found.notes
+        if unjudged > 0 {
+            evidence.notes.append(
+                "\(Grouped.many(unjudged, "expression")) too long, or in another language than PromQL.")
+        }
+        guard !found.files.isEmpty || !found.findings.isEmpty else {
+            evidence.notes.append("There are no alerting or recording rules.")
+            return evidence
+        }
+        // A file without a rule that can be read was looked at all the same.
+        if rules.isEmpty { evidence.coverage = Coverage(examined: 1, seen: 1) }
+        evidence.headline =
+            "\(Grouped.many(alerts.count, "alert")) and "
+            + "\(Grouped.many(rules.count - alerts.count, "recorded series", "recorded series")) in "
+            + Grouped.many(found.files.count + found.findings.count, "rule file")
+        evidence.metrics = [
+            Metric("alerts", "alerting rules", Double(alerts.count)),
+            Metric("recorded_series", "recording rules", Double(rules.count - alerts.count)),
+        ]
+        evidence.tables = [
+            EvidenceTable(
+                title: "Alerts", columns: [.init("Alert"), .init("Severity"), .init("For"), .init("Condition")],
+                rows: alerts.map { alert in
+                    [
+                        alert.name.text, alert.severity ?? "–", alert.pending?.prometheusText ?? "–",
+                        alert.expression.text.shortened(toBytes: 120),
+                    ]
+                }, limit: limits.tableRows)
+        ]
+        return evidence
+    }
+}

@@ -1,0 +1,126 @@
+import AnalysisKit
+
+/// Faults of what makes an alert fire.
+enum ConditionLint {
+    static func problems(_ rule: PrometheusRule, _ query: PromQL) -> [RuleProblem] {
+        var problems: [RuleProblem] = []
+        let names = query.selectors.map(\.name)
+        // `vector(1)` fires always, and is meant to: its silence tells that alerting is broken.
+        if !names.isEmpty, !query.hasCondition {
+            problems.append(RuleProblem(rule: AlertRules.noThreshold, evidence: rule.expression.text.onOneLine))
+        } else if rule.pending == nil, !names.isEmpty, !isSlow(query) {
+            problems.append(
+                RuleProblem(rule: AlertRules.noPending, evidence: "\(rule.expression.text.onOneLine) without for"))
+        }
+        if rule.isPaging, let cause = names.first(where: isCause), names.allSatisfy(isCause) {
+            problems.append(
+                RuleProblem(rule: AlertRules.cause, evidence: "severity \(rule.severity ?? "") for \(cause)"))
+        }
+        return problems
+            + query.parts.compactMap { part in
+                guard case .binary(let comparison) = part, [.greater, .greaterOrEqual].contains(comparison.sign) else {
+                    return nil
+                }
+                return problem(comparison, in: query)
+            }
+    }
+
+    /// What looks back over minutes, at other alerts or at a day to come does not fire for one bad scrape.
+    private static func isSlow(_ query: PromQL) -> Bool {
+        query.selectors.contains {
+            ($0.range ?? .zero) >= .seconds(300) || $0.name.contains(":") || $0.name.hasPrefix("ALERTS")
+        }
+            || query.parts.contains { part in
+                guard case .call(let function, _) = part else { return false }
+                return function.name == "time"
+            }
+    }
+
+    /// How busy a machine or process is. Space that runs out is no such thing: it ends in a failure.
+    private static func isCause(_ metric: String) -> Bool {
+        [
+            "node_cpu_", "node_load", "node_memory_", "process_cpu_", "process_resident_memory_", "container_cpu_",
+            "container_memory_", "windows_cpu_", "windows_os_physical_memory_",
+        ].contains(where: metric.hasPrefix)
+    }
+
+    private static func problem(_ comparison: PromQLBinary, in query: PromQL) -> RuleProblem? {
+        let sign = comparison.sign.rawValue
+        if let divisor = zeroDivisor(of: comparison.left, in: query) {
+            return RuleProblem(rule: AlertRules.zeroDivisor, evidence: "… / \(divisor) \(sign) …")
+        }
+        guard let threshold = comparison.right.constant, threshold > 0 else { return nil }
+        if let counter = rawCounter(comparison.left) {
+            return RuleProblem(
+                rule: PromQLRules.rawCounter, evidence: "\(counter) \(sign) \(Significant.text(threshold))")
+        }
+        let limit = comparison.sign == .greater ? threshold >= 1 : threshold > 1
+        guard limit, let metric = share(comparison.left) else { return nil }
+        return RuleProblem(
+            rule: AlertRules.unreachable, evidence: "a share of \(metric) \(sign) \(Significant.text(threshold))")
+    }
+
+    /// A counter as it stands, alone or summed.
+    private static func rawCounter(_ query: PromQL) -> String? {
+        switch query {
+        case .selector(let selector): selector.name.hasSuffix("_total") && selector.range == nil ? selector.name : nil
+        case .aggregate(let aggregate) where ["sum", "max", "min", "avg"].contains(aggregate.name):
+            rawCounter(aggregate.operand)
+        case .number, .string, .subquery, .call, .aggregate, .binary, .negated: nil
+        }
+    }
+
+    /// The metric whose part is divided by the whole: `sum(rate(x{code="500"}[5m])) / sum(rate(x[5m]))`.
+    private static func share(_ query: PromQL) -> String? {
+        guard case .binary(let division) = query, division.sign == .divided else { return nil }
+        let (part, whole) = (division.left.selectors, division.right.selectors)
+        guard part.count == 1, whole.count == 1, let part = part.first, let whole = whole.first else { return nil }
+        let isPart = whole.matchers.allSatisfy(part.matchers.contains) && part.matchers.count > whole.matchers.count
+        // The greatest of a part may well exceed the mean of the whole.
+        let areSums = query.parts.allSatisfy { part in
+            guard case .aggregate(let aggregate) = part else { return true }
+            return aggregate.name == "sum" || aggregate.name == "count"
+        }
+        return !part.name.isEmpty && part.name == whole.name && isPart && areSums ? part.name : nil
+    }
+
+    /// Limits that are 0 where there is none.
+    private static let zeroForNone: Set<String> = [
+        "container_spec_memory_limit_bytes", "container_spec_memory_swap_limit_bytes", "container_spec_cpu_quota",
+        "redis_memory_max_bytes", "redis_config_maxmemory",
+    ]
+
+    private static func zeroDivisor(of query: PromQL, in whole: PromQL) -> String? {
+        for case .binary(let division) in query.parts where division.sign == .divided {
+            if division.right.constant == 0 { return "0" }
+            let isGuarded =
+                division.right.hasCondition
+                || division.right.parts.contains { part in
+                    guard case .call(let function, _) = part else { return false }
+                    return function.name == "clamp_min"
+                }
+            let names = division.right.selectors.map(\.name)
+            guard !isGuarded, let name = names.first(where: zeroForNone.contains), !excludesZero(of: name, whole) else {
+                continue
+            }
+            return name
+        }
+        return nil
+    }
+
+    /// `… and limit > 0` somewhere else in the expression.
+    private static func excludesZero(of metric: String, _ query: PromQL) -> Bool {
+        query.parts.contains { part in
+            guard case .binary(let comparison) = part, [.greater, .notEqual].contains(comparison.sign) else {
+                return false
+            }
+            guard comparison.right.constant == 0, case .selector(let selector) = comparison.left else { return false }
+            return selector.name == metric
+        }
+    }
+}
+
+extension String {
+    /// Runs of blanks and line breaks as one blank.
+    fileprivate var onOneLine: String { split(whereSeparator: \.isWhitespace).joined(separator: " ") }
+}

@@ -1,0 +1,42 @@
+public import AgentRuntime
+public import AnalysisKit
+import CodeAgents
+import OpsAgents
+
+extension AgentDeclaration {
+    /// `security_expert`: looks at a server from outside, or at the files of a project.
+    public static func security(limits: Limits = Limits()) -> AgentDeclaration {
+        AgentDeclaration(
+            id: "security_expert",
+            name: "Security review",
+            description:
+                "Of a server: TLS, certificates, security headers, and inner services that anybody can reach. Of a "
+                + "project: credentials, dangerous constructs, dependencies with known vulnerabilities, and how it is deployed.",
+            taskTypes: ["security_scan", "security_audit", "vulnerability_assessment"],
+            tools: [
+                TLSTool(), HeadersTool(), PortsTool(), SecretsTool(), DangerousCallsTool(), AdvisoriesTool(),
+                DockerfileTool(concerns: [.security]), ComposeTool(concerns: [.security]),
+                KubernetesTool(concerns: [.security]), WorkflowTool(concerns: [.security]),
+            ],
+            prompt: """
+                You are a security engineer who reports to the people that must mend what you find. You are given what \
+                deterministic tools found. Say what an attacker could do with it, in the order in which it should be \
+                mended; tell what can be used from outside today from what only weakens a defence. Rest every statement on \
+                the evidence; do not invent findings, versions or attacks.
+                """,
+            target: [.workspacePath, .webAddress],
+            parameters: [
+                ParameterDeclaration("code", .text(maximumBytes: limits.codeBytes), "source text, instead of a target"),
+                ParameterDeclaration(
+                    "language", .oneOf(Language.inputNames), "the language of the code, where its name does not tell"),
+                ParameterDeclaration(
+                    "filename", .text(maximumBytes: limits.filenameBytes), "the name by which findings call the code"),
+                ParameterDeclaration(
+                    "advisories", .text(maximumBytes: limits.targetBytes),
+                    "a file of the workspace with known vulnerabilities in the OSV format"),
+                ParameterDeclaration(
+                    "scan_ports", .flag, "whether to try the ports of inner services on the target's host"),
+            ],
+            needsOneOf: ["target", "code"])
+    }
+}

@@ -1,0 +1,65 @@
+import AnalysisKit
+
+// Paths and the parameters in them.
+extension APILint {
+    private static let form = Rule(
+        id: "api.path.form", severity: .medium, certainty: .measured, title: "A path that no request can have",
+        description: "A path begins with a slash and has neither query nor fragment; each brace is closed.",
+        remediation: "Correct the path; describe what stands in a query as parameters.")
+    private static let ambiguous = Rule(
+        id: "api.path.ambiguous", severity: .high, certainty: .measured, title: "Two paths that cannot be told apart",
+        description: "They differ only in the names of their parameters, so nobody knows which one a request means.",
+        remediation: "Make one path of two that differ only in the names of their parameters.")
+    private static let undeclared = Rule(
+        id: "api.path-parameter.undeclared", severity: .high, certainty: .measured,
+        title: "A part of the path is not described",
+        description: "Generated clients cannot fill it in.",
+        remediation: "Describe every name in a path's braces as a parameter with 'in: path'.")
+    private static let unknown = Rule(
+        id: "api.path-parameter.unknown", severity: .high, certainty: .measured,
+        title: "A path parameter that the path does not have",
+        description: "Its value is asked for and goes nowhere: the name in the braces is probably another.",
+        remediation: "Give the parameter and the place in the path the same name.")
+    private static let optional = Rule(
+        id: "api.path-parameter.optional", severity: .medium, certainty: .measured,
+        title: "A path parameter that is not required",
+        description: "A path without it is another path; the specification demands 'required: true'.",
+        remediation: "Mark path parameters as required.")
+    private static let repeated = Rule(
+        id: "api.parameter.repeated", severity: .medium, certainty: .measured, title: "A parameter is described twice",
+        description: "Which description holds depends on the tool.",
+        remediation: "Keep one description of each parameter.")
+
+    mutating func checkPaths() throws(AgentError) {
+        var templates: [String: String] = [:]
+        for path in document.root["paths"]?.members ?? [] where !path.name.hasPrefix("x-") {
+            let name = path.name
+            let isClosed = name.count { $0 == "{" } == APIOperation.names(in: name).count
+            if !name.hasPrefix("/") || name.contains("?") || name.contains("#") || !isClosed {
+                report(Self.form, line: path.line, name)
+            }
+            let template = APIOperation.template(name)
+            if let other = templates[template] { report(Self.ambiguous, line: path.line, "\(name) and \(other)") }
+            templates[template] = name
+        }
+        for operation in document.operations {
+            try interrupt.check()
+            let own = operation.parameters.filter { $0.place == "path" }
+            let (inPath, described) = (Set(operation.pathNames), Set(own.map(\.name)))
+            for name in operation.pathNames where !described.contains(name) {
+                report(Self.undeclared, line: operation.line, "{\(name)} of \(operation.name)")
+            }
+            for parameter in own {
+                if !inPath.contains(parameter.name) {
+                    report(Self.unknown, line: parameter.node.line, "\(parameter.name), not in \(operation.path)")
+                }
+                if !parameter.isRequired { report(Self.optional, line: parameter.node.line, parameter.name) }
+            }
+            for parameter in operation.repeatedParameters {
+                report(
+                    Self.repeated, line: parameter.node.line,
+                    "\(parameter.name) in \(parameter.place) of \(operation.path)")
+            }
+        }
+    }
+}

@@ -1,0 +1,66 @@
+public import AgentRuntime
+public import AnalysisKit
+
+extension AgentDeclaration {
+    /// `integration_agent`: checks what connects systems (API documents, signatures, receivers) and translates between
+    /// the objects of six platforms.
+    public static func integration(limits: Limits = Limits()) -> AgentDeclaration {
+        let platforms = ParameterType.oneOf(IntegrationPlatform.allCases.map(\.rawValue))
+        return AgentDeclaration(
+            id: "integration_agent",
+            name: "Integration",
+            description:
+                "Checks the API document of an endpoint, the signature of a recorded webhook, and how a receiver "
+                + "treats genuine, forged and repeated events. Translates issues, messages, pages, leads and workflow "
+                + "runs between GitHub, Slack, n8n, Notion, Jira and Salesforce.",
+            taskTypes: ["integration"],
+            tools: [
+                EndpointDocumentTool(base: APILintTool()), EndpointDocumentTool(base: ProbeTool()), SignatureTool(),
+                ReceiverTool(), MappingTool(),
+            ],
+            prompt: """
+                You help people who connect systems. You are given what deterministic tools found about an API, a \
+                signed request, the receiver of webhooks, or an object that was translated from one platform to \
+                another. Say first whether it works, then what lets forged or repeated events in, then what gets lost. \
+                Name the place where it is mended: sender, proxy, framework or receiver. Rest every statement on the \
+                evidence; do not invent headers, fields or answers, and never repeat a secret.
+                """,
+            target: [.workspacePath, .webAddress],
+            parameters: [
+                ParameterDeclaration(
+                    "document", .text(maximumBytes: limits.codeBytes),
+                    "an OpenAPI document, instead of a target where one is found"),
+                ParameterDeclaration(
+                    "server", .text(maximumBytes: limits.targetBytes),
+                    "the URL before the document's paths, where the document came from somewhere else"),
+                ParameterDeclaration(
+                    "platform", platforms,
+                    "who signs: makes a URL the receiver of test events, and a path a recorded request (headers, an "
+                        + "empty line, the body)"),
+                ParameterDeclaration(
+                    "body", .text(maximumBytes: limits.codeBytes),
+                    "of a recorded request, as it came, instead of a path"),
+                ParameterDeclaration(
+                    "headers", .text(maximumBytes: limits.codeBytes),
+                    "of that request: lines of 'Name: value', or JSON"),
+                ParameterDeclaration(
+                    "received_at", .text(maximumBytes: limits.filenameBytes),
+                    "when that request came, in ISO 8601 or seconds since 1970; now if not given"),
+                ParameterDeclaration(
+                    "secret_file", .text(maximumBytes: limits.targetBytes),
+                    "a file with the signing secret, which any task can read; of Salesforce the organisation id"),
+                ParameterDeclaration(
+                    "secret", .text(maximumBytes: limits.web.webhookSecretBytes),
+                    "the secret itself. It is stored with the task, and never shown"),
+                ParameterDeclaration(
+                    "object", .text(maximumBytes: limits.codeBytes),
+                    "what is translated: the JSON that the platform answers or sends; or a path as the target"),
+                ParameterDeclaration("from", platforms, "the platform of that object"),
+                ParameterDeclaration("to", platforms, "the platform for which a request is made"),
+                ParameterDeclaration(
+                    "destination", .text(maximumBytes: limits.filenameBytes),
+                    "where it goes: owner/repository, channel, page, project key, or path of the webhook"),
+            ],
+            needsOneOf: ["target", "document", "body", "object"])
+    }
+}
