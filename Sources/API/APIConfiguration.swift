@@ -19,6 +19,8 @@ public struct APIConfiguration: Sendable {
     public var showsNode = false
     /// Web origins that may call from a browser, such as `https://ops.example.org`.
     public var allowedOrigins: [String] = []
+    /// Refuses HTTP/1 requests whose `Host` is not a loopback name, which stops DNS rebinding from web pages.
+    public var requiresLoopbackHost = false
     /// Threads that serve requests, one for each processor.
     public var eventLoops = max(2, System.coreCount)
     public var version: String

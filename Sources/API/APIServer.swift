@@ -221,9 +221,11 @@ public final class APIServer: Sendable {
     private var builder: HTTPServerBuilder {
         let (limits, proxies) = (configuration.limits, configuration.proxies)
         let (gate, hub, group, certificate, condition) = (socketGate, hub, group, certificate, condition)
+        let requiresLoopbackHost = configuration.requiresLoopbackHost
         let http = HTTP1Channel.Configuration(
             additionalChannelHandlers: [
-                CloseOnExec(), RequestGuard(limits: limits, isSecure: certificate != nil),
+                CloseOnExec(),
+                RequestGuard(limits: limits, isSecure: certificate != nil, requiresLoopbackHost: requiresLoopbackHost),
                 WebSocketUpgrade(gate: gate, hub: hub, proxies: proxies, limits: limits),
             ],
             idleTimeout: .seconds(limits.idleSeconds),

@@ -16,7 +16,8 @@ struct Amas: AsyncParsableCommand {
             """,
         version: Version.text,
         subcommands: [
-            InitCommand.self, ServeCommand.self, TaskCommand.self, DeadLettersCommand.self, AgentsCommand.self,
+            RunCommand.self, DevCommand.self, InitCommand.self, ServeCommand.self, TaskCommand.self,
+            DeadLettersCommand.self, AgentsCommand.self,
             ClusterCommand.self, ProvidersCommand.self,
             BreakersCommand.self, LoginCommand.self, LogoutCommand.self, UsersCommand.self, KeysCommand.self,
             TopCommand.self, EventsCommand.self, TraceCommand.self, SupportCommand.self, DoctorCommand.self,

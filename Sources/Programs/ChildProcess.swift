@@ -1,6 +1,6 @@
 import CPlatform
 import FoundationEssentials
-import Glibc
+public import Glibc
 import Synchronization
 import Threads
 
@@ -12,7 +12,7 @@ public final class ChildProcess: Sendable {
         case ended(code: Int32?)
     }
 
-    private let pid: pid_t
+    public let pid: pid_t
     private let state = Mutex(State.running(waiters: []))
 
     private init(pid: pid_t) { self.pid = pid }
@@ -37,9 +37,14 @@ public final class ChildProcess: Sendable {
     }
 
     /// Sends SIGKILL, unless it has ended.
-    public func kill() {
-        state.withLock { if case .running = $0 { _ = Glibc.kill(pid, SIGKILL) } }
+    public func kill() { send(SIGKILL) }
+
+    /// Sends the signal, unless it has ended.
+    public func send(_ signal: Int32) {
+        state.withLock { if case .running = $0 { _ = Glibc.kill(pid, signal) } }
     }
+
+    public var isRunning: Bool { state.withLock { if case .running = $0 { true } else { false } } }
 
     /// Waits for its end, even in a cancelled task. Nil if a signal ended it.
     @discardableResult

@@ -19,6 +19,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     private let limits: APILimits
     private let isSecure: Bool
     private let isStream: Bool
+    private let requiresLoopbackHost: Bool
     /// Requests read, or being read, and not answered.
     private var outstanding = 0
     private var isReading = false
@@ -40,10 +41,11 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     /// - Parameters:
     ///   - isSecure: whether answers go out under TLS.
     ///   - isStream: of HTTP/2; `StreamRules` and `ConnectionGuard` then see to what ends it.
-    init(limits: APILimits, isSecure: Bool, isStream: Bool = false) {
+    init(limits: APILimits, isSecure: Bool, isStream: Bool = false, requiresLoopbackHost: Bool = false) {
         self.limits = limits
         self.isSecure = isSecure
         self.isStream = isStream
+        self.requiresLoopbackHost = requiresLoopbackHost
     }
 
     func handlerRemoved(context: ChannelHandlerContext) { timer?.cancel() }
@@ -86,7 +88,10 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !hasEnded else { return }
         switch unwrapInboundIn(data) {
-        case .head:
+        case .head(let request):
+            if requiresLoopbackHost, !Self.isLoopback(request.authority) {
+                return finish(context, Problem(.forbidden, "the Host header must be 127.0.0.1, localhost or [::1]"))
+            }
             if outstanding == 0 { since = .now() }
             outstanding += 1
             isReading = true
@@ -95,6 +100,13 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
         case .end: isReading = false
         }
         context.fireChannelRead(data)
+    }
+
+    private static func isLoopback(_ authority: String?) -> Bool {
+        guard let authority = authority?.lowercased() else { return false }
+        return ["127.0.0.1", "localhost", "[::1]"].contains { host in
+            authority == host || authority.hasPrefix("\(host):") && UInt16(authority.dropFirst(host.count + 1)) != nil
+        }
     }
 
     func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {

@@ -24,8 +24,10 @@ struct ClientOptions: ParsableArguments {
     @Option(name: [.customShort("o"), .long], help: "How to print: table or json.")
     var output: OutputFormat = .table
 
+    static let timeouts: ClosedRange<Int> = 1...3600
+
     func validate() throws {
-        guard (1...3600).contains(timeout) else { throw ValidationError("--timeout is from 1 to 3600 seconds") }
+        guard Self.timeouts.contains(timeout) else { throw ValidationError("--timeout is from 1 to 3600 seconds") }
     }
 
     func client() throws(CommandFailure) -> ClusterClient { try client(of: urlsOrLogin) }
@@ -40,7 +42,14 @@ struct ClientOptions: ParsableArguments {
         return NodeClients(clients: try urls.map { url throws(CommandFailure) in (url, try client(of: [url])) })
     }
 
-    private var urlsOrLogin: [String] { urls.isEmpty ? LoginFile.standard?.read()?.urls ?? [] : urls }
+    /// The cluster named by options or variables, else that of the login, else a running `amas dev`.
+    var urlsOrLogin: [String] {
+        guard urls.isEmpty else { return urls }
+        return LoginFile.standard?.read()?.urls ?? DevNodeFile.current?.runningNode().map { [$0.url] } ?? []
+    }
+
+    /// Whether the commands go to a cluster other than a running `amas dev`.
+    func namesCluster(otherThan dev: DevNode?) -> Bool { !urlsOrLogin.isEmpty && urlsOrLogin != [dev?.url] }
 
     private func client(of urls: [String]) throws(CommandFailure) -> ClusterClient {
         let login = LoginFile.standard?.read()
@@ -49,7 +58,11 @@ struct ClientOptions: ParsableArguments {
         }
         // Tokens go to the cluster that gave them, whatever else a command is pointed at.
         var credential = ClientCredential.anonymous
-        if let login, login.covers(urls), let file = LoginFile.standard { credential = .login(file) }
+        if let login, login.covers(urls), let file = LoginFile.standard {
+            credential = .login(file)
+        } else if let dev = DevNodeFile.current?.runningNode(), urls == [dev.url] {
+            credential = .key(Secret(try Self.key(in: dev.keyFile)))
+        }
         return try ClusterClient(urls: urls, credential: credential, timeout: .seconds(timeout))
     }
 
@@ -67,14 +80,22 @@ struct ClientOptions: ParsableArguments {
     private static func list(_ text: String?) -> [String] { (text ?? "").split(separator: ",").map { String($0) } }
 
     private func key() throws(CommandFailure) -> Secret? {
-        var token = ProcessInfo.processInfo.environment["AMAS_TOKEN"]
-        if let tokenFile {
-            guard let text = try? String(contentsOfFile: tokenFile, encoding: .utf8) else {
-                throw CommandFailure(code: .usage, message: "cannot read the key in \(tokenFile)")
-            }
-            token = text.trimmed
-        }
+        let token = try tokenFile.map(Self.key(in:)) ?? ProcessInfo.processInfo.environment["AMAS_TOKEN"]
         return token.flatMap { $0.isEmpty ? nil : Secret($0) }
+    }
+
+    private static func key(in tokenFile: String) throws(CommandFailure) -> String {
+        guard let text = try? String(contentsOfFile: tokenFile, encoding: .utf8) else {
+            throw CommandFailure(code: .usage, message: "cannot read the key in \(tokenFile)")
+        }
+        return text.trimmed
+    }
+}
+
+extension ClientOptions {
+    init(url: String?, tokenFile: String? = nil, timeout: Int = 30) {
+        self.init()
+        (self.url, self.tokenFile, self.timeout, output) = (url, tokenFile, timeout, .table)
     }
 }
 

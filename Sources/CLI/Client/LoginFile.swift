@@ -47,9 +47,7 @@ struct LoginFile: Sendable {
 
     /// Nil without a home.
     static var standard: LoginFile? {
-        let environment = ProcessInfo.processInfo.environment
-        let folder = environment["XDG_CONFIG_HOME"].flatMap { $0.hasPrefix("/") ? $0 : nil }
-        return (folder ?? environment["HOME"].map { "\($0)/.config" }).map { LoginFile(path: "\($0)/amas/login.json") }
+        UserDirectory.configuration.map { LoginFile(path: "\($0)/login.json") }
     }
 
     /// Nil if nobody has logged in.
@@ -59,11 +57,8 @@ struct LoginFile: Sendable {
     }
 
     func write(_ login: SavedLogin) throws(CommandFailure) {
-        let folder = path.split(separator: "/").dropLast()
-        for count in 1...max(1, folder.count) {
-            _ = mkdir("/" + folder.prefix(count).joined(separator: "/"), 0o700)
-        }
         do {
+            try UserDirectory.create(URL(filePath: path).deletingLastPathComponent().path)
             try DurableFile.write(try AgentJSON.encode(login), to: path, mode: 0o600, force: true)
         } catch {
             throw CommandFailure(code: .failed, message: "the login cannot be kept: \(error)")

@@ -9,6 +9,8 @@ struct TaskFollowing {
     let taskID: String
     /// Shows events on the standard output, one line of JSON each, instead of notes on the standard error.
     var printsEvents = false
+    /// False: only progress on a terminal is shown.
+    var notesEvents = true
 
     /// An end that an event has told is waited for so long, wherever it is not known yet.
     private static let endPatience = Duration.seconds(10)
@@ -27,7 +29,7 @@ struct TaskFollowing {
             return task
         } show: { event in
             Terminal.progress("")
-            if printsEvents { TaskPrinting.printJSON(event) } else { Self.note(event) }
+            if printsEvents { TaskPrinting.printJSON(event) } else if notesEvents { Self.note(event) }
             approvals.take(event)
         }
         let isInTime = await Patience.wait(client.timeout) { await following.run() }

@@ -11,6 +11,13 @@ enum TaskPrinting {
         }
     }
 
+    /// The report alone; the whole task where there is no report, or as JSON.
+    static func printReport(_ task: JSONValue, _ format: OutputFormat) {
+        let report = plain(task["output"])
+        guard format == .table, task["status"] == "completed", !report.isEmpty else { return print(task, format) }
+        Terminal.output(PlainReport.text(report))
+    }
+
     /// - Throws: with code 1 if the task has ended otherwise than well.
     static func checkSuccess(_ task: JSONValue) throws(CommandFailure) {
         let status = plain(task["status"])

@@ -21,7 +21,7 @@ struct LoginCommand: AsyncParsableCommand {
         guard let file = LoginFile.standard else {
             throw CommandFailure(code: .usage, message: "there is no home to keep the login in: set HOME")
         }
-        let urls = options.urls.isEmpty ? file.read()?.urls ?? [] : options.urls
+        let urls = options.urlsOrLogin
         let client = try ClusterClient(urls: urls, credential: .anonymous, timeout: .seconds(options.timeout))
         let password = try PasswordOptions.read(passwordFile) ?? SecretPrompt.ask("Password of \(name)")
         let answer = try await client.request(

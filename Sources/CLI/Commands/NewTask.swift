@@ -41,7 +41,7 @@ struct NewTask: ParsableArguments {
         members["title"] = heading.map(JSONValue.string)
         members["description"] = description.map(JSONValue.string)
         members["target"] = target.map(JSONValue.string)
-        if !parameter.isEmpty { members["parameters"] = JSONValue(members: try parameters()) }
+        if !parameter.isEmpty { members["parameters"] = JSONValue(members: try Self.parameters(parameter)) }
         if !agent.isEmpty { members["agents"] = .array(agent.map(JSONValue.string)) }
         if sequential { members["strategy"] = "sequential" }
         if !dependencies.isEmpty { members["depends_on"] = .array(dependencies.map(JSONValue.string)) }
@@ -53,9 +53,9 @@ struct NewTask: ParsableArguments {
         return members
     }
 
-    private func parameters() throws -> [String: JSONValue] {
+    static func parameters(_ pairs: [String]) throws -> [String: JSONValue] {
         var result: [String: JSONValue] = [:]
-        for pair in parameter {
+        for pair in pairs {
             guard let equals = pair.firstIndex(of: "=") else {
                 throw ValidationError("--parameter is name=value, not \(pair)")
             }

@@ -1,6 +1,5 @@
 import AgentRuntime
 import ArgumentParser
-import Egress
 import FoundationEssentials
 import JSON
 import Node
@@ -40,17 +39,16 @@ extension TaskCommand {
             let body = try file.map { try Array(InputFile.text($0).utf8) } ?? AgentJSON.encode(task.members())
             let key = idempotencyKey ?? UUID().uuidString
             let client = try options.client()
-            let answer: ClusterClient.Answer
+            let created: JSONValue
             do throws(CommandFailure) {
-                answer = try await client.request(
-                    .post, "/api/v1/tasks", json: body, headers: [HTTPHeader("idempotency-key", key)])
+                created = try await client.submit(task: body, idempotencyKey: key)
             } catch {
                 guard error.code == .noQuorum || error.code == .timeout else { throw error }
                 throw CommandFailure(
                     code: error.code, message: "\(error.message); its key was: --idempotency-key \(key)")
             }
-            guard wait, let id = answer.body["task_id"]?.stringValue else {
-                return TaskPrinting.print(answer.body, options.output)
+            guard wait, let id = created["task_id"]?.stringValue else {
+                return TaskPrinting.print(created, options.output)
             }
             Terminal.error("submitted \(id)")
             let ended = try await TaskFollowing(client: client, taskID: id).run()

@@ -77,6 +77,7 @@ extension NodeConfiguration {
         api.forwardingHeader = http.forwardingHeader
         api.allowedOrigins = http.allowedOrigins
         api.rates = http.rates
+        api.requiresLoopbackHost = http.requiresLoopbackHost
         return api
     }
 

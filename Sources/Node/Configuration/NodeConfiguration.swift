@@ -92,6 +92,8 @@ public struct NodeConfiguration: Sendable {
     public var callsPerHost: Int
     public var privacy: PrivacyPolicy
     public var privacySaltFile: String
+    /// False: running tasks are cancelled at once when the node stops. Not a setting.
+    var awaitsTasksOnStop = true
 
     public var name: String { members.first { $0.id == node }?.name ?? "node\(node)" }
 }

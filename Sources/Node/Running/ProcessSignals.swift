@@ -5,7 +5,7 @@ import Synchronization
 /// The signals that ask a running node for something. The first one that asks for its end is a request; a second one ends the
 /// process at once, from whatever it is doing. Made and waited for by one task.
 public final class ProcessSignals {
-    enum Request: Equatable, Sendable {
+    public enum Request: Equatable, Sendable {
         /// SIGTERM, SIGINT.
         case end
         /// SIGHUP.
@@ -21,7 +21,7 @@ public final class ProcessSignals {
     /// What was asked for, in order. For one reader.
     let requests: AsyncStream<Request>
     /// For requests that come from elsewhere.
-    let continuation: AsyncStream<Request>.Continuation
+    public let continuation: AsyncStream<Request>.Continuation
     private let sources: [any DispatchSourceSignal]
     private let endings = Endings()
 

@@ -22,8 +22,17 @@ extension RunningNode {
         _ configuration: NodeConfiguration, signals: ProcessSignals,
         reload: () throws(CommandFailure) -> NodeConfiguration
     ) async throws(CommandFailure) -> Ending {
+        try await run(configuration, signals: signals, reload: reload, started: { _ in })
+    }
+
+    static func run(
+        _ configuration: NodeConfiguration, signals: ProcessSignals,
+        reload: () throws(CommandFailure) -> NodeConfiguration,
+        started: (RunningNode) async throws(CommandFailure) -> Void
+    ) async throws(CommandFailure) -> Ending {
         let node = try await make(configuration, wishes: signals.continuation)
         try await node.start()
+        try await started(node)
         var steps = Departure.Step.allCases[...]
         for await request in signals.requests {
             switch request {

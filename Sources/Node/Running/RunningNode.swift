@@ -99,7 +99,9 @@ public struct RunningNode: Sendable {
         case .handOverLeadership:
             guard await !cluster.handOverLeadership() else { return }
             logger.info("nobody has taken over leadership")
-        case .finishTasks: await executor.stop(patience: departure.patience(of: step) - .seconds(1))
+        case .finishTasks:
+            let timeout = configuration.awaitsTasksOnStop ? departure.patience(of: step) - .seconds(1) : .zero
+            await executor.stop(patience: timeout)
         case .closeClients:
             await server.stop()
             accounts.administrator.stop()

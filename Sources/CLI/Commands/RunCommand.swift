@@ -1,0 +1,91 @@
+import AnalysisKit
+import ArgumentParser
+import FoundationEssentials
+import JSON
+import Node
+import TextEncoding
+
+struct RunCommand: AsyncParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "run", abstract: "Run one task and print its report.",
+        discussion: """
+            Uses the cluster named by --url, AMAS_URL or a login, where a path is relative to the cluster's workspace. \
+            Otherwise the target is a path on this machine: the task runs on amas dev if that can read it, or on a \
+            temporary embedded node.
+
+            Exits with 1 if the task fails, or if --fail-on matches a finding.
+
+            Example: amas run security_scan . --fail-on high
+            """)
+
+    private static let titleBytes = 200
+
+    @Argument(help: "The task type, such as code_analysis, security_scan, deployment or data_analysis.")
+    var type: String
+    @Argument(help: "A file, directory or URL.")
+    var target: String
+    @Option(help: "A task parameter as name=value. Repeatable.")
+    var parameter: [String] = []
+    @Option(help: ArgumentHelp("Exit with 1 on a finding of this severity or higher.", valueName: "severity"))
+    var failOn: SeverityThreshold?
+    @Flag(help: "Use an embedded node even if a cluster is configured. Implied by --providers-from-env and --set.")
+    var local: Bool = false
+    @OptionGroup var embedded: LocalNodeOptions
+    @Option(help: "The cluster's URL; separate several with commas (default: $AMAS_URL).")
+    var url: String?
+    @Option(help: "A file with the API key (default: $AMAS_TOKEN, then the login).")
+    var tokenFile: String?
+    @Option(help: "Seconds to wait for the result.")
+    var timeout: Int = 600
+    @Option(name: [.customShort("o"), .long], help: "The output format.")
+    var output: OutputFormat = .table
+
+    private var isEmbedded: Bool { local || embedded.isUsed }
+
+    func validate() throws {
+        guard ClientOptions.timeouts.contains(timeout) else {
+            throw ValidationError("--timeout must be from 1 to \(ClientOptions.timeouts.upperBound) seconds")
+        }
+        guard url == nil || !isEmbedded else {
+            throw ValidationError("--url cannot be combined with --local, --providers-from-env or --set")
+        }
+        _ = try NewTask.parameters(parameter)
+    }
+
+    func run() async throws {
+        let task = try await finishedTask()
+        TaskPrinting.printReport(task, output)
+        try TaskPrinting.checkSuccess(task)
+        try failOn?.check(task)
+    }
+
+    private func finishedTask() async throws -> JSONValue {
+        let dev = DevNodeFile.current?.runningNode()
+        let options = ClientOptions(url: url, tokenFile: tokenFile, timeout: timeout)
+        if !isEmbedded, options.namesCluster(otherThan: dev) {
+            if !RunTarget.isURL(target), !LocalNode.takesHostNames(type) {
+                Terminal.error("note: the cluster reads \(target) in its own workspace; add --local for this machine")
+            }
+            return try await submit(target, to: options.client())
+        }
+        let resolved = try RunTarget(target, taskType: type)
+        if !isEmbedded, let dev, resolved.isReadable(in: dev.workspace) {
+            return try await submit(resolved.name(relativeTo: dev.workspace), to: options.client())
+        }
+        return try await EmbeddedNode.run(embedded, workspaceRoots: resolved.workspaceRoots) { url, keyFile in
+            let options = ClientOptions(url: url, tokenFile: keyFile, timeout: timeout)
+            return try await submit(resolved.name(relativeTo: resolved.workspaceRoots[0]), to: options.client())
+        }
+    }
+
+    private func submit(_ target: String, to client: ClusterClient) async throws -> JSONValue {
+        let body: JSONValue = [
+            "task_type": .string(type), "title": .string("\(type) \(target)".cut(toBytes: Self.titleBytes)),
+            "target": .string(target), "parameters": JSONValue(members: try NewTask.parameters(parameter)),
+        ]
+        let created = try await client.submit(task: body.written(), idempotencyKey: UUID().uuidString)
+        let following = TaskFollowing(
+            client: client, taskID: TaskPrinting.plain(created["task_id"]), notesEvents: false)
+        return try await following.run()
+    }
+}

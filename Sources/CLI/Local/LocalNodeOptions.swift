@@ -1,0 +1,27 @@
+import ArgumentParser
+import Node
+
+/// The options that `amas dev` and the embedded node of `amas run` share.
+struct LocalNodeOptions: ParsableArguments {
+    @Flag(help: "Use every AI provider whose key variable is set (OPENAI_API_KEY, GROQ_API_KEY, ...).")
+    var providersFromEnv: Bool = false
+    @Option(help: "Override a setting: key=value, such as egress.allow_http=true. Repeatable.")
+    var set: [String] = []
+
+    /// Whether any of these options was given.
+    var isUsed: Bool { providersFromEnv || !set.isEmpty }
+
+    func node(in directory: String, workspaceRoots: [String]) throws(CommandFailure) -> LocalNode {
+        var node = LocalNode(directory: directory, workspaceRoots: workspaceRoots)
+        node.overrides = set
+        guard providersFromEnv else { return node }
+        node.providers = try EnvironmentProvider.all().map(\.id)
+        guard !node.providers.isEmpty else {
+            throw CommandFailure(
+                code: .usage,
+                message: "--providers-from-env: no provider key is set, such as OPENAI_API_KEY or GROQ_API_KEY; "
+                    + "amas config providers lists the variables")
+        }
+        return node
+    }
+}
