@@ -135,7 +135,7 @@ public final class APIServer: Sendable {
         certificate = configuration.tls.map { _ in ServerCertificate() }
         services.registry.gauge(
             "amas_http_certificate_expiry_timestamp_seconds",
-            help: "When the certificate for clients ends; absent without TLS.", unit: .seconds,
+            help: "Expiry time of the HTTP server certificate; absent without TLS.", unit: .seconds,
             sampledBy: { [certificate] in certificate?.endsAt.map { Double($0) } })
         self.metrics = metrics
         socketGate = gate
@@ -266,7 +266,7 @@ public final class APIServer: Sendable {
             do {
                 try await listener.task.value
             } catch {
-                logger.warning("the HTTP server ended with an error", metadata: ["error": "\(error)"])
+                logger.warning("HTTP server stopped with an error", metadata: ["error": "\(error)"])
             }
         }
         hub.stop()
@@ -275,7 +275,7 @@ public final class APIServer: Sendable {
         do {
             try await group.shutdownGracefully()
         } catch {
-            logger.warning("the HTTP threads did not end", metadata: ["error": "\(error)"])
+            logger.warning("HTTP threads did not shut down", metadata: ["error": "\(error)"])
         }
     }
 }
@@ -288,7 +288,7 @@ extension APIServer {
         do {
             try await load(files, into: certificate)
         } catch {
-            logger.error("the certificate for clients is not reloaded, the old one stays in use: \(error)")
+            logger.error("cannot reload the HTTP server certificate; the previous one stays in use: \(error)")
         }
     }
 
@@ -302,7 +302,7 @@ extension APIServer {
     private func warnOfUnknownRoutes(_ limits: RateLimits) {
         let known = Set(routes.map(\.operation))
         for name in limits.routes.keys.sorted() where !known.contains(name) {
-            logger.warning("a limit is set for a route that there is not", metadata: ["operation": "\(name)"])
+            logger.warning("rate limit configured for unknown route", metadata: ["operation": "\(name)"])
         }
     }
 
@@ -312,7 +312,7 @@ extension APIServer {
         try await NIOThreadPool.singleton.runIfActive { try certificate.load(files, now: now) }
         let days = ((certificate.endsAt ?? now) - now) / 86_400
         logger.log(
-            level: days < Self.warningDays ? .warning : .notice, "the certificate for clients is in use",
+            level: days < Self.warningDays ? .warning : .notice, "HTTP server certificate loaded",
             metadata: ["certificate": "\(files.certificate)", "days_left": "\(days)"])
     }
 

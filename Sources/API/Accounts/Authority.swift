@@ -13,12 +13,14 @@ extension Handlers {
     /// Whoever sets somebody's password can be that user a moment later: so it takes all that the user may do.
     func requireAuthority(over user: UserView, _ caller: Principal) throws(Problem) {
         guard caller.holds(user.record.spec.roles.compactMap { Role(rawValue: $0) }) else {
-            throw Problem(.forbidden, "\(user.name) may do more than you may")
+            throw Problem(.forbidden, "user \(user.name) has permissions that you lack")
         }
     }
 
     /// A key is for programs. One that was stolen must not bring forth others, nor lock its owner out.
     func requireLogin(_ caller: Principal) throws(Problem) {
-        guard case .login = caller.credential else { throw Problem(.forbidden, "log in as a user for this") }
+        guard case .login = caller.credential else {
+            throw Problem(.forbidden, "this operation requires a user login, not an API key")
+        }
     }
 }

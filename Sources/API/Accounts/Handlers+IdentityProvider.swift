@@ -28,7 +28,7 @@ extension Handlers {
         else {
             let isRefused = call.query["error"] != nil
             throw isRefused
-                ? Problem(.unauthenticated, "the identity provider vouches for nobody")
+                ? Problem(.unauthenticated, "the identity provider did not authenticate the user")
                 : Problem(.badRequest, "log in at \(Self.providerPath)/login")
         }
         let tokens: TokenPair
@@ -39,7 +39,10 @@ extension Handlers {
             if case .refused = error { note(.refused, "", call) }
             var problem = Problem(error)
             if case .refused(.invalid) = error {
-                problem.detail = "this login is over, or another browser's; begin again at \(Self.providerPath)/login"
+                problem.detail =
+                    """
+                    this login has expired or was started in another browser; start again at \(Self.providerPath)/login
+                    """
             }
             throw problem
         }
@@ -63,8 +66,8 @@ extension Handlers {
                 <html lang="en"><head><meta charset="utf-8"><title>AMAS</title>
                 <meta name="viewport" content="width=device-width"></head><body>
                 <h1>Logged in as \(tokens.user.name)</h1>
-                <p>For \(tokens.expiresInSeconds / 60) minutes this token opens the cluster to whoever has it. With
-                <code>AMAS_TOKEN</code> set to it, <code>amas keys create NAME</code> makes a key that lasts.</p>
+                <p>This access token is valid for \(tokens.expiresInSeconds / 60) minutes. Keep it secret. Set
+                <code>AMAS_TOKEN</code> to it and run <code>amas keys create NAME</code> to create an API key.</p>
                 <pre>\(tokens.accessToken)</pre>
                 </body></html>
                 """))

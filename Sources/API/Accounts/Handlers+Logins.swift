@@ -16,7 +16,7 @@ extension Handlers {
             return answer(try await accounts.logIn(name: name, password: password, from: call.origin))
         } catch {
             var problem = Problem(error)
-            if case .refused(.invalid) = error { problem.detail = "the name or the password is wrong" }
+            if case .refused(.invalid) = error { problem.detail = "wrong user name or password" }
             throw problem
         }
     }

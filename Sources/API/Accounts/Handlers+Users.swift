@@ -125,11 +125,11 @@ extension Handlers {
             // Once stolen it must not become a login, which would outlast it.
             let givesAuthority = change.roles?.contains { $0.permissions.contains(.changeUsers) } ?? false
             guard change.password == nil, !givesAuthority else {
-                throw Problem(.forbidden, "log in as a user to set a password or to give a role with user:admin")
+                throw Problem(.forbidden, "setting a password or granting a role with user:admin requires a user login")
             }
         }
         guard caller.holds(change.roles ?? []) else {
-            throw Problem(.forbidden, "nobody can give a role that may do more than they may")
+            throw Problem(.forbidden, "you cannot grant a role with permissions that you lack")
         }
         do throws(AccessFailure) {
             try await accounts.requireFreshLogin(of: caller)

@@ -8,22 +8,22 @@ extension Handlers {
         return [
             Route(
                 method: .get, path: "\(Self.providerPath)/login", access: .open, operation: "begin_oidc_login",
-                summary: "Sends a browser to the identity provider, which sends it back to the callback.",
-                responses: [.init(302, "To the identity provider.")], handler: beginProviderLogin),
+                summary: "Start an OIDC login: redirect the browser to the identity provider.",
+                responses: [.init(302, "Redirect to the identity provider.")], handler: beginProviderLogin),
             Route(
                 method: .get, path: "\(Self.providerPath)/callback", access: .open, takesOtherQuery: true,
                 operation: "finish_oidc_login",
-                summary: "Logs in whom the identity provider has sent back: tokens for programs, a page for people.",
+                summary: "Complete an OIDC login. Returns tokens to programs and an HTML page to browsers.",
                 query: [
-                    .init("code", "Of the identity provider; good once.", Schemas.string),
-                    .init("state", "As the browser was sent there with it.", Schemas.string),
-                    .init("iss", "The identity provider's name (RFC 9207).", Schemas.string),
-                    .init("error", "Why it vouches for nobody.", Schemas.string),
+                    .init("code", "Single-use authorization code from the identity provider.", Schemas.string),
+                    .init("state", "State value of the authorization request.", Schemas.string),
+                    .init("iss", "Issuer identifier of the identity provider (RFC 9207).", Schemas.string),
+                    .init("error", "Error code from the identity provider if authentication failed.", Schemas.string),
                 ],
                 responses: [
-                    .init(200, "An access token, and one to refresh it.", schema: "Tokens"),
-                    .init(401, "Nobody is let in by this.", schema: "Problem"),
-                    .init(409, "There can be no such user, or not yet.", schema: "Problem"),
+                    .init(200, "An access token and a refresh token.", schema: "Tokens"),
+                    .init(401, "Authentication failed.", schema: "Problem"),
+                    .init(409, "The user cannot be created, or cannot be created yet.", schema: "Problem"),
                 ], handler: finishProviderLogin),
         ]
     }

@@ -26,7 +26,7 @@ extension Schemas {
                     "title": text(1...limits.keyTitleBytes),
                     "scopes": [
                         "type": "array", "items": word(Permission.allCases.map(\.rawValue)), "uniqueItems": true,
-                        "description": "What the key may do; without them all that its owner may.",
+                        "description": "Permissions of the key. Default: all permissions of its owner.",
                     ],
                     "lifetime_seconds": whole(1...Int(limits.keyLifetimeSeconds)),
                 ], required: ["title"], isClosed: true)
@@ -101,7 +101,8 @@ extension Schemas {
 
     private static let createdKey: JSONValue = [
         "type": ["string", "null"],
-        "description": "Null if an earlier request with this Idempotency-Key has made it: nobody is told twice.",
+        "description":
+            "Null if an earlier request with this Idempotency-Key created the key: the secret is returned only once.",
     ]
 
     private static let apiKeyFields: [String: JSONValue] = [

@@ -42,7 +42,7 @@ struct AgentDraft {
             let unknown = spec.tools.filter { catalog.tool(ToolName(rawValue: $0)) == nil }
             if !unknown.isEmpty {
                 let known = catalog.tools.map(\.name.rawValue).joined(separator: ", ")
-                refuse(field, "there is no tool \(unknown.joined(separator: ", ")); there are \(known)")
+                refuse(field, "unknown tool \(unknown.joined(separator: ", ")); available tools: \(known)")
             }
         case "task_types":
             spec.taskTypes = texts(field, value, limit: limits.agentTaskTypes)
@@ -50,14 +50,14 @@ struct AgentDraft {
                 $0.utf8.count <= limits.taskTypeBytes && $0.utf8.allSatisfy(\.isOfAgentID)
             }
             if !areNames {
-                refuse(field, "each must have 1 to \(limits.taskTypeBytes) of a-z, 0-9 and _")
+                refuse(field, "each must be 1 to \(limits.taskTypeBytes) characters of a-z, 0-9 and _")
             }
         case "model":
             spec.model = text(field, value, 0...limits.agentNameBytes) ?? ""
             if let models, !spec.model.isEmpty, !models.contains(spec.model) {
-                refuse(field, "there is no such model; there are \(models.joined(separator: ", "))")
+                refuse(field, "unknown model; available models: \(models.joined(separator: ", "))")
             }
-        default: refuse(field, "unknown; known are \(Self.fields.joined(separator: ", "))")
+        default: refuse(field, "unknown field; valid fields: \(Self.fields.joined(separator: ", "))")
         }
     }
 
@@ -67,7 +67,7 @@ struct AgentDraft {
             return nil
         }
         guard size.contains(text.utf8.count) else {
-            refuse(field, "must have \(size.lowerBound) to \(size.upperBound) bytes")
+            refuse(field, "must be \(size.lowerBound) to \(size.upperBound) bytes long")
             return nil
         }
         return text
@@ -80,7 +80,7 @@ struct AgentDraft {
         }
         let texts = elements.compactMap(\.stringValue).filter { !$0.isEmpty }
         if texts.count != elements.count || Set(texts).count != texts.count {
-            refuse(field, "must be an array of strings, each once and none empty")
+            refuse(field, "must be an array of unique, non-empty strings")
         }
         return texts
     }

@@ -56,9 +56,9 @@ extension Handlers {
             limits: limits)
         let id = draft.chosenID
         if !id.utf8.allSatisfy({ $0.isOfAgentID }) || !(1...limits.agentIDBytes).contains(id.utf8.count) {
-            draft.refuse("agent_id", "must have 1 to \(limits.agentIDBytes) of a-z, 0-9 and _")
+            draft.refuse("agent_id", "must be 1 to \(limits.agentIDBytes) characters of a-z, 0-9 and _")
         }
-        if catalog.agent(AgentID(rawValue: id)) != nil { draft.refuse("agent_id", "AMAS brings an agent of this id") }
+        if catalog.agent(AgentID(rawValue: id)) != nil { draft.refuse("agent_id", "is the ID of a built-in agent") }
         guard draft.problems.isEmpty else { throw Problem(.invalid, fields: draft.problems) }
         var answer = try await define(id, draft.spec, observed: 0, call, idempotency: try idempotency(call))
         answer.status = 201
@@ -104,7 +104,7 @@ extension Handlers {
     private func made(_ call: Call) async throws(Problem) -> (String, AgentView) {
         let id = call.parameters[0]
         guard catalog.agent(AgentID(rawValue: id)) == nil else {
-            throw Problem(.wrongState, "AMAS brings this agent: it can be neither changed nor deleted")
+            throw Problem(.wrongState, "a built-in agent cannot be changed or deleted")
         }
         guard let view = try await newest().agent(tenant: call.caller.tenant, id: id) else {
             throw refusal(.unknownAgent)
@@ -130,7 +130,7 @@ extension Handlers {
             guard state.agent(tenant: call.caller.tenant, id: id) != nil else { throw refusal(.repeated(id: id)) }
             return repeated(try answer(id, call, in: state))
         }
-        note(observed == 0 ? "agent made" : "agent changed", id, call)
+        note(observed == 0 ? "agent created" : "agent changed", id, call)
         return try answer(id, call, in: cluster.state)
     }
 
@@ -142,8 +142,8 @@ extension Handlers {
             throw Problem(write: error)
         }
         switch outcome {
-        case .rejected(.alreadyExists): throw Problem(.wrongState, "another agent has this id")
-        case .rejected(.stale): throw Problem(.wrongState, "the agent is being changed by somebody else; ask again")
+        case .rejected(.alreadyExists): throw Problem(.wrongState, "an agent with this ID already exists")
+        case .rejected(.stale): throw Problem(.wrongState, "the agent was modified concurrently; retry the request")
         case .done, .task, .replayed, .rejected(.repeated): return outcome
         case .rejected(let rejection): throw refusal(rejection)
         }

@@ -15,7 +15,7 @@ extension Schemas {
                 newAgentFields.merging([
                     "agent_id": [
                         "type": "string", "pattern": "^[a-z0-9_]+$", "minLength": 1, "maxLength": 64,
-                        "description": "Made from the name where it is missing.",
+                        "description": "Default: derived from the name.",
                     ]
                 ]) { $1 }, required: ["name", "prompt", "tools", "task_types"], isClosed: true)
         ),
@@ -25,19 +25,19 @@ extension Schemas {
         "name": text(1...limits.agentNameBytes), "description": text(0...limits.agentDescriptionBytes),
         "prompt": [
             "type": "string", "minLength": 1, "maxLength": .integer(Int64(limits.agentPromptBytes)),
-            "description": "What its model is told.",
+            "description": "Instructions for the agent's model.",
         ],
         "tools": [
             "type": "array", "items": ["type": "string", "minLength": 1, "examples": ["functions"]], "minItems": 1,
             "maxItems": .integer(Int64(limits.agentTools)),
-            "uniqueItems": true, "description": "Tools of the agents that there are, in the order in which they run.",
+            "uniqueItems": true, "description": "Tools of existing agents, in execution order.",
         ],
         "task_types": set(
             of: text(matching: "^[a-z0-9_]{1,\(limits.taskTypeBytes)}$", example: "code_review"),
             1...limits.agentTaskTypes),
         "model": [
             "type": "string", "maxLength": .integer(Int64(limits.agentNameBytes)),
-            "description": "Who is asked first, as GET /v1/models names it.",
+            "description": "Preferred model, as listed by GET /v1/models.",
         ],
     ]
 
@@ -47,24 +47,25 @@ extension Schemas {
             "task_types": list(of: string),
             "behind": [
                 "type": "array", "items": object(["task_type": string, "agent_id": string]),
-                "description": "Task types of which another agent gets the tasks that name none.",
+                "description": "Task types for which another agent is the default.",
             ],
             "tools": list(of: object(["name": string, "description": string])),
             "target": list(of: string),
             "parameters": list(of: object(["name": string, "description": string, "schema": ["type": "object"]])),
             "needs_one_of": [
                 "type": "array", "items": string,
-                "description": "A task gives exactly one of these; empty: none is needed.",
+                "description": "A task must set exactly one of these. Empty: none is required.",
             ],
             "needs_any_of": [
                 "type": "array", "items": string,
-                "description": "A task gives at least one of these; empty: none is needed.",
+                "description": "A task must set at least one of these. Empty: none is required.",
             ],
             "prompt": string, "model": nullable(string), "version": integer, "created_by": string, "created_at": time,
             "updated_by": string, "updated_at": time, "revision": integer,
             "figures": [
                 "anyOf": [reference("RunFigures"), ["type": "null"]],
-                "description": "Of the last 10,000 runs at most, and of 30 days; where one agent is read.",
+                "description":
+                    "Statistics of up to 10,000 runs in the last 30 days. Returned when a single agent is read.",
             ],
         ], required: ["agent_id", "name", "built_in", "task_types", "tools"])
 }

@@ -59,14 +59,14 @@ extension Handlers {
         _ read: (StoredHistory, ClusterIdentity) async throws(StorageError) -> Value
     ) async throws(Problem) -> Value {
         guard let history, let identity = ClusterIdentity(cluster.state) else {
-            throw Problem(.storeUnavailable, "only PostgreSQL has this, and this node works without it")
+            throw Problem(.storeUnavailable, "analytics require PostgreSQL, which is not configured on this node")
         }
         do throws(StorageError) {
             return try await read(history, identity)
         } catch {
-            logger.debug("PostgreSQL did not answer", metadata: ["error": "\(error)"])
+            logger.debug("PostgreSQL query failed", metadata: ["error": "\(error)"])
             var problem = Problem(error)
-            if case .unavailable = error { problem.detail = "only PostgreSQL has this, and it cannot be asked now" }
+            if case .unavailable = error { problem.detail = "analytics require PostgreSQL, which is unavailable" }
             throw problem
         }
     }
@@ -77,7 +77,7 @@ extension FiguresQuery {
         let to = try call.time("to") ?? now
         self.init(
             tenant: call.caller.tenant, from: try call.time("from") ?? to.daysBefore(limits.figuresDays), to: to)
-        guard from < to else { throw .badRequest("from", "must be before to, which is now if it is missing") }
+        guard from < to else { throw .badRequest("from", "must be earlier than to (default: now)") }
         if let text = call.query["bucket"] {
             guard let bucket = Bucket(rawValue: text) else {
                 throw .badRequest("bucket", "must be \(Bucket.allCases.map(\.rawValue).joined(separator: ", "))")
@@ -86,7 +86,8 @@ extension FiguresQuery {
         }
         let seconds = (to.microsecondsSince1970 - from.microsecondsSince1970) / 1_000_000
         guard seconds / bucket.seconds <= limits.figuresBuckets else {
-            throw .badRequest("bucket", "there would be more than \(limits.figuresBuckets): take a larger one")
+            throw .badRequest(
+                "bucket", "the time range has more than \(limits.figuresBuckets) buckets; use a larger bucket")
         }
         (taskType, agent) = (call.query["task_type"], call.query["agent"])
     }

@@ -9,25 +9,27 @@ extension Handlers {
             Route(
                 method: .get, path: "/api/v1/analytics/tasks", access: .needs(.readAnalytics),
                 operation: "read_task_figures",
-                summary: "What the tasks come to that were created in a time: in all, and by the hour, day or week.",
-                query: Self.figuresParameters, responses: [.init(200, "The figures.", schema: "TaskFigures")],
+                summary: "Task statistics by creation time: totals, and per hour, day or week.",
+                query: Self.figuresParameters, responses: [.init(200, "The statistics.", schema: "TaskFigures")],
                 handler: readTaskFigures),
             Route(
                 method: .get, path: "/api/v1/analytics/agents", access: .needs(.readAnalytics),
                 operation: "read_agent_figures",
-                summary: "What each agent's attempts at steps come to that ended in a time.",
+                summary: "Statistics per agent for step attempts that finished in a time range.",
                 query: Self.figuresParameters + PageRequest.parameters,
-                responses: [.init(200, "The figures of those that had any.", schema: "AgentFiguresList")],
+                responses: [
+                    .init(200, "Statistics of the agents with attempts in the range.", schema: "AgentFiguresList")
+                ],
                 handler: readAgentFigures),
         ]
     }
 
     private static let figuresParameters: [QueryParameter] = [
-        .init("from", "The first moment that counts; by default 30 days before the last.", Schemas.time),
-        .init("to", "The first moment that does not count any more; by default now.", Schemas.time),
+        .init("from", "Start of the time range, inclusive. Default: 30 days before the end.", Schemas.time),
+        .init("to", "End of the time range, exclusive. Default: now.", Schemas.time),
         .init("task_type", "Only tasks of this type.", Schemas.string),
-        .init("agent", "Only this agent, or tasks that have it in their plan.", Schemas.string),
-        .init("bucket", "Stretches of UTC, at most 1,000; a week begins on Monday.", Schemas.bucket),
+        .init("agent", "Only this agent, or tasks whose plan includes it.", Schemas.string),
+        .init("bucket", "Bucket size, in UTC; at most 1,000 buckets. Weeks start on Monday.", Schemas.bucket),
     ]
 }
 
@@ -60,7 +62,7 @@ extension Schemas {
         "totals": reference("RunFigures"),
         "buckets": [
             "type": "array", "items": object(["start": time].merging(figures) { $1 }, required: ["start"]),
-            "description": "Those in which there was something, in their order.",
+            "description": "Non-empty buckets in chronological order.",
         ],
     ]
 
@@ -68,14 +70,14 @@ extension Schemas {
         "count": integer, "statuses": ["type": "object", "additionalProperties": integer],
         "success_rate": [
             "type": ["number", "null"], "minimum": 0, "maximum": 1,
-            "description": "Of those that are completed or failed, the share of the completed.",
+            "description": "Completed runs as a fraction of completed and failed runs.",
         ],
         "duration_seconds": [
             "type": "object", "properties": ["p50": nullable(number), "p95": nullable(number)],
-            "description": "Of the completed.",
+            "description": "Duration percentiles of completed runs.",
         ],
         "quality_score": [
-            "type": ["number", "null"], "minimum": 0, "maximum": 1, "description": "The mean of the completed.",
+            "type": ["number", "null"], "minimum": 0, "maximum": 1, "description": "Mean score of completed runs.",
         ],
         "tokens": object(["input": integer, "output": integer]), "cost_usd": number,
     ]

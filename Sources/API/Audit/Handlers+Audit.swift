@@ -10,18 +10,19 @@ import Telemetry
 
 extension Handlers {
     static let auditParameters: [QueryParameter] = [
-        .init("actor", "Who did it.", Schemas.string), .init("action", "Such as task.create.", Schemas.string),
-        .init("resource", "Such as task/task_01….", Schemas.string),
-        .init("result", "What came of it.", Schemas.auditResult),
+        .init("actor", "Who performed the action.", Schemas.string),
+        .init("action", "Action name, such as task.create.", Schemas.string),
+        .init("resource", "Resource, such as task/task_01….", Schemas.string),
+        .init("result", "Result of the action.", Schemas.auditResult),
         .init("occurred_after", "At this time or later.", Schemas.time),
         .init("occurred_before", "Before this time.", Schemas.time),
-        .init("limit", "The most records of a page.", PageRequest.limitSchema),
-        .init("cursor", "The next_cursor of the page before.", Schemas.text(matching: "^[0-9]+$", example: "100")),
+        .init("limit", "Maximum number of records per page.", PageRequest.limitSchema),
+        .init("cursor", "The next_cursor of the previous page.", Schemas.text(matching: "^[0-9]+$", example: "100")),
     ]
 
     static let verificationParameters: [QueryParameter] = [
         .init(
-            "after", "Take this record on trust, and those before it: for a chain of which PostgreSQL has lost a part.",
+            "after", "Trust this record and all earlier ones. Use it when PostgreSQL has lost part of the chain.",
             ["type": "integer", "minimum": 0, "maximum": .integer(Int64(greatestAuditNumber))])
     ]
 
@@ -54,11 +55,12 @@ extension Handlers {
     func verifyAudit(_ call: Call) async throws(Problem) -> Answer {
         let after = try call.number("after", in: 0...Self.greatestAuditNumber) ?? 0
         guard let auditStore, let identity = ClusterIdentity(cluster.state) else {
-            throw Problem(.wrongState, "the chain is verified in PostgreSQL, and this node has none")
+            throw Problem(
+                .wrongState, "verifying the audit chain requires PostgreSQL, which is not configured on this node")
         }
         // A slip of the operator is no broken chain.
         guard after <= cluster.state.auditHead.persistedNumber else {
-            throw Problem(.wrongState, "PostgreSQL has not been given a record \(after) yet")
+            throw Problem(.wrongState, "audit record \(after) has not been written to PostgreSQL yet")
         }
         // The chain publishes the keys of its checkpoints itself.
         let checkpoints = CheckpointReader()
@@ -89,7 +91,7 @@ extension Handlers {
         do throws(RequestError) {
             return try await cluster.read(.strong)
         } catch {
-            throw .unavailable(reason: "the cluster has no quorum to compare with")
+            throw .unavailable(reason: "no quorum: cannot compare with the cluster state")
         }
     }
 
@@ -107,7 +109,7 @@ extension Handlers {
                 next: records.count == query.limit ? records.last?.number : nil)
         } catch {
             guard error.meansPartial else { throw auditProblem(error) }
-            logger.debug("the audit list is partial", metadata: ["error": "\(error)"])
+            logger.debug("returning a partial audit list", metadata: ["error": "\(error)"])
             var page = query.page(of: state, scanLimit: limits.auditScan)
             page.isPartial = true
             return page
@@ -116,7 +118,7 @@ extension Handlers {
 
     private func auditProblem(_ error: StorageError) -> Problem {
         var problem = Problem(error)
-        if error.meansPartial { problem.detail = "the audit chain is in PostgreSQL: \(error)" }
+        if error.meansPartial { problem.detail = "cannot read the audit chain from PostgreSQL: \(error)" }
         return problem
     }
 
@@ -124,7 +126,7 @@ extension Handlers {
         var after: UInt64?
         if let cursor = call.query["cursor"] {
             guard let number = UInt64(digits: cursor), number > 0 else {
-                throw .badRequest("cursor", "is not one that this API gave")
+                throw .badRequest("cursor", "is not a cursor returned by this API")
             }
             after = number
         }

@@ -9,15 +9,18 @@ extension Handlers {
         [
             Route(
                 method: .get, path: "/api/v1/audit", access: .needs(.readAudit), operation: "list_audit",
-                summary: "Logins, refusals, writes and administration, newest first.", query: Self.auditParameters,
-                responses: [.init(200, "A page.", schema: "AuditList")], handler: listAudit),
+                summary: "List audit events (logins, denials, writes, administration), newest first.",
+                query: Self.auditParameters,
+                responses: [.init(200, "One page of results.", schema: "AuditList")], handler: listAudit),
             Route(
                 method: .get, path: "/api/v1/audit/verify", access: .needs(.readAudit), operation: "verify_audit",
-                summary: "Reads the chain, and names the first record that somebody has changed.",
+                summary: "Verify the audit chain and report the first modified record.",
                 query: Self.verificationParameters,
                 responses: [
-                    .init(200, "What came of it.", schema: "AuditVerdict"),
-                    .init(409, "The node has no PostgreSQL, or the chain no such record yet.", schema: "Problem"),
+                    .init(200, "The verification result.", schema: "AuditVerdict"),
+                    .init(
+                        409, "PostgreSQL is not configured on this node, or does not have the record yet.",
+                        schema: "Problem"),
                 ], handler: verifyAudit),
         ]
     }
@@ -37,8 +40,8 @@ extension Schemas {
                     "hash": [
                         "type": "string",
                         "description": """
-                        SHA-256 of the hash before and the record's line: its members up to `details`, in this \
-                        order and without white space.
+                        SHA-256 of the previous hash and the record's line: its members up to `details`, in this order \
+                        and without white space.
                         """,
                     ],
                 ], required: ["number", "actor", "action", "result", "hash"])
@@ -48,7 +51,10 @@ extension Schemas {
             object(
                 [
                     "records": list(of: reference("AuditRecord")),
-                    "total": ["type": "integer", "description": "Of the whole chain, whatever was asked for."],
+                    "total": [
+                        "type": "integer",
+                        "description": "Number of records in the whole chain, regardless of filters.",
+                    ],
                     "next_cursor": nullable(string), "partial": boolean,
                 ], required: ["records", "total", "next_cursor"])
         ),

@@ -86,7 +86,7 @@ struct SecureChannel: ServerChildChannel {
                     group.addTask { await http.handle(value: stream, logger: logger) }
                 }
             } catch {
-                logger.trace("an HTTP/2 connection ended", metadata: ["error": "\(error)"])
+                logger.trace("HTTP/2 connection closed", metadata: ["error": "\(error)"])
             }
         }
     }

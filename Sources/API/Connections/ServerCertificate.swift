@@ -45,7 +45,7 @@ final class ServerCertificate: Sendable {
 
     private static func read(_ files: TLSFiles) throws -> Loaded {
         let chain = try NIOSSLCertificate.fromPEMFile(files.certificate)
-        guard let leaf = chain.first else { throw Unusable(description: "there is no certificate in it") }
+        guard let leaf = chain.first else { throw Unusable(description: "the file contains no certificate") }
         var configuration = TLSConfiguration.makeServerConfiguration(
             certificateChain: chain.map { .certificate($0) },
             privateKey: .privateKey(try NIOSSLPrivateKey(file: files.privateKey, format: .pem)))

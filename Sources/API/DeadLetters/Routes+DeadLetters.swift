@@ -9,18 +9,19 @@ extension Handlers {
             Route(
                 method: .get, path: list, access: .needs(.readTasks), operation: "list_dead_letters",
                 summary:
-                    "Tasks that failed by deadline, poison or max_attempts and wait for somebody to look, newest first.",
+                    "List dead letters (tasks that failed by deadline, poison or max_attempts), newest first.",
                 query: PageRequest.parameters + [.consistency], headers: ["X-Amas-Index"],
-                responses: [.init(200, "A page.", schema: "DeadLetterList")], handler: listDeadLetters),
+                responses: [.init(200, "One page of results.", schema: "DeadLetterList")], handler: listDeadLetters),
             Route(
                 method: .post, path: "\(list)/{task_id}/replay", access: .needsForTask(.executeTasks),
-                operation: "replay_dead_letter", summary: "Runs the task again, with all its attempts.",
+                operation: "replay_dead_letter", summary: "Retry a dead letter with its attempt count reset.",
                 headers: ["Idempotency-Key"], body: .json(schema: "Nothing", isOptional: true),
-                responses: [.init(202, "It will run.", schema: "Task")], handler: replayDeadLetter),
+                responses: [.init(202, "The task will run.", schema: "Task")], handler: replayDeadLetter),
             Route(
                 method: .delete, path: "\(list)/{task_id}", access: .needsForTask(.executeTasks),
-                operation: "purge_dead_letter", summary: "Takes a task off the list; the task itself stays readable.",
-                responses: [.init(204, "It is off the list.")], handler: purgeDeadLetter),
+                operation: "purge_dead_letter",
+                summary: "Remove a task from the dead-letter list. The task stays readable.",
+                responses: [.init(204, "Removed from the list.")], handler: purgeDeadLetter),
         ]
     }
 }

@@ -92,7 +92,7 @@ extension Call {
         ]
         for (name, text) in places {
             guard let text else { continue }
-            guard let offset = EventOffset(text) else { throw .badRequest(name, "must be the offset of an event") }
+            guard let offset = EventOffset(text) else { throw .badRequest(name, "must be an event offset") }
             last = last ?? offset
         }
         return last

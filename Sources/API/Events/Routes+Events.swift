@@ -6,15 +6,15 @@ extension Handlers {
     var taskEvents: Route {
         Route(
             method: .get, path: "/api/v1/tasks/{task_id}/events", access: .needs(.readTasks), operation: "list_events",
-            summary: "What has happened to a task; with Accept: text/event-stream also what happens until its end.",
+            summary: "List a task's events. With Accept: text/event-stream, stream them until the task finishes.",
             query: [
-                .init("after", "The offset of the last event that the client has.", Schemas.position),
-                .init("cursor", "The next_cursor of the page before; instead of after.", Schemas.position),
-                .init("limit", "The most events of a page.", PageRequest.limitSchema), .consistency,
+                .init("after", "Offset of the last event that the client received.", Schemas.position),
+                .init("cursor", "The next_cursor of the previous page. Alternative to after.", Schemas.position),
+                .init("limit", "Maximum number of events per page.", PageRequest.limitSchema), .consistency,
             ], headers: ["Last-Event-ID", "X-Amas-Index"],
             responses: [
-                .init(200, "A page, or the stream.", schema: "EventList", streams: true),
-                .init(204, "The client has all events of a task that has ended."),
+                .init(200, "One page of events, or the event stream.", schema: "EventList", streams: true),
+                .init(204, "The task has finished and the client has all its events."),
             ], handler: listEvents)
     }
 }
@@ -29,7 +29,7 @@ extension Schemas {
                     "events": list(of: reference("Event")), "total": integer, "next_cursor": nullable(string),
                     "partial": [
                         "type": "boolean",
-                        "description": "Events are missing that only PostgreSQL has, which cannot be asked.",
+                        "description": "Some events are missing because PostgreSQL is unavailable.",
                     ],
                 ], required: ["events", "total", "next_cursor", "partial"])
         ),

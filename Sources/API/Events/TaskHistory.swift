@@ -49,7 +49,7 @@ struct TaskHistory: Sendable {
         after start: EventOffset, through end: EventOffset, _ state: ClusterState
     ) async throws(StorageError) -> [Event] {
         guard let store, let identity = ClusterIdentity(state) else {
-            throw .unavailable(reason: "the node has no PostgreSQL")
+            throw .unavailable(reason: "PostgreSQL is not configured on this node")
         }
         var (events, last) = ([Event](), start)
         while true {

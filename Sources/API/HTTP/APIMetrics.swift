@@ -25,44 +25,46 @@ struct APIMetrics: Sendable {
     private static let requestSeries = 2048
 
     init(registry: MetricsRegistry) {
-        activeRequests = registry.gauge("http_server_active_requests", help: "Requests being worked on.")
+        activeRequests = registry.gauge("http_server_active_requests", help: "HTTP requests in flight.")
         requestDuration = registry.histograms(
-            "http_server_request_duration_seconds", help: "From the request's head to its answer.", unit: .seconds,
+            "http_server_request_duration_seconds", help: "Time from receiving the request headers to the response.",
+            unit: .seconds,
             labels: ["http_request_method", "http_route", "http_response_status_code", "amas_request_class"],
             buckets: .http, maximumSeries: Self.requestSeries)
         accessDecisions = registry.counters(
             "amas_authz_decisions_total",
-            help: "Requests of known callers that were let in, and those that got 401 or 403.",
+            help: "Requests that were authorized, or rejected with 401 or 403.",
             labels: [.known("decision", ["allowed", "unauthenticated", "forbidden"])])
         brokenAuditChains = registry.counter(
-            "amas_audit_verify_failures_total", help: "Verifications that found the audit chain broken.")
+            "amas_audit_verify_failures_total", help: "Audit verifications that found the chain broken.")
         refusals = registry.counters(
-            "amas_admission_rejections_total", help: "Requests refused for lack of room.",
+            "amas_admission_rejections_total", help: "Requests rejected because of overload.",
             labels: [.known("reason", ["in_flight", "budget", "idempotency_table", "window", "sockets", "rate"])])
         policyDecisions = registry.counters(
             "amas_policy_decisions_total",
-            help: "What the policy agent said of requests that the roles allow, and of each thing in lists.",
+            help: "Policy agent decisions on requests that the roles allow, and on each item of a list.",
             labels: [.known("decision", ["allowed", "denied", "unavailable"])])
         idempotencyReplays = registry.counter(
-            "amas_idempotency_replays_total", help: "Requests answered with the outcome of an earlier one.")
+            "amas_idempotency_replays_total",
+            help: "Idempotent replays: requests answered with the result of an earlier request.")
         sockets = registry.gauge("amas_websocket_connections_active", help: "Open WebSockets.")
         eventStreams = registry.gauge(
             "amas_event_streams_active", help: "Open event streams (text/event-stream).")
-        subscriptions = registry.gauge("amas_ws_subscriptions", help: "Channels that clients have subscribed to.")
+        subscriptions = registry.gauge("amas_ws_subscriptions", help: "Active channel subscriptions.")
         socketResumes = registry.counters(
-            "amas_ws_resume_total", help: "Subscriptions with an offset to resume from.",
+            "amas_ws_resume_total", help: "Subscriptions that resumed from an offset.",
             labels: [.known("result", ["recovered", "gone", "other_epoch"])])
         socketDisconnects = registry.counters(
             "amas_ws_disconnects_total", help: "WebSockets closed, by close code.", labels: ["code"])
-        socketEvents = registry.counter("amas_ws_events_sent_total", help: "Events handed to clients.")
+        socketEvents = registry.counter("amas_ws_events_sent_total", help: "Events sent to clients.")
         socketReplays = registry.counter(
-            "amas_ws_events_replayed_total", help: "Events looked up for one client, which had missed them.")
+            "amas_ws_events_replayed_total", help: "Events replayed to a client that had missed them.")
         socketQueue = registry.gauge(
-            "amas_ws_send_queue_bytes", help: "Bytes that wait for slow clients.", unit: .bytes)
+            "amas_ws_send_queue_bytes", help: "Bytes buffered for slow clients.", unit: .bytes)
         eventLag = registry.histogram(
-            "amas_ws_event_lag_seconds", help: "From an event's wall time to its way out.", unit: .seconds,
+            "amas_ws_event_lag_seconds", help: "Delay from an event's timestamp until it is sent.", unit: .seconds,
             buckets: .network)
-        draining = registry.gauge("amas_drain_state", help: "1 while the node drains.")
+        draining = registry.gauge("amas_drain_state", help: "1 while the node is draining.")
     }
 
     /// Methods that are not ours are counted together: the label's values must stay few.

@@ -30,6 +30,6 @@ extension Problem {
     mutating func askPerson() {
         guard code == .unauthenticated else { return }
         headers[.wwwAuthenticate] = "Basic realm=\"AMAS\", charset=\"UTF-8\""
-        detail = "give any name, and a key or an access token as the password"
+        detail = "use any user name, and an API key or access token as the password"
     }
 }

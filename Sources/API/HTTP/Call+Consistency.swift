@@ -17,7 +17,7 @@ extension Call {
     private func seenRevision() throws(Problem) -> Revision {
         guard let text = header(.amasIndex) else { return .zero }
         guard let revision = Revision(position: text) else {
-            throw .badRequest("X-Amas-Index", "must be the value of that header in an earlier answer")
+            throw .badRequest("X-Amas-Index", "must be the value of this header in an earlier response")
         }
         return revision
     }

@@ -76,7 +76,7 @@ struct Call: Sendable {
     /// Refuses to change what is no longer the version that the client has read (`If-Match`, strong comparison).
     func requireVersion(_ entityTag: String) throws(Problem) {
         guard let condition = header(.ifMatch), !Self.list(condition, names: [entityTag]) else { return }
-        throw Problem(.preconditionFailed, "it is \(entityTag) now")
+        throw Problem(.preconditionFailed, "the current ETag is \(entityTag)")
     }
 
     private static func list(_ condition: String, names tags: [String]) -> Bool {

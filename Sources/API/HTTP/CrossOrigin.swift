@@ -9,7 +9,7 @@ struct CrossOrigin: Sendable {
     func otherMethod(_ call: Call, allowed methods: [HTTPRequest.Method]) throws(Problem) -> Answer {
         let list = methods.map(\.rawValue).joined(separator: ", ")
         guard call.head.method == .options else {
-            var problem = Problem(.methodNotAllowed, "allowed are \(list)")
+            var problem = Problem(.methodNotAllowed, "allowed methods: \(list)")
             problem.headers[.allow] = list
             throw problem
         }

@@ -10,9 +10,9 @@ import TextEncoding
 /// others come or go before it; once it is gone itself, the list goes on at its place.
 struct PageRequest {
     static let parameters: [QueryParameter] = [
-        .init("limit", "The most elements of a page.", limitSchema),
-        .init("offset", "How many elements come before the page.", Schemas.whole(0...Schemas.limits.pageOffset)),
-        .init("cursor", "The next_cursor of the page before; instead of offset.", Schemas.filled),
+        .init("limit", "Maximum number of items per page.", limitSchema),
+        .init("offset", "Number of items to skip.", Schemas.whole(0...Schemas.limits.pageOffset)),
+        .init("cursor", "The next_cursor of the previous page. Alternative to offset.", Schemas.filled),
     ]
     static let limitSchema: JSONValue = [
         "type": "integer", "minimum": 1, "maximum": .integer(Int64(Schemas.limits.pageMaximum)),
@@ -31,10 +31,10 @@ struct PageRequest {
             offset = try call.number("offset", in: places) ?? 0
             return
         }
-        guard call.query["offset"] == nil else { throw .badRequest("cursor", "give either cursor or offset") }
+        guard call.query["offset"] == nil else { throw .badRequest("cursor", "use either cursor or offset, not both") }
         let parts = cursor.split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
         guard parts.count == 2, let place = Int(digits: parts[0]), places.contains(place) else {
-            throw .badRequest("cursor", "is not one that this API gave")
+            throw .badRequest("cursor", "is not a cursor returned by this API")
         }
         offset = place
         last = String(parts[1])

@@ -11,13 +11,13 @@ struct QueryItems: Sendable {
 
     init(parsing text: Substring, limit: Int) throws(Problem) {
         for part in text.split(separator: "&") {
-            guard items.count < limit else { throw Problem(.badRequest, "a query may have \(limit) parts") }
+            guard items.count < limit else { throw Problem(.badRequest, "the query has more than \(limit) parameters") }
             let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
             guard let name = PercentEncoding.decode(pair[0], plusIsSpace: true),
                 let value = PercentEncoding.decode(pair.count == 2 ? pair[1] : "", plusIsSpace: true)
             else { throw Problem(.badRequest, "the query is not percent-encoded UTF-8") }
-            guard self[name] == nil else { throw .badRequest(name, "occurs twice") }
-            guard !value.utf8.contains(0) else { throw .badRequest(name, "may not contain U+0000") }
+            guard self[name] == nil else { throw .badRequest(name, "is given more than once") }
+            guard !value.utf8.contains(0) else { throw .badRequest(name, "must not contain U+0000") }
             items.append((name, value))
         }
     }
@@ -27,7 +27,9 @@ struct QueryItems: Sendable {
     /// A misspelled filter would silently select everything, so unknown names are refused.
     func requireNames(_ known: [String]) throws(Problem) {
         let unknown = items.filter { !known.contains($0.name) }
-        let hint = known.isEmpty ? "this path takes no query" : "known are \(known.joined(separator: ", "))"
+        let hint =
+            known.isEmpty
+            ? "this path accepts no query parameters" : "valid parameters: \(known.joined(separator: ", "))"
         guard unknown.isEmpty else {
             throw Problem(.badRequest, fields: unknown.map { FieldProblem($0.name, "unknown; \(hint)") })
         }

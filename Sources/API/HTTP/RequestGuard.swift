@@ -162,7 +162,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
         if isReading {
             finish(context, Problem(.requestTimeout, "the body did not arrive within \(limits.requestSeconds) s"))
         } else {
-            finish(context, Problem(.outcomeUnknown, "no answer in time"))
+            finish(context, Problem(.outcomeUnknown, "the request timed out"))
         }
     }
 
@@ -188,7 +188,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
             return context.fireErrorCaught(error)
         }
         guard case .headerOverflow? = error as? HTTPParserError else {
-            return finish(context, Problem(.badRequest, "this is no HTTP request"))
+            return finish(context, Problem(.badRequest, "malformed HTTP request"))
         }
         let limit = "the limit is \(limits.headerBytes) bytes and \(limits.headerFields) fields"
         finish(context, Problem(.headersTooLarge, limit))

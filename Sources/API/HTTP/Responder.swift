@@ -99,7 +99,7 @@ struct Responder: Sendable {
     private func admit(_ call: inout Call, busy: Int) throws(Problem) -> Admission {
         let route: Route
         switch table.match(call.head.method, call.path[...]) {
-        case .nothing: throw Problem(.notFound, "no such path")
+        case .nothing: throw Problem(.notFound, "path not found")
         case .otherMethods(let methods): return .answered(try origins.otherMethod(call, allowed: methods))
         case .route(let found, let parameters): (route, call.parameters) = (found, parameters)
         }
@@ -110,7 +110,8 @@ struct Responder: Sendable {
         call.requestClass = route.isProbe ? .probe : waits ? .waiting : .immediate
         guard busy <= limits.requestsInFlight || route.isProbe else {
             metrics.refusals.with("in_flight").increment()
-            throw Problem(.overloaded, "this node works on \(limits.requestsInFlight) requests already")
+            throw Problem(
+                .overloaded, "this node has reached its limit of \(limits.requestsInFlight) requests in flight")
         }
         try identify(route, &call)
         call.rate = rates.admit(call, to: route)
@@ -136,7 +137,7 @@ struct Responder: Sendable {
         let permissions = route.access.permissions
         guard let principal = call.principal, !permissions.contains(where: { principal.may($0) }) else { return }
         let names = permissions.map(\.rawValue).joined(separator: " or ")
-        throw Problem(.forbidden, "\(names) is needed")
+        throw Problem(.forbidden, "permission \(names) is required")
     }
 
     /// Whoever sends a key relies on it: where the cluster cannot keep it that is said, and nothing done. Questions to
@@ -146,7 +147,7 @@ struct Responder: Sendable {
             !route.headers.contains("Idempotency-Key")
         else { return }
         throw .badRequest(
-            "Idempotency-Key", "is not kept for this request: look what has become of it before you send it again")
+            "Idempotency-Key", "is not supported by this operation: check the outcome before you retry")
     }
 
     /// Who calls, unless the route is open.
@@ -208,7 +209,7 @@ struct Responder: Sendable {
             throw Problem(.unsupportedMediaType, "Content-Type must be application/json, in UTF-8")
         }
         guard (call.header(.contentEncoding) ?? "identity").trimmed.lowercased() == "identity" else {
-            throw Problem(.unsupportedMediaType, "a body is sent without Content-Encoding")
+            throw Problem(.unsupportedMediaType, "Content-Encoding is not supported for request bodies")
         }
     }
 

@@ -26,7 +26,7 @@ extension ChatBody {
             if let calls = value.given("tool_calls") { message.toolCalls = try toolCalls(calls, place) }
         case .tool:
             guard let id = value["tool_call_id"]?.stringValue else {
-                throw .badRequest("messages[\(place)].tool_call_id", "is missing")
+                throw .badRequest("messages[\(place)].tool_call_id", "is required")
             }
             message.toolCallID = id
         case .system, .user: break
@@ -43,14 +43,14 @@ extension ChatBody {
             var text = ""
             for part in parts {
                 guard let more = part["text"]?.stringValue ?? part["refusal"]?.stringValue else {
-                    throw .badRequest(field(), "may have parts of type text only")
+                    throw .badRequest(field(), "supports only parts of type text")
                 }
                 text += more
             }
             return text
         case nil, .null:
             if let refusal = message["refusal"]?.stringValue { return refusal }
-            guard message.given("tool_calls") != nil else { throw .badRequest(field(), "is missing") }
+            guard message.given("tool_calls") != nil else { throw .badRequest(field(), "is required") }
             return ""
         case .bool, .integer, .number, .object: throw .badRequest(field(), "must be a string or an array of parts")
         }
@@ -63,7 +63,7 @@ extension ChatBody {
             guard let id = call["id"]?.stringValue, let function = call["function"],
                 let name = function["name"]?.stringValue, let arguments = function["arguments"]?.stringValue
             else {
-                throw .badRequest(field, "must have id, function.name and function.arguments, as they were answered")
+                throw .badRequest(field, "must have id, function.name and function.arguments, as returned by the model")
             }
             calls.append(ToolCall(id: id, name: name, arguments: arguments))
         }

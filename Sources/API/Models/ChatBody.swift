@@ -16,7 +16,7 @@ struct ChatBody {
 
     init(_ members: [JSONMember]) throws(Problem) {
         for member in members where !member.value.isNull { try take(member.name, member.value) }
-        guard !request.messages.isEmpty else { throw .badRequest("messages", "is missing") }
+        guard !request.messages.isEmpty else { throw .badRequest("messages", "is required") }
     }
 
     private mutating func take(_ name: String, _ value: JSONNode) throws(Problem) {
@@ -36,12 +36,12 @@ struct ChatBody {
         case "parallel_tool_calls": takesOneToolCall = try !value.flag(name)
         case "response_format": request.format = try Self.format(value)
         case "n":
-            guard try value.whole(name) == 1 else { throw .badRequest(name, "more than one answer cannot be had") }
-        case "logprobs": if try value.flag(name) { throw .badRequest(name, "cannot be had") }
+            guard try value.whole(name) == 1 else { throw .badRequest(name, "more than one choice is not supported") }
+        case "logprobs": if try value.flag(name) { throw .badRequest(name, "is not supported") }
         case "modalities":
-            guard try value.texts(name) == ["text"] else { throw .badRequest(name, "answers are text") }
-        case "audio", "web_search_options": throw .badRequest(name, "cannot be had")
-        case "functions", "function_call": throw .badRequest(name, "is out of use: send tools and tool_choice")
+            guard try value.texts(name) == ["text"] else { throw .badRequest(name, "only text output is supported") }
+        case "audio", "web_search_options": throw .badRequest(name, "is not supported")
+        case "functions", "function_call": throw .badRequest(name, "is deprecated: use tools and tool_choice")
         default: break
         }
     }
@@ -56,7 +56,7 @@ struct ChatBody {
                 throw .badRequest(field, "must be a function")
             }
             guard let name = function["name"]?.stringValue else {
-                throw .badRequest("\(field).function.name", "is missing")
+                throw .badRequest("\(field).function.name", "is required")
             }
             let parameters = function.given("parameters").map { JSONValue($0) }
             tools.append(
@@ -88,7 +88,7 @@ struct ChatBody {
         case "json_object": return .json
         case "json_schema":
             guard let schema = value["json_schema"], let name = schema["name"]?.stringValue else {
-                throw .badRequest("response_format.json_schema.name", "is missing")
+                throw .badRequest("response_format.json_schema.name", "is required")
             }
             return .jsonSchema(
                 name: name, schema: schema.given("schema").map { JSONValue($0) } ?? [:],

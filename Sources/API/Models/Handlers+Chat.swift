@@ -31,7 +31,8 @@ extension Handlers {
                 do throws(ProviderFailure) {
                     events = try await stream.events()
                 } catch {
-                    let problem = Problem(.providersFailed, "\(stream.provider) broke off: \(error.detail)")
+                    let problem = Problem(
+                        .providersFailed, "the stream from \(stream.provider) was interrupted: \(error.detail)")
                     return try await write(ChatAnswer.Pieces.failure(problem))
                 }
                 if takesOneToolCall { events?.removeAll { $0.isLaterToolCall } }
@@ -64,7 +65,7 @@ extension Handlers {
             throw Problem(error)
         }
         guard case .object(let members) = node.value else {
-            throw Problem(.badRequest, "the body must be a JSON object, and is \(node.typeName)")
+            throw Problem(.badRequest, "the body must be a JSON object, not \(node.typeName)")
         }
         return members
     }

@@ -16,7 +16,7 @@ extension Handlers {
     /// `GET /v1/models/{model*}`: every name that a request may give, the short ones too.
     func readModel(_ call: Call) async throws(Problem) -> Answer {
         let (name, providers) = (call.parameters[0], usableProviders)
-        guard !providers.isEmpty else { throw Problem(.modelNotFound, "no provider can be asked now") }
+        guard !providers.isEmpty else { throw Problem(.modelNotFound, "no provider is available") }
         let choice = try ModelChoice(name, among: providers, models: Self.models)
         let owner = choice.providers?.count == 1 ? choice.providers?.first?.text : nil
         return .json { Self.model(name, of: owner ?? "amas", &$0) }

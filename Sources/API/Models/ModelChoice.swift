@@ -38,7 +38,7 @@ struct ModelChoice {
             }
             guard !named.isEmpty else {
                 let known = Self.names(of: configured, models: models).map(\.name).joined(separator: ", ")
-                throw Problem(.modelNotFound, "there is no model of this name; there are: \(known)")
+                throw Problem(.modelNotFound, "unknown model; available models: \(known)")
             }
             self.init(providers: named.map(\.id))
         }

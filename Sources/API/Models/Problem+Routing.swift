@@ -10,8 +10,8 @@ extension Problem {
             self.init(
                 .noProviderAvailable,
                 router.providers.isEmpty
-                    ? "no provider is configured: name one under providers, with its key"
-                    : "no configured provider does this: embeddings take one with an embedding_model")
+                    ? "no provider is configured: add one under providers, with its API key"
+                    : "no configured provider supports this request: embeddings require an embedding_model")
         case .refused(let cause, let text, _):
             let code: ProblemCode =
                 switch cause {
@@ -23,12 +23,13 @@ extension Problem {
         case .exhausted(let made):
             let wasAsked = made.contains(where: \.wasMade)
             self.init(
-                wasAsked ? .providersFailed : .noProviderAvailable, attempts.isEmpty ? "the time was up" : attempts)
+                wasAsked ? .providersFailed : .noProviderAvailable,
+                attempts.isEmpty ? "the request timed out" : attempts)
             if let wait = error.retryAfter { retryAfterSeconds = UInt64(max(1, (wait / .seconds(1)).rounded(.up))) }
         case .overBudget:
-            self = .badRequest("X-Amas-Budget-USD", "every provider would cost more than that, by an estimate")
+            self = .badRequest("X-Amas-Budget-USD", "is below the estimated cost of every provider")
         case .spendingLimit(let text): self.init(.insufficientQuota, text)
-        case .cancelled: self.init(.requestTimeout, "the client has gone away")
+        case .cancelled: self.init(.requestTimeout, "the client disconnected")
         }
     }
 }

@@ -13,10 +13,10 @@ extension Schemas {
     private static let chatRequest: JSONValue = [
         "type": "object", "required": ["messages"],
         "description": """
-        As for OpenAI's chat completions. Without effect are: name, frequency_penalty, \
-        presence_penalty, logit_bias, user, metadata, store, service_tier, reasoning_effort, verbosity, prediction, \
-        prompt_cache_key, safety_identifier, and what is not listed here. Refused are: n above 1, logprobs, audio, \
-        web_search_options, functions, and content other than text.
+        Compatible with OpenAI chat completions. Ignored: name, frequency_penalty, presence_penalty, logit_bias, user, \
+        metadata, store, service_tier, reasoning_effort, verbosity, prediction, prompt_cache_key, safety_identifier, \
+        and any field not listed here. Rejected: n above 1, logprobs, audio, web_search_options, functions, and \
+        content other than text.
         """,
         "properties": JSONValue(
             members: chatOptions.mapValues(nullable).merging([
@@ -105,13 +105,13 @@ extension Schemas {
 
     private static let vector = object([
         "object": string, "index": integer,
-        "embedding": ["description": "Numbers, or the base64 text of 32-bit ones, the lowest byte first."],
+        "embedding": ["description": "An array of numbers, or little-endian 32-bit floats in base64."],
     ])
 
     private static let model = object(["id": string, "object": string, "created": integer, "owned_by": string])
     private static let usage = object(["prompt_tokens": integer, "completion_tokens": integer, "total_tokens": integer])
     private static let modelName: JSONValue = [
-        "type": "string", "default": "auto", "description": "One of GET /v1/models.",
+        "type": "string", "default": "auto", "description": "A name from GET /v1/models.",
     ]
 
     /// One, or some.

@@ -14,8 +14,12 @@ extension Handlers {
         query.limit = try call.limit(limits)
         query.isUnreadOnly = try call.flag("unread")
         if let cursor = call.query["cursor"] {
-            guard call.query["offset"] == nil else { throw .badRequest("cursor", "give either cursor or offset") }
-            guard let id = NotificationID(cursor) else { throw .badRequest("cursor", "is not one that this API gave") }
+            guard call.query["offset"] == nil else {
+                throw .badRequest("cursor", "use either cursor or offset, not both")
+            }
+            guard let id = NotificationID(cursor) else {
+                throw .badRequest("cursor", "is not a cursor returned by this API")
+            }
             query.start = .after(id)
         } else {
             query.start = .offset(try call.number("offset", in: 0...limits.pageOffset) ?? 0)
@@ -59,7 +63,7 @@ extension Handlers {
         return query
     }
 
-    private var noNotification: Problem { Problem(.notFound, "you have no notification with this id") }
+    private var noNotification: Problem { Problem(.notFound, "notification not found") }
 }
 
 extension Call {

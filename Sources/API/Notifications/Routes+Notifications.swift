@@ -8,16 +8,16 @@ extension Handlers {
             Route(
                 method: .get, path: "/api/v1/notifications", access: .needs(.useAccount),
                 operation: "list_notifications",
-                summary: "The caller's tasks that have ended or wait, and what waits for the caller's word.",
-                query: [.init("unread", "Only those that the caller has not read.", Schemas.boolean)]
+                summary: "List the caller's notifications: finished or waiting tasks, and pending approvals.",
+                query: [.init("unread", "Only unread notifications.", Schemas.boolean)]
                     + PageRequest.parameters,
-                responses: [.init(200, "A page, the newest first.", schema: "NotificationList")],
+                responses: [.init(200, "One page of results, newest first.", schema: "NotificationList")],
                 handler: listNotifications),
             Route(
                 method: .post, path: "/api/v1/notifications/{notification_id}/read", access: .needs(.useAccount),
-                operation: "mark_notification", summary: "The caller has read it. Saying so again changes nothing.",
+                operation: "mark_notification", summary: "Mark a notification as read. Idempotent.",
                 headers: ["Idempotency-Key"], body: .json(schema: "Nothing", isOptional: true),
-                responses: [.init(204, "It is noted.")], handler: readNotification),
+                responses: [.init(204, "Marked as read.")], handler: readNotification),
         ]
     }
 }

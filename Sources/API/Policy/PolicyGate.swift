@@ -45,7 +45,7 @@ extension Handlers {
                 let left = try await policy.permissions(
                     route.access.permissions, leftTo: call.caller, on: call.parameters.first, of: owner,
                     in: call.policyContext)
-                if left.isEmpty { throw Problem(.forbidden, "the cluster's policy does not allow it") }
+                if left.isEmpty { throw Problem(.forbidden, "denied by the cluster's policy") }
             }
             return try await route.handler(call)
         }

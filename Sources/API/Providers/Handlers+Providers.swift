@@ -53,14 +53,15 @@ extension Handlers {
         let reason = try reason(call, limitBytes: limits.providerReasonBytes)
         let id = call.parameters[0]
         guard router.providers.contains(where: { $0.id.text == id }) else {
-            throw Problem(.notFound, "no provider of this id is configured")
+            throw Problem(.notFound, "no provider with this ID is configured")
         }
         var outcome = try await propose(action, id, reason, call)
         // The circuit has changed since this node looked. Now it has seen the change.
         if outcome == .rejected(.stale) { outcome = try await propose(action, id, reason, call) }
         switch outcome {
         case .done: break
-        case .rejected(.stale): throw Problem(.wrongState, "the circuit is changing; ask again")
+        case .rejected(.stale):
+            throw Problem(.wrongState, "the circuit breaker changed concurrently; retry the request")
         case .rejected(let rejection): throw refusal(rejection)
         case .task, .replayed: throw Problem(.internal)
         }

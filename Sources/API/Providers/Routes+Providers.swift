@@ -6,16 +6,16 @@ extension Handlers {
         let path = "/api/v1/agents/ai-providers"
         let list = Route(
             method: .get, path: path, access: .needs(.readProviders), operation: "list_providers",
-            summary: "The providers in the order in which they are asked, with their circuits, keys and figures.",
+            summary: "List providers in routing order, with circuit breakers, keys and statistics.",
             query: PageRequest.parameters + [.consistency], headers: ["X-Amas-Index"],
-            responses: [.init(200, "A page.", schema: "ProviderList")], handler: listProviders)
+            responses: [.init(200, "One page of results.", schema: "ProviderList")], handler: listProviders)
         return [list]
             + ProviderAction.allCases.map { action in
                 Route(
                     method: .post, path: "\(path)/{provider_id}/\(action.rawValue)", access: .needs(.changeProviders),
                     operation: action.operation, summary: action.summary, headers: ["Idempotency-Key"],
                     body: .json(schema: "Reason", isOptional: true),
-                    responses: [.init(200, "The provider as it is now.", schema: "Provider")],
+                    responses: [.init(200, "The provider's current state.", schema: "Provider")],
                     handler: { call throws(Problem) in try await change(action, call) })
             }
     }
@@ -34,11 +34,11 @@ extension Handlers.ProviderAction {
 
     fileprivate var summary: String {
         switch self {
-        case .enable: "Takes a disabled provider back."
-        case .disable: "Nobody calls the provider, whatever its circuit does."
-        case .openBreaker: "Nobody calls the provider until probes find it well."
-        case .closeBreaker: "The provider is called again at once."
-        case .resetBreaker: "Closes the circuit and forgets what was wrong with the keys."
+        case .enable: "Enable a disabled provider."
+        case .disable: "Disable the provider, regardless of its circuit breaker."
+        case .openBreaker: "Open the provider's circuit breaker. It closes after successful probes."
+        case .closeBreaker: "Close the provider's circuit breaker. Calls resume at once."
+        case .resetBreaker: "Close the circuit breaker and clear the error state of the keys."
         }
     }
 }

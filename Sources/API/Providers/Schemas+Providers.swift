@@ -18,7 +18,10 @@ extension Schemas {
     private static let provider = object(
         [
             "provider_id": string, "tier": integer, "dialect": string, "model": string,
-            "configured": ["type": "boolean", "description": "Without it there is nothing else to say."],
+            "configured": [
+                "type": "boolean",
+                "description": "False if the provider is not configured; the other fields are then absent.",
+            ],
             "enabled": boolean, "breaker": breaker, "keys": list(of: key), "requests_completed": integer,
             "requests_failed": integer, "error_rate": share, "in_flight": integer,
             "latency": object([
@@ -38,12 +41,14 @@ extension Schemas {
         "requested_by": nullable(string),
         "due_at": [
             "type": ["string", "null"], "format": "date-time",
-            "description": "Open: when it is probed. Half-open: when the probe goes to another node.",
+            "description": "Open: time of the next probe. Half-open: time at which the probe moves to another node.",
         ], "probe_node": nullable(string),
     ])
 
     private static let key = object([
-        "key": ["type": "string", "description": "The beginning of its fingerprint, from which it cannot be found."],
+        "key": [
+            "type": "string", "description": "Prefix of the key's fingerprint. The key cannot be derived from it.",
+        ],
         "state": ["type": "string", "enum": ["ok", "limited", "disabled"]], "limited_until": nullable(time),
         "problem": nullable(string),
     ])

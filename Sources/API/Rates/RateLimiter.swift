@@ -137,7 +137,7 @@ extension RateVerdict {
     }
 
     var problem: Problem {
-        var problem = Problem(.rateLimited, "\(limit) requests a minute are allowed here")
+        var problem = Problem(.rateLimited, "the rate limit is \(limit) requests per minute")
         problem.retryAfterSeconds = waitSeconds
         return problem
     }

@@ -38,29 +38,37 @@ struct ClusterSetting: Sendable {
     static let typeLimits = "type_limits"
 
     static let all: [ClusterSetting] = [
-        .init("tasks_per_user", .short(\.tasksPerUser), "Tasks of one user that run at once; 0: any number."),
-        .init("default_max_attempts", .short(\.defaultMaxAttempts), "Attempts of tasks that name no max_attempts."),
-        .init("poison_node_deaths", .short(\.poisonNodeDeaths), "Nodes that may die while they run a task."),
-        .init("result_limit_bytes", .long(\.resultLimitBytes), "Largest result of a step or a task."),
+        .init("tasks_per_user", .short(\.tasksPerUser), "Maximum concurrent tasks per user; 0 means unlimited."),
+        .init("default_max_attempts", .short(\.defaultMaxAttempts), "Default max_attempts of a task."),
+        .init(
+            "poison_node_deaths", .short(\.poisonNodeDeaths),
+            "Node deaths while running a task before it fails as poison."),
+        .init("result_limit_bytes", .long(\.resultLimitBytes), "Maximum size of a step or task result."),
         .init(
             "admission_limit_bytes", .long(\.admissionLimitBytes),
-            "Bytes of tasks that live or are not in PostgreSQL, and of the results that they may bring."),
-        .init("admission_limit_tasks", .long(\.admissionLimitTasks), "Tasks that are not in PostgreSQL."),
-        .init("retained_limit_bytes", .long(\.retainedLimitBytes), "Bytes of ended tasks that are kept in memory."),
+            """
+            Admission limit in bytes: tasks that are live or not yet in PostgreSQL, plus space reserved for their \
+            results.
+            """
+        ),
+        .init(
+            "admission_limit_tasks", .long(\.admissionLimitTasks),
+            "Admission limit: tasks not yet written to PostgreSQL."),
+        .init("retained_limit_bytes", .long(\.retainedLimitBytes), "Maximum bytes of finished tasks kept in memory."),
         .init(
             "eviction_grace_milliseconds", .long(\.evictionGraceMilliseconds),
-            "How long an ended task stays in memory, if there is room."),
+            "How long a finished task stays in memory, within the size limit."),
         .init(
             "tombstone_milliseconds", .long(\.tombstoneMilliseconds),
-            "How long it is known of a task that has left memory how it ended."),
-        .init("tombstone_limit", .long(\.tombstoneLimit), "Tasks of which that is known at most."),
-        .init("idempotency_milliseconds", .long(\.idempotencyMilliseconds), "How long an Idempotency-Key is known."),
-        .init("idempotency_limit", .long(\.idempotencyLimit), "Idempotency keys that are known at most."),
+            "How long the tombstone (final status) of an evicted task is kept."),
+        .init("tombstone_limit", .long(\.tombstoneLimit), "Maximum number of tombstones."),
+        .init("idempotency_milliseconds", .long(\.idempotencyMilliseconds), "How long an Idempotency-Key is retained."),
+        .init("idempotency_limit", .long(\.idempotencyLimit), "Maximum number of retained idempotency keys."),
         .init(
             "cancel_timeout_milliseconds", .long(\.cancelTimeoutMilliseconds),
-            "How long a node may take to stop a cancelled task."),
-        .init("event_window_count", .long(\.eventWindowCount), "Events from which a client can resume."),
-        .init("event_window_bytes", .long(\.eventWindowBytes), "Bytes of these events."),
+            "Timeout for a node to stop a cancelled task."),
+        .init("event_window_count", .long(\.eventWindowCount), "Number of events retained for clients to resume from."),
+        .init("event_window_bytes", .long(\.eventWindowBytes), "Maximum bytes of retained events."),
     ]
 }
 
@@ -69,7 +77,7 @@ extension Schemas {
     static func clusterSettings(of types: JSONValue) -> JSONValue {
         var properties = [
             ClusterSetting.typeLimits: JSONValue.object([
-                "type": "object", "description": "Tasks of a type that run at once, by task type.",
+                "type": "object", "description": "Maximum concurrent tasks, by task type.",
                 "additionalProperties": ["type": types, "minimum": 0],
             ])
         ]

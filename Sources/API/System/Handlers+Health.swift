@@ -16,7 +16,7 @@ extension Handlers {
     /// `GET /startupz`: the log has been read. How much of it is committed only a leader can tell, and without one a restart would
     /// not help: that is `/readyz`'s business.
     func started(_ call: Call) async throws(Problem) -> Answer {
-        guard cluster.status != nil else { throw Problem(.notReady, "the log is being read") }
+        guard cluster.status != nil else { throw Problem(.notReady, "the log is being replayed") }
         return .json { $0.field("status", "started") }
     }
 
@@ -47,7 +47,7 @@ extension Handlers {
 
     private var clusterHealth: ComponentHealth {
         guard let status = cluster.status else {
-            return ComponentHealth(name: "cluster", status: .down, detail: "the log is being read")
+            return ComponentHealth(name: "cluster", status: .down, detail: "the log is being replayed")
         }
         let state = cluster.state
         let figures: [(name: String, value: Double)] = [
@@ -60,7 +60,7 @@ extension Handlers {
             return ComponentHealth(name: "cluster", status: .down, detail: halted.reason, figures: figures)
         }
         guard let leader = status.standing.leader else {
-            return ComponentHealth(name: "cluster", status: .down, detail: "there is no leader", figures: figures)
+            return ComponentHealth(name: "cluster", status: .down, detail: "no leader", figures: figures)
         }
         return ComponentHealth(
             name: "cluster", status: status.unreadyReason == nil ? .ok : .degraded,

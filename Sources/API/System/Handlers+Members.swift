@@ -37,7 +37,7 @@ extension Handlers {
     func promoteMember(_ call: Call) async throws(Problem) -> Answer {
         let member = try knownMember(call)
         _ = try fields(of: call, known: [])
-        guard member.wanted == .voter else { throw Problem(.membersRefused, "a gateway never becomes a voter") }
+        guard member.wanted == .voter else { throw Problem(.membersRefused, "a gateway cannot be promoted to voter") }
         return try await answer(MemberChange([member.id], in: cluster.state, try seen), call, until: .vote)
     }
 
@@ -64,10 +64,10 @@ extension Handlers {
         // It is the same member, with the name and the address that it has.
         _ = try self.fields(of: call, known: ["incarnation"])
         guard folder.utf8.allSatisfy({ $0.hexadecimalValue != nil }), let incarnation = UInt64(folder, radix: 16) else {
-            throw .invalid("incarnation", "is what amas init printed for the new folder")
+            throw .invalid("incarnation", "must be the value that amas init printed for the new data directory")
         }
         if let node = cluster.state.node(old.id), node.status != .left, node.record.incarnation != incarnation {
-            throw Problem(.membersRefused, "the member runs with the folder that it has: stop it first")
+            throw Problem(.membersRefused, "the member is running with its current data directory: stop it first")
         }
         let change = MemberChange(
             [old.id], in: cluster.state, try seen, adding: old.wanted == .voter ? [old.id] : [])
@@ -104,16 +104,16 @@ extension Handlers {
         var fields = try fields(of: call, known: ["member_id"])
         let target = fields.integer("member_id", 1...Int64.max).map { NodeID(UInt64($0)) }
         if let target, cluster.status?.server.membership.voters.contains(target) != true {
-            fields.refuse("member_id", "is not that of a voter")
+            fields.refuse("member_id", "is not the ID of a voter")
         }
         try fields.check()
         guard try seen.hasQuorum else {
-            throw Problem(.noQuorum, "nobody can lead until a majority of the voters answers")
+            throw Problem(.noQuorum, "cannot transfer leadership until a majority of the voters is reachable")
         }
         let isTransferred = await cluster.transferLeadership(to: target)
         note(isTransferred ? .done : .failed, target.map { "member/\($0)" } ?? "", call)
         guard isTransferred else {
-            throw Problem(.membersRefused, "nobody has taken over leadership: the voter may be behind or out of reach")
+            throw Problem(.membersRefused, "leadership transfer failed: the voter may be lagging or unreachable")
         }
         return try await readCluster(call)
     }
@@ -139,12 +139,12 @@ extension Handlers {
         _ change: MemberChange, _ body: Command.OneOf_Body, _ call: Call, until goal: Goal = .settled
     ) async throws(Problem) -> Answer {
         guard !cluster.state.members.isEmpty else {
-            throw Problem(.notReady, "the cluster does not know its members yet")
+            throw Problem(.notReady, "the cluster membership is not known yet")
         }
         if let risk = change.risk {
             // Then it is not the change that would stop the cluster.
             guard try seen.hasQuorum else {
-                throw Problem(.noQuorum, "nothing can be changed until a majority of the voters answers")
+                throw Problem(.noQuorum, "cannot change the membership until a majority of the voters is reachable")
             }
             throw Problem(.membersRefused, risk)
         }
@@ -160,29 +160,36 @@ extension Handlers {
 
     private func problem(_ objection: MemberObjection) -> Problem {
         switch objection {
-        case .addressTaken(let id): .invalid("peer_address", "is that of member \(id), \(cluster.name(of: id))")
-        case .nameTaken(let id): .invalid("name", "is that of member \(id)")
+        case .addressTaken(let id): .invalid("peer_address", "is already used by member \(id), \(cluster.name(of: id))")
+        case .nameTaken(let id): .invalid("name", "is already used by member \(id)")
         case .joining(let id):
             Problem(
                 .membersRefused,
-                "member \(id) is joining, and could be given the vote that shall be taken over: wait until it votes "
-                    + "(add another member, then amas cluster promote \(id)), or remove it first")
+                """
+                member \(id) is joining and could receive the vote meant for the replacement: wait until it is a voter \
+                (add another member, then amas cluster promote \(id)), or remove it first
+                """
+            )
         case .hasNoVote(let id):
             Problem(
                 .membersRefused,
-                "member \(id) does not vote, so nobody can take its vote over: remove it, and add the other")
+                "member \(id) is not a voter and cannot be replaced: remove it, then add the new member")
         }
     }
 
     private func problem(_ rejection: Rejection, _ change: MemberChange) -> Problem {
-        if rejection == .unknownNode { return Problem(.notFound, "there is no member with this id") }
+        if rejection == .unknownNode { return Problem(.notFound, "member not found") }
         if rejection == .alreadyExists, let id = change.subjects.last {
             let advice =
                 cluster.state.member(id)?.role == .voter
-                ? "it votes: name a node that is none yet" : "amas cluster remove \(id) first, if it shall be another"
-            return Problem(.membersRefused, "member \(id) is one already; \(advice)")
+                ? "it is a voter: specify a node that is not a member yet"
+                : "to change it, run amas cluster remove \(id) first"
+            return Problem(.membersRefused, "member \(id) already exists; \(advice)")
         }
-        if rejection == .stale { return Problem(.membersRefused, "the cluster knows another folder of this member") }
+        if rejection == .stale {
+            return Problem(
+                .membersRefused, "the cluster has another data directory (incarnation) on record for this member")
+        }
         return Problem(rejection)
     }
 
@@ -226,10 +233,10 @@ extension Handlers {
 
     private func knownMember(_ call: Call) throws(Problem) -> MemberView {
         guard !cluster.state.members.isEmpty else {
-            throw Problem(.notReady, "this node does not know the members yet")
+            throw Problem(.notReady, "this node does not know the cluster membership yet")
         }
         guard let id = UInt64(digits: call.parameters[0]), let member = cluster.state.member(NodeID(id)) else {
-            throw Problem(.notFound, "there is no member with this id")
+            throw Problem(.notFound, "member not found")
         }
         return member
     }

@@ -13,7 +13,9 @@ extension Handlers {
 
     /// `GET /problems/{code}`: what a problem's `type` leads to.
     func readProblem(_ call: Call) async throws(Problem) -> Answer {
-        guard let code = ProblemCode(rawValue: call.parameters[0]) else { throw Problem(.notFound, "no such problem") }
+        guard let code = ProblemCode(rawValue: call.parameters[0]) else {
+            throw Problem(.notFound, "unknown problem type")
+        }
         return Answer.json { json in
             json.field("type", "/problems/\(code.rawValue)")
             json.field("title", code.title)
@@ -39,15 +41,16 @@ extension Handlers {
             <meta name="viewport" content="width=device-width">
             <style>\(Self.style)</style></head><body>
             <h1>AMAS</h1>
-            <p>A cluster that takes tasks, has agents do them, and loses none.</p>
+            <p>A highly available cluster that runs AI agents.</p>
             <dl><dt>Node</dt><dd>\(Self.escaped(status?.name ?? "starting"))</dd>
             <dt>State</dt><dd>\(isReady ? "ready" : Self.escaped(status?.unreadyReason ?? "not ready"))</dd>
             <dt>Leader</dt><dd>\(Self.escaped(leader))</dd>
             <dt>Version</dt><dd>\(Self.escaped(version))</dd></dl>
-            <ul><li><a href="/api/v1/health">Health of every component</a></li>
-            <li><a href="/docs">The API</a>, and <a href="/openapi.json">as OpenAPI 3.1</a>: give any name, and a key as
-            the password</li>
-            <li>How to use it: README.md</li></ul>
+            <ul><li><a href="/api/v1/health">Component health</a></li>
+            <li><a href="/docs">API reference</a> and <a href="/openapi.json">OpenAPI 3.1</a>: use any user name, and \
+            an API key
+            as the password</li>
+            <li>Documentation: README.md</li></ul>
             </body></html>
             """, style: Self.style)
     }

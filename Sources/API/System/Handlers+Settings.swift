@@ -38,15 +38,15 @@ extension Handlers {
             }
             if case .rejected(.stale) = outcome { continue }
             if case .rejected(.invalid(let field)) = outcome {
-                throw .invalid(String(field.trimmingPrefix("settings.")), "is outside its range")
+                throw .invalid(String(field.trimmingPrefix("settings.")), "is out of range")
             }
             if case .rejected(let rejection) = outcome { throw refusal(rejection) }
             logger.notice(
-                "the cluster's settings have changed",
+                "cluster settings changed",
                 metadata: ["requested_by": "\(call.caller.name)", "request_id": "\(call.requestID.rawValue)"])
             return answer(with: cluster.state)
         }
-        throw Problem(.wrongState, "others change the settings too; ask again")
+        throw Problem(.wrongState, "the settings were modified concurrently; retry the request")
     }
 
     private func changed(_ command: SettingsChanged, by body: JSONNode, _ agents: KnownAgents) throws(Problem)
@@ -71,7 +71,7 @@ extension Handlers {
             command.settings.typeLimits.removeAll { $0.taskType == member.name }
             guard tasks > 0 else { continue }
             guard !agents.agents(for: TaskType(rawValue: member.name)).isEmpty else {
-                throw .invalid(field, "no agent takes tasks of this type")
+                throw .invalid(field, "no agent handles this task type")
             }
             command.settings.typeLimits.append(
                 .with {

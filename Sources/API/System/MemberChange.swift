@@ -44,7 +44,10 @@ struct MemberChange {
     private static func risk(staying: [NodeID], reached: Int) -> String? {
         let needed = staying.count / 2 + 1
         guard !staying.isEmpty, reached < needed else { return nil }
-        return "of the \(staying.count) voters that stay, \(reached) can be reached and \(needed) are needed: "
-            + "the cluster would stop"
+        return
+            """
+            only \(reached) of the \(staying.count) remaining voters are reachable and \(needed) are required: the \
+            cluster would lose quorum
+            """
     }
 }

@@ -9,17 +9,17 @@ extension OpenAPI {
     static func page(_ routes: [Route], version: String) -> Answer {
         var html = """
             <!doctype html>
-            <html lang="en"><head><meta charset="utf-8"><title>AMAS: the API</title>
+            <html lang="en"><head><meta charset="utf-8"><title>AMAS API reference</title>
             <meta name="viewport" content="width=device-width">
             <style>\(style)</style></head><body>
-            <h1>The API of AMAS \(Handlers.escaped(version))</h1>
-            <p>For programs: <a href="\(path)">\(path)</a>. What fails is answered with a
+            <h1>AMAS \(Handlers.escaped(version)) API reference</h1>
+            <p>OpenAPI document: <a href="\(path)">\(path)</a>. Errors are returned as a
             <a href="#Problem">Problem</a> (RFC 9457).</p>
             <h2>Requests</h2>
 
             """
         for route in routes { html += section(route) }
-        html += "<h2>Answers of many routes</h2>\n"
+        html += "<h2>Common responses</h2>\n"
         for (status, description) in commonResponses {
             html += "<h3 id=\"\(status)\">\(status)</h3><p>\(Handlers.escaped(description))</p>\n"
         }
@@ -37,7 +37,7 @@ extension OpenAPI {
 
     private static func section(_ route: Route) -> String {
         let permissions = route.access.permissions.map(\.rawValue).joined(separator: " or ")
-        var lines = [permissions.isEmpty ? "Open to everybody." : "Needs <code>\(permissions)</code>."]
+        var lines = [permissions.isEmpty ? "No authentication required." : "Needs <code>\(permissions)</code>."]
         for item in route.query {
             lines.append("<code>?\(item.name)=</code> \(Handlers.escaped(item.description))")
         }

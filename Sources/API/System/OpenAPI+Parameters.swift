@@ -38,25 +38,30 @@ extension OpenAPI {
         case "Idempotency-Key":
             let key = "[!#-~]{1,\(limits.idempotencyKeyBytes)}"
             return (nil, Schemas.text(matching: "^(\(key)|\"\(key)\")$", example: "7d4f4a0e"))
-        case "Last-Event-ID": return ("The offset of the last event that the client has.", Schemas.position)
+        case "Last-Event-ID": return ("Offset of the last event that the client received.", Schemas.position)
         case "Prefer":
-            return ("`wait=SECONDS`: the answer may come so much later, at most \(limits.waitSeconds).", Schemas.string)
+            return (
+                "`wait=SECONDS`: how long the server may delay the response, at most \(limits.waitSeconds).",
+                Schemas.string
+            )
         case "X-Amas-Index":
             return (
-                "As an earlier answer of any node carried it, unchanged: the answer is at least as new as that one. It "
-                    + "stays right when the cluster has been restored from a backup since.",
+                """
+                Unchanged value from an earlier response of any node. The response is at least as recent as that one. \
+                The value stays valid after a restore from backup.
+                """,
                 Schemas.position
             )
         case "X-Amas-Cache":
             return (
-                "`max-age=SECONDS`: an answer to the same request may be so old, a day at most.",
+                "`max-age=SECONDS`: accept a cached response to the same request up to this age, at most one day.",
                 Schemas.text(matching: "^max-age=[0-9]+$", example: "max-age=60")
             )
         case "X-Amas-Budget-USD":
-            return ("Providers that would cost more, by an estimate, are passed over.", Schemas.dollars)
+            return ("Skip providers whose estimated cost exceeds this amount.", Schemas.dollars)
         case "X-Amas-Timeout":
             return (
-                "Seconds that all attempts together may take; \(limits.modelDefaultSeconds) without it.",
+                "Total timeout in seconds for all attempts. Default: \(limits.modelDefaultSeconds).",
                 Schemas.whole(1...Int(limits.modelSeconds))
             )
         default: return (nil, Schemas.string)

@@ -10,11 +10,11 @@ enum OpenAPI {
     static func completed(_ routes: [Route], version: String) -> [Route] {
         var own = Route(
             method: .get, path: path, access: .needs(.readContract), operation: "openapi",
-            summary: "This document.", headers: ["If-None-Match"], responses: [.init(200, "OpenAPI 3.1.")],
+            summary: "Get this OpenAPI document.", headers: ["If-None-Match"], responses: [.init(200, "OpenAPI 3.1.")],
             handler: { _ in .json([]) })
         var readable = Route(
             method: .get, path: pagePath, access: .needs(.readContract), operation: "read_contract",
-            summary: "This document, for a person to read.", responses: [.init(200, "The page.")],
+            summary: "Get the API reference as HTML.", responses: [.init(200, "The page.")],
             handler: { _ in .json([]) })
         let all = routes + [own, readable]
         let answer = Answer.json(document(all, version: version)).taggedByContent()
@@ -42,8 +42,10 @@ enum OpenAPI {
 
     /// What JSON Schema has no words for.
     private static let strings =
-        "Strings have no U+0000. A maxLength counts bytes of UTF-8, but characters of a new password and of a task's "
-        + "title and description."
+        """
+        Strings must not contain U+0000. maxLength counts UTF-8 bytes, except for a new password and a task's title \
+        and description, where it counts characters.
+        """
 
     private static func components(_ json: inout JSONWriter) {
         json.field(
@@ -79,7 +81,7 @@ enum OpenAPI {
 
     /// What a status means wherever it comes.
     static let commonResponses: [(status: Int, description: String)] = {
-        var responses = [(status: 304, description: "The client has this version.")]
+        var responses = [(status: 304, description: "Not modified.")]
         for (status, codes) in Dictionary(grouping: ProblemCode.allCases, by: \.status).sorted(by: { $0.key < $1.key })
         {
             let meanings = codes.map { "\($0.rawValue): \($0.title)." }

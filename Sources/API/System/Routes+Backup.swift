@@ -9,8 +9,8 @@ extension Handlers {
         [
             Route(
                 method: .get, path: "/api/v1/system/backup", access: .needs(.backUp), operation: "create_backup",
-                summary: "The replicated state with all that was acknowledged before, for `amas backup restore`.",
-                responses: [.init(200, "Bytes (application/octet-stream); `amas backup verify` checks them.")],
+                summary: "Back up the replicated state, including all acknowledged writes, for `amas backup restore`.",
+                responses: [.init(200, "The backup (application/octet-stream). Check it with `amas backup verify`.")],
                 handler: createBackup)
         ]
     }
@@ -21,7 +21,7 @@ extension Handlers {
             state = try await cluster.read(.strong)
         } catch {
             let problem = Problem(read: error)
-            throw problem.code == .noQuorum ? Problem(.noQuorum, "only a quorum knows what was acknowledged") : problem
+            throw problem.code == .noQuorum ? Problem(.noQuorum, "a backup requires a quorum") : problem
         }
         guard state.clusterID != nil else { throw Problem(Rejection.noCluster) }
         let start = BackupWriter(state)

@@ -9,32 +9,32 @@ extension Handlers {
     }
 
     private var probes: [Route] {
-        let notReady = Route.Response(503, "It is not.", schema: "Problem")
+        let notReady = Route.Response(503, "The check failed.", schema: "Problem")
         return [
             Route(
                 method: .get, path: "/livez", access: .open, isProbe: true, operation: "livez",
-                summary: "Whether the process is alive, or hangs and should be restarted.",
-                responses: [.init(200, "It is alive.", schema: "Status"), notReady],
+                summary: "Liveness probe: fails if the process hangs and should be restarted.",
+                responses: [.init(200, "The process is alive.", schema: "Status"), notReady],
                 handler: live),
             Route(
                 method: .get, path: "/startupz", access: .open, isProbe: true, operation: "startupz",
-                summary: "Whether the log has been replayed.",
-                responses: [.init(200, "It has.", schema: "Status"), notReady], handler: started),
+                summary: "Startup probe: succeeds once the log has been replayed.",
+                responses: [.init(200, "The node has started.", schema: "Status"), notReady], handler: started),
             Route(
                 method: .get, path: "/readyz", access: .open, isProbe: true, operation: "readyz",
-                summary: "Whether a balancer should send requests here.",
-                responses: [.init(200, "It should.", schema: "Status"), notReady], handler: ready),
+                summary: "Readiness probe: whether a load balancer should send requests to this node.",
+                responses: [.init(200, "The node is ready.", schema: "Status"), notReady], handler: ready),
             Route(
                 method: .get, path: "/api/v1/ready", access: .open, isProbe: true, operation: "ready",
-                summary: "Whether a balancer should send requests here.",
-                responses: [.init(200, "It should.", schema: "Status"), notReady], handler: ready),
+                summary: "Readiness probe: whether a load balancer should send requests to this node.",
+                responses: [.init(200, "The node is ready.", schema: "Status"), notReady], handler: ready),
             Route(
                 method: .get, path: "/api/v1/health", access: .open, isProbe: true, operation: "health",
-                summary: "Every component's state, for a person to read.",
-                responses: [.init(200, "The state.", schema: "Health")], handler: health),
+                summary: "Get the health of each component.",
+                responses: [.init(200, "The health report.", schema: "Health")], handler: health),
             Route(
                 method: .get, path: "/", access: .open, operation: "front_page",
-                summary: "A small page for a person with a browser.", responses: [.init(200, "The page.")],
+                summary: "Get the HTML status page.", responses: [.init(200, "The page.")],
                 handler: frontPage),
         ]
     }
@@ -44,39 +44,44 @@ extension Handlers {
         return [
             Route(
                 method: .post, path: "/api/v1/tasks", access: .needs(.createTasks), operation: "create_task",
-                summary: "Accepts a task once a quorum has it on disk.", headers: ["Idempotency-Key", "Prefer"],
+                summary: "Create a task. It is accepted once a quorum has written it to disk.",
+                headers: ["Idempotency-Key", "Prefer"],
                 body: .json(schema: "NewTask", isOptional: false), responses: [task(201, "Accepted.")],
                 handler: submitTask),
             Route(
                 method: .get, path: "/api/v1/tasks", access: .needs(.readTasks), operation: "list_tasks",
-                summary: "Tasks, newest first.", query: Self.listParameters, headers: ["X-Amas-Index"],
-                responses: [.init(200, "A page.", schema: "TaskList")], handler: listTasks),
+                summary: "List tasks, newest first.", query: Self.listParameters, headers: ["X-Amas-Index"],
+                responses: [.init(200, "One page of results.", schema: "TaskList")], handler: listTasks),
             Route(
                 method: .get, path: "/api/v1/tasks/{task_id}", access: .needs(.readTasks), operation: "read_task",
-                summary: "A task with its full result.", query: [.consistency],
+                summary: "Get a task with its full result.", query: [.consistency],
                 headers: ["X-Amas-Index", "Prefer", "If-None-Match"],
                 responses: [task(200, "The task.")], handler: readTask),
             Route(
                 method: .get, path: "/api/v1/tasks/{task_id}/progress", access: .needs(.readTasks),
-                operation: "read_progress", summary: "How far a task has come.", query: [.consistency],
+                operation: "read_progress", summary: "Get a task's progress.", query: [.consistency],
                 headers: ["X-Amas-Index"], responses: [.init(200, "The progress.", schema: "Progress")],
                 handler: readProgress),
             Route(
                 method: .post, path: "/api/v1/tasks/{task_id}/execute", access: .needsForTask(.executeTasks),
                 operation: "execute_task",
-                summary: "Runs a held task, or a finished one again, also one that only PostgreSQL has.",
+                summary: "Start a held task, or rerun a finished one, including one that is only in PostgreSQL.",
                 headers: ["Idempotency-Key"], body: .json(schema: "Nothing", isOptional: true),
                 responses: [
-                    task(202, "It will run."),
-                    .init(409, "It runs, or not all that it needs was kept.", schema: "Problem"),
+                    task(202, "The task will run."),
+                    .init(
+                        409,
+                        """
+                        The task is running, or the data needed to rerun it was not retained.
+                        """, schema: "Problem"),
                 ], handler: executeTask),
             Route(
                 method: .post, path: "/api/v1/tasks/{task_id}/cancel", access: .needsForTask(.cancelTasks),
-                operation: "cancel_task", summary: "Cancels a task; a result that commits first wins.",
+                operation: "cancel_task", summary: "Cancel a task. A result that commits first takes precedence.",
                 headers: ["Idempotency-Key"], body: .json(schema: "Cancellation", isOptional: true),
                 responses: [
-                    task(202, "It is being cancelled, or was cancelled."),
-                    .init(409, "It has ended otherwise.", schema: "Problem"),
+                    task(202, "The task is being cancelled, or was cancelled."),
+                    .init(409, "The task has already finished with another status.", schema: "Problem"),
                 ], handler: cancelTask),
         ]
     }
@@ -90,18 +95,21 @@ extension Handlers {
                 operation: operation, summary: summary, headers: ["Idempotency-Key"],
                 body: .json(schema: "Decision", isOptional: true),
                 responses: [
-                    .init(202, "It is decided.", schema: "Task"),
-                    .init(409, "Nothing waits for a decision.", schema: "Problem"),
+                    .init(202, "The decision is recorded.", schema: "Task"),
+                    .init(409, "No step is awaiting approval.", schema: "Problem"),
                 ], handler: handler)
         }
         return [
-            taskEvents, decision("approve", "approve_step", "Lets a step begin that waits for a person.", approveStep),
-            decision("reject", "reject_step", "A step that waits for a person fails instead.", rejectStep),
+            taskEvents,
+            decision(
+                "approve", "approve_step", "Approve a step that is awaiting approval, so that it can start.",
+                approveStep),
+            decision("reject", "reject_step", "Reject a step that is awaiting approval, so that it fails.", rejectStep),
             Route(
                 method: .get, path: "\(task)/executions", access: .needs(.readTasks), operation: "list_executions",
-                summary: "Every attempt at every step: where it ran, what it used, whom it asked.",
+                summary: "List all step attempts of a task, with node, usage and provider calls.",
                 query: PageRequest.parameters + [.consistency], headers: ["X-Amas-Index"],
-                responses: [.init(200, "A page.", schema: "ExecutionList")], handler: listExecutions),
+                responses: [.init(200, "One page of results.", schema: "ExecutionList")], handler: listExecutions),
         ]
     }
 
@@ -109,8 +117,8 @@ extension Handlers {
         let metrics = { (path: String, operation: String) in
             Route(
                 method: .get, path: path, access: .needs(.monitorSystem), isProbe: true, operation: operation,
-                summary: "Prometheus text or OpenMetrics, by the Accept header.",
-                responses: [.init(200, "The figures.")],
+                summary: "Get metrics as Prometheus text or OpenMetrics, selected by the Accept header.",
+                responses: [.init(200, "The metrics.")],
                 handler: readMetrics)
         }
         return [
@@ -118,22 +126,22 @@ extension Handlers {
             Route(
                 method: .get, path: "/api/v1/cluster", access: .needs(.readCluster), isProbe: true,
                 operation: "read_cluster",
-                summary: "Members, leader, indices and failure tolerance, as this node sees them.",
+                summary: "Get the members, leader, log indexes and failure tolerance, as seen by this node.",
                 responses: [.init(200, "The cluster.", schema: "Cluster")], handler: readCluster),
             Route(
                 method: .get, path: "/api/v1/cluster/settings", access: .needs(.readCluster),
-                operation: "read_settings", summary: "What all nodes go by.", query: [.consistency],
+                operation: "read_settings", summary: "Get the cluster-wide settings.", query: [.consistency],
                 headers: ["X-Amas-Index", "If-None-Match"],
                 responses: [.init(200, "The settings.", schema: "ClusterSettings")], handler: readSettings),
             Route(
                 method: .patch, path: "/api/v1/cluster/settings", access: .needs(.changeCluster),
                 operation: "change_settings",
-                summary: "Changes what the body has; null brings a default back. Holds on every node at once.",
+                summary: "Update the given settings on all nodes at once. Null restores a default.",
                 body: .json(schema: "ClusterSettingsChange", isOptional: false),
-                responses: [.init(200, "All of them.", schema: "ClusterSettings")], handler: changeSettings),
+                responses: [.init(200, "All settings.", schema: "ClusterSettings")], handler: changeSettings),
             Route(
                 method: .get, path: "/problems/{code}", access: .needs(.readContract), operation: "read_problem",
-                summary: "What a problem's type means.", headers: ["If-None-Match"],
+                summary: "Describe a problem type.", headers: ["If-None-Match"],
                 responses: [.init(200, "The problem.", schema: "ProblemKind")], handler: readProblem),
         ]
     }
@@ -146,32 +154,38 @@ extension Handlers {
                 summary: summary, headers: ["Prefer"],
                 body: .json(schema: schema, isOptional: !["NewMember", "Replacement"].contains(schema)),
                 responses: [
-                    .init(200, "It is done.", schema: "MemberChange"),
-                    .init(202, "It is under way: GET /api/v1/cluster tells how far.", schema: "MemberChange"),
-                    .init(409, "It cannot be done, and why.", schema: "Problem"),
+                    .init(200, "The change is complete.", schema: "MemberChange"),
+                    .init(
+                        202, "The change is in progress; GET /api/v1/cluster reports its state.", schema: "MemberChange"
+                    ),
+                    .init(409, "The change was rejected; the detail gives the reason.", schema: "Problem"),
                 ], handler: handler)
         }
         let member = "members/{member_id}"
-        var removal = route(member, "remove_member", "A member leaves the cluster.", "Nothing", removeMember)
+        var removal = route(member, "remove_member", "Remove a member from the cluster.", "Nothing", removeMember)
         removal.method = .delete
         removal.body = .none
         var transfer = route(
-            "transfer-leadership", "transfer_leadership", "Another voter leads.", "LeadershipTransfer",
+            "transfer-leadership", "transfer_leadership", "Transfer leadership to another voter.", "LeadershipTransfer",
             transferLeadership)
         transfer.responses[0].schema = "Cluster"
         return [
             route(
-                "members", "add_member", "A node joins; a voter votes once it has caught up.", "NewMember", addMember),
+                "members", "add_member",
+                "Add a member. A voter joins as a learner and is promoted once it has caught up.", "NewMember",
+                addMember),
             removal,
             route(
-                "\(member)/promote", "promote_member", "Waits until a joining member votes.", "Nothing", promoteMember
+                "\(member)/promote", "promote_member", "Wait until a joining member is promoted to voter.", "Nothing",
+                promoteMember
             ).repeatable,
             route(
                 "\(member)/replace", "replace_member",
-                "Another node takes the member's vote, or the member comes back with a new data folder.",
+                "Replace a voter with another node, or readmit it with a new data directory.",
                 "Replacement", replaceMember),
             route(
-                "\(member)/drain", "drain_member", "A member gets no new tasks, or gets them again.", "Drain",
+                "\(member)/drain", "drain_member", "Drain a member so that it gets no new tasks, or undo the drain.",
+                "Drain",
                 drainMember
             ).repeatable,
             transfer,
@@ -183,12 +197,15 @@ extension Handlers {
             Route(
                 method: .get, path: path, access: .needsOne(of: EventChannel.permissions),
                 operation: path == "/ws" ? "socket" : "socket_v1",
-                summary: "Events over a WebSocket: subscribe, resume by offset on any node.",
+                summary: "Subscribe to events over a WebSocket, and resume by offset on any node.",
                 query: [
-                    .init("ticket", "Of POST /api/v1/auth/ws-ticket, for those who can send no header.", Schemas.string)
+                    .init(
+                        "ticket", "Ticket from POST /api/v1/auth/ws-ticket, for clients that cannot set headers.",
+                        Schemas.string)
                 ],
                 responses: [
-                    .init(101, "The socket is open."), .init(426, "Not a WebSocket client.", schema: "Problem"),
+                    .init(101, "The WebSocket is open."),
+                    .init(426, "The request is not a WebSocket handshake.", schema: "Problem"),
                 ],
                 handler: explainSocket)
         }

@@ -128,7 +128,10 @@ enum Schemas {
             "task_type": taskType, "target": nullable(text(1...limits.targetBytes)),
             "parameters": [
                 "type": "object",
-                "description": "As the agents declare them. Where one takes a text, other JSON is taken as that text.",
+                "description":
+                    """
+                Parameters as declared by the agents. Where a string is expected, other JSON is passed as its text.
+                """,
             ],
             "priority": ["type": "integer", "minimum": 1, "maximum": 10, "default": 5],
             "agents": set(of: agentID, 1...limits.planSteps),
@@ -182,7 +185,9 @@ enum Schemas {
     private static let metadata = object([
         "node": nullable(string), "attempt": integer, "epoch": nullable(integer), "providers": strings,
         "tokens": object(["input": integer, "output": integer]), "cost_usd": number, "model_version": nullable(string),
-        "selection": ["type": "array", "items": string, "description": "Why these agents were chosen, if AMAS chose."],
+        "selection": [
+            "type": "array", "items": string, "description": "Why these agents were selected, if AMAS selected them.",
+        ],
     ])
 
     private static let execution = object([
@@ -198,7 +203,7 @@ enum Schemas {
     private static let taskList = object(
         [
             "tasks": list(of: reference("Task")), "total": integer, "next_cursor": nullable(string),
-            "partial": ["type": "boolean", "description": "PostgreSQL cannot be reached: only live tasks are listed."],
+            "partial": ["type": "boolean", "description": "PostgreSQL is unavailable: only live tasks are listed."],
         ], required: ["tasks", "total", "next_cursor", "partial"])
 
     private static let step = object([
@@ -209,7 +214,8 @@ enum Schemas {
                 "state": ["type": "string", "enum": ["awaited", "approved", "rejected"]], "subject": nullable(string),
                 "parameters": [
                     "type": ["object", "null"],
-                    "description": "The step's own, beside the task's; told while they are to be decided on.",
+                    "description":
+                        "The step's own parameters, in addition to the task's. Returned while approval is pending.",
                 ],
                 "decided_by": nullable(string), "reason": nullable(string), "asked_at": nullable(time),
                 "decided_at": nullable(time),
@@ -227,7 +233,7 @@ enum Schemas {
             "type": string, "title": string, "status": integer, "detail": string, "instance": string,
             "request_id": string, "errors": list(of: object(["field": string, "message": string])),
             "error": [
-                "type": "object", "description": "Under /v1 only, for clients of the OpenAI API.",
+                "type": "object", "description": "Only under /v1, for OpenAI API clients.",
                 "properties": ["message": string, "type": string, "code": string, "param": nullable(string)],
             ],
         ], required: ["type", "title", "status", "request_id"])
@@ -244,10 +250,12 @@ enum Schemas {
         "unready_reason": nullable(string), "has_quorum": boolean, "failure_tolerance": integer,
         "seen_by": [
             "type": "string",
-            "description": "Whose view of the members this is: the leader's, or, without one, this node's own.",
+            "description": "Source of this membership view: the leader, or this node if there is no leader.",
         ],
         "seen_seconds_ago": number, "members": list(of: member), "total": integer, "next_cursor": nullable(string),
-        "changing": ["type": "array", "items": integer, "description": "Members that are not yet as they shall be."],
+        "changing": [
+            "type": "array", "items": integer, "description": "Members that have not reached their target role.",
+        ],
         "waits_for": nullable(string), "alarms": list(of: object(["alarm": string, "member": string])),
         "indices": ["type": "object"], "state_hash": string, "tasks": ["type": "object"],
     ])
@@ -268,7 +276,8 @@ enum Schemas {
                 [
                     "incarnation": [
                         "type": "string", "pattern": "^[0-9a-fA-F]{1,16}$",
-                        "description": "Of the same member's new data folder, as `amas init` prints it.",
+                        "description":
+                            "Incarnation of the same member's new data directory, as printed by `amas init`.",
                     ]
                 ], required: ["incarnation"], isClosed: true),
         ]
@@ -276,11 +285,13 @@ enum Schemas {
 
     private static let memberChange = object([
         "member_ids": list(of: integer), "done": boolean, "waits_for": nullable(string),
-        "voters": ["type": "integer", "description": "How many vote once the change is done."],
+        "voters": ["type": "integer", "description": "Number of voters after the change."],
         "tolerance_before": [
-            "type": "integer", "description": "How many voters may fail now, beside those that are down.",
+            "type": "integer", "description": "Number of additional voter failures that the cluster tolerates now.",
         ],
-        "tolerance": ["type": "integer", "description": "How many voters may fail once the change is done."],
+        "tolerance": [
+            "type": "integer", "description": "Number of voter failures that the cluster tolerates after the change.",
+        ],
     ])
 
     private static let member = object([
@@ -290,10 +301,11 @@ enum Schemas {
         "status": ["type": "string", "enum": .array(MemberStatus.Condition.allCases.map { .string("\($0)") })],
         "reachable": boolean,
         "waits_for": [
-            "type": ["string", "null"], "description": "What it still lacks to take part as it shall.",
+            "type": ["string", "null"], "description": "What prevents the member from reaching its target role.",
         ],
         "availability": [
-            "type": ["string", "null"], "description": "Whether it is given tasks, as the replicated state says.",
+            "type": ["string", "null"],
+            "description": "Whether the member is assigned tasks, according to the replicated state.",
         ],
         "peer_address": nullable(string), "http_address": nullable(string), "version": nullable(string),
         "machine_version_max": nullable(integer), "boot_id": nullable(integer), "slots": nullable(integer),

@@ -25,8 +25,8 @@ extension Handlers {
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }
         switch try await propose(.stepDecided(command), call) {
         case .accepted(let accepted): return try await triggered(accepted)
-        case .rejected(.unknownStep): throw .invalid("step", "the task has no step of this id")
-        case .rejected(.wrongState): throw Problem(.wrongState, "the step does not wait for a decision")
+        case .rejected(.unknownStep): throw .invalid("step", "the task has no step with this ID")
+        case .rejected(.wrongState): throw Problem(.wrongState, "the step is not awaiting approval")
         case .rejected(let rejection): throw refusal(rejection)
         }
     }
@@ -37,9 +37,10 @@ extension Handlers {
         let state = try await newest()
         guard let view = state.task(key) else { throw refusal(.unknownTask) }
         let waiting = view.record.approvals.filter { $0.code == .awaited }.map { view.spec.steps[Int($0.step)].id }
-        guard let first = waiting.first else { throw Problem(.wrongState, "no step of the task waits for a decision") }
+        guard let first = waiting.first else { throw Problem(.wrongState, "no step of the task is awaiting approval") }
         guard waiting.count == 1 else {
-            throw .invalid("step", "must be named: \(waiting.joined(separator: ", ")) wait for a decision")
+            throw .invalid(
+                "step", "is required because several steps are awaiting approval: \(waiting.joined(separator: ", "))")
         }
         return first
     }

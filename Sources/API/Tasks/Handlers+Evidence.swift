@@ -30,14 +30,14 @@ extension Handlers {
                 found = try await store.evidence(
                     on: ids, tenant: call.caller.tenant, archiveOf: command.subjectID, of: identity)
             } catch {
-                logger.debug("the task store did not answer", metadata: ["error": "\(error)"])
+                logger.debug("task store query failed", metadata: ["error": "\(error)"])
                 throw Problem(error)
             }
             // Nothing that was needed is there, and what the log said of the rest stands.
             if found.isEmpty, rejection != .stale { throw refusal(rejection) }
             command.take(found, about: ids)
         }
-        throw Problem(.storeUnavailable, "PostgreSQL has not caught up with what has left the live state")
+        throw Problem(.storeUnavailable, "PostgreSQL has not caught up with the tasks evicted from the live state")
     }
 
     /// While a node of the cluster does not know evidence, a task that has left can only be read.
@@ -48,6 +48,6 @@ extension Handlers {
         guard let key = id.flatMap({ TaskKey(tenant: call.caller.tenant, id: $0) }),
             try await stored(key).get() != nil
         else { return refusal(rejection) }
-        return Problem(.archived, "\(key.id) can be used again when every node of the cluster has been upgraded")
+        return Problem(.archived, "task \(key.id) can be used again once all nodes have been upgraded")
     }
 }

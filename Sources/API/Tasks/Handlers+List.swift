@@ -14,13 +14,13 @@ extension Handlers {
             "status", "The task's status.",
             ["type": "string", "enum": .array(TaskStatus.allCases.map { .string($0.name) })]),
         .init("task_type", "The task's type.", ["type": "string"]),
-        .init("created_by", "Who created it.", ["type": "string"]),
-        .init("agent", "An agent of its plan.", ["type": "string"]),
-        .init("priority", "Its priority.", ["type": "integer", "minimum": 1, "maximum": 10]),
+        .init("created_by", "User who created the task.", ["type": "string"]),
+        .init("agent", "An agent in the task's plan.", ["type": "string"]),
+        .init("priority", "The task's priority.", ["type": "integer", "minimum": 1, "maximum": 10]),
         .init("created_after", "Created at this time or later.", ["type": "string", "format": "date-time"]),
         .init("created_before", "Created before this time.", ["type": "string", "format": "date-time"]),
         .init("q", "Words in title or description.", ["type": "string"]),
-        .init("sort", "The only order there is.", ["type": "string", "enum": ["-created_at"]]),
+        .init("sort", "Sort order. Only one is supported.", ["type": "string", "enum": ["-created_at"]]),
     ]
 
     /// `GET /api/v1/tasks`: PostgreSQL merged with the live state, or the live state alone with `partial`.
@@ -93,7 +93,7 @@ extension Handlers {
             return (TaskListing(try await store.list(query, over: state)), false)
         } catch {
             guard error.meansPartial else { throw Problem(error) }
-            logger.debug("the task list is partial", metadata: ["error": "\(error)"])
+            logger.debug("returning a partial task list", metadata: ["error": "\(error)"])
             return (try await livePage(query, state), true)
         }
     }
@@ -106,9 +106,11 @@ extension QueryParameter {
 
     static let consistency = QueryParameter(
         "consistency",
-        "How fresh. `strong`: all that was acknowledged before. `session`: at least `X-Amas-Index`; without it what "
-            + "this node has, but the end of a task as the cluster has it now. `stale`: what this node has, also "
-            + "without a quorum.",
+        """
+        Read consistency. `strong`: includes all acknowledged writes. `session`: at least as recent as `X-Amas-Index`; \
+        without that header, this node's state, except that a task's completion is confirmed with the cluster. \
+        `stale`: this node's state, even without a quorum.
+        """,
         ["type": "string", "enum": ["strong", "session", "stale"], "default": "session"])
 }
 
@@ -144,9 +146,9 @@ extension TaskListQuery {
             Int(digits: text).flatMap { offsets.contains($0) ? $0 : nil }
         }
         if let offset { start = .offset(offset) }
-        if let cursor = reader.read("cursor", "is not one that this API gave", { TaskListCursor(text: $0) }) {
+        if let cursor = reader.read("cursor", "is not a cursor returned by this API", { TaskListCursor(text: $0) }) {
             if call.query["offset"] != nil {
-                reader.problems.append(FieldProblem("cursor", "give either cursor or offset"))
+                reader.problems.append(FieldProblem("cursor", "use either cursor or offset, not both"))
             }
             start = .after(cursor)
         }

@@ -21,7 +21,7 @@ extension Handlers {
         if call.caller.reachesAllTasks { return }
         let creator = try await creator(of: try key(call))
         guard call.caller.may(permission, toTaskOf: creator) else {
-            throw Problem(.forbidden, "the task is somebody else's")
+            throw Problem(.forbidden, "the task belongs to another user")
         }
     }
 

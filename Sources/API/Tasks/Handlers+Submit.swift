@@ -37,7 +37,7 @@ extension Handlers {
     /// A task's agents are given what those before it have found.
     private func requireReading(of tasks: [String], _ call: Call) async throws(Problem) {
         guard tasks.isEmpty || call.caller.may(.readTasks) else {
-            throw Problem(.forbidden, "depends_on: \(Permission.readTasks.rawValue) is needed")
+            throw Problem(.forbidden, "depends_on: permission \(Permission.readTasks.rawValue) is required")
         }
         guard let policy else { return }
         for task in tasks {
@@ -55,7 +55,7 @@ extension Handlers {
                 [.readTasks], leftTo: call.caller, on: task, of: owner,
                 in: .init(address: call.origin.address, method: "GET", path: "/api/v1/tasks/\(task)"))
             if left.isEmpty {
-                throw Problem(.forbidden, "depends_on: the cluster's policy does not allow to read \(task)")
+                throw Problem(.forbidden, "depends_on: the cluster's policy denies reading \(task)")
             }
         }
     }

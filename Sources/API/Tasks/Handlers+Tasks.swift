@@ -31,7 +31,7 @@ extension Handlers {
     private func staleDocument(_ key: TaskKey, _ state: ClusterState) async throws(Problem) -> StoredTask {
         if let document = try await live(key, state) { return document }
         if let stored = try await stored(key).get() { return stored }
-        throw Problem(.notFound, "this node knows no task with this id; a strong read would be sure")
+        throw Problem(.notFound, "task not found on this node; use consistency=strong to be certain")
     }
 
     /// `POST /api/v1/tasks/{task_id}/execute`
@@ -69,7 +69,9 @@ extension Handlers {
         case .rejected(let rejection): throw refusal(rejection)
         }
         // As for one that is live: who wants it cancelled has what he wants.
-        guard ended == .cancelled else { throw Problem(.wrongState, "the task has ended: it is \(ended.name)") }
+        guard ended == .cancelled else {
+            throw Problem(.wrongState, "the task has already finished: it is \(ended.name)")
+        }
         return try await triggered(Accepted(key: key, revision: .zero, isReplayed: false))
     }
 
@@ -85,7 +87,8 @@ extension Handlers {
 
     func object(_ text: [UInt8], fields: [String]) throws(Problem) -> JSONNode {
         let (node, members) = try JSONNode.body(text, limits)
-        let known = fields.isEmpty ? "none is known" : "known are \(fields.joined(separator: ", "))"
+        let known =
+            fields.isEmpty ? "this request accepts no fields" : "valid fields: \(fields.joined(separator: ", "))"
         let unknown = members.filter { !fields.contains($0.name) }
         guard unknown.isEmpty else {
             throw Problem(.invalid, fields: unknown.map { FieldProblem($0.name, "unknown; \(known)") })

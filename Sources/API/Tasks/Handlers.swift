@@ -55,7 +55,7 @@ struct Handlers: Sendable {
         return key
     }
 
-    var notFound: Problem { Problem(.notFound, "there is no task with this id") }
+    var notFound: Problem { Problem(.notFound, "task not found") }
 
     /// The state, as fresh as the caller wants it.
     func state(for call: Call) async throws(Problem) -> ClusterState {
@@ -68,7 +68,7 @@ struct Handlers: Sendable {
         }
         // The read has asked the leader for all that any client can have seen; older than this it cannot be.
         if case .session(let seen) = consistency, seen > state.revision {
-            throw .badRequest("X-Amas-Index", "is ahead of this cluster, which never gave it")
+            throw .badRequest("X-Amas-Index", "is ahead of this cluster's log; it was not issued by this cluster")
         }
         return state
     }
@@ -119,7 +119,7 @@ struct Handlers: Sendable {
         do throws(StorageError) {
             return .success(try await store.task(key, of: identity))
         } catch {
-            logger.debug("the task store did not answer", metadata: ["error": "\(error)"])
+            logger.debug("task store query failed", metadata: ["error": "\(error)"])
             return .failure(Problem(error))
         }
     }

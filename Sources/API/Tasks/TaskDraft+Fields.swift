@@ -20,7 +20,7 @@ extension TaskDraft {
         case "deadline_seconds": deadline(value)
         case "max_attempts": attempts(value)
         case "budget_usd": budget(value)
-        default: refuse(field, "unknown; known are \(Self.fields.joined(separator: ", "))")
+        default: refuse(field, "unknown field; valid fields: \(Self.fields.joined(separator: ", "))")
         }
     }
 
@@ -40,7 +40,7 @@ extension TaskDraft {
             return nil
         }
         guard elements.count <= limit else {
-            refuse(field, "may have \(limit) elements")
+            refuse(field, "must have at most \(limit) elements")
             return nil
         }
         let texts = elements.compactMap(\.stringValue)
@@ -49,7 +49,7 @@ extension TaskDraft {
             return nil
         }
         guard Set(texts).count == texts.count else {
-            refuse(field, "has an element twice")
+            refuse(field, "has a duplicate element")
             return nil
         }
         return texts
@@ -100,7 +100,7 @@ extension TaskDraft {
     private mutating func taskType(_ value: JSONNode) {
         guard let text = string("task_type", value) else { return }
         guard (1...limits.taskTypeBytes).contains(text.utf8.count) else {
-            return refuse("task_type", "must have 1 to \(limits.taskTypeBytes) bytes")
+            return refuse("task_type", "must be 1 to \(limits.taskTypeBytes) bytes long")
         }
         spec.taskType = text
     }
@@ -109,7 +109,7 @@ extension TaskDraft {
         if case .null = value.value { return }
         guard let text = string("target", value) else { return }
         guard (1...limits.targetBytes).contains(text.utf8.count) else {
-            return refuse("target", "must have 1 to \(limits.targetBytes) bytes")
+            return refuse("target", "must be 1 to \(limits.targetBytes) bytes long")
         }
         spec.target = text
     }
@@ -120,7 +120,7 @@ extension TaskDraft {
 
     private mutating func agentList(_ value: JSONNode) {
         guard let ids = strings("agents", value, limit: limits.planSteps) else { return }
-        guard !ids.isEmpty else { return refuse("agents", "must name at least one agent, or be left away") }
+        guard !ids.isEmpty else { return refuse("agents", "must name at least one agent, or be omitted") }
         agents = ids.map { AgentID(rawValue: $0) }
     }
 
@@ -136,7 +136,7 @@ extension TaskDraft {
     private mutating func dependencies(_ value: JSONNode) {
         guard let ids = strings("depends_on", value, limit: limits.dependencies) else { return }
         guard ids.allSatisfy({ TaskKey(tenant: "t", id: $0) != nil }) else {
-            return refuse("depends_on", "must hold task ids")
+            return refuse("depends_on", "must contain task IDs")
         }
         spec.dependsOn = ids
     }

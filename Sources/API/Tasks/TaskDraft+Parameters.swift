@@ -23,7 +23,7 @@ extension TaskDraft {
         let bytes = texts.allSatisfy { $0 == nil } ? source(of: value) : object(members, texts)[...]
         guard bytes.count <= limits.parametersBytes else {
             isTooLarge = true
-            refuse(field, "has \(bytes.count) bytes; the limit is \(limits.parametersBytes) bytes")
+            refuse(field, "is \(bytes.count) bytes; the limit is \(limits.parametersBytes) bytes")
             return nil
         }
         let values = zip(members, texts).map { member, text in

@@ -15,17 +15,18 @@ extension TaskDraft {
     /// The steps: those of the plan, one for each agent named, or whom the selector chooses.
     mutating func choosePlan(_ known: KnownAgents, _ selector: any AgentSelector, _ workspace: Workspace) {
         if known.agents(for: TaskType(rawValue: spec.taskType)).isEmpty && !spec.taskType.isEmpty {
-            refuse("task_type", "no agent takes it; known are \(known.taskTypes.joined(separator: ", "))")
+            refuse(
+                "task_type", "no agent handles this task type; valid types: \(known.taskTypes.joined(separator: ", "))")
         }
         if let plan {
-            if agents != nil { refuse("agents", "the plan names the agents already") }
-            if spec.strategyCode != .auto { refuse("strategy", "the plan says already what waits for what") }
+            if agents != nil { refuse("agents", "cannot be combined with plan") }
+            if spec.strategyCode != .auto { refuse("strategy", "cannot be combined with plan") }
             spec.strategyCode = .plan
             return readPlan(plan, known)
         }
         let chosen = agents ?? select(known, selector, workspace)
         for (position, id) in chosen.enumerated() where known.agent(id) == nil {
-            refuse("agents[\(position)]", "there is no agent \(id)")
+            refuse("agents[\(position)]", "unknown agent \(id)")
         }
         spec.steps = chosen.enumerated().map { position, id in
             .with {
@@ -57,7 +58,9 @@ extension TaskDraft {
         guard case .object(let members) = plan.value else {
             return refuse("plan", "must be an object, not \(plan.typeName)")
         }
-        for member in members where member.name != "steps" { refuse("plan.\(member.name)", "unknown; known is steps") }
+        for member in members where member.name != "steps" {
+            refuse("plan.\(member.name)", "unknown field; valid fields: steps")
+        }
         guard case .array(let elements)? = plan["steps"]?.value else {
             return refuse("plan.steps", "must be an array of steps")
         }
@@ -69,7 +72,7 @@ extension TaskDraft {
             var draft = Draft(field: "plan.steps[\(position)]")
             readStep(element, into: &draft, known)
             if drafts.contains(where: { $0.step.id == draft.step.id }) {
-                refuse("\(draft.field).id", "another step has this id")
+                refuse("\(draft.field).id", "duplicate step ID")
             }
             drafts.append(draft)
         }
@@ -96,13 +99,13 @@ extension TaskDraft {
                     continue
                 }
                 draft.step.requiresApproval = flag
-            default: refuse(field, "unknown; known are id, agent, needs, parameters, requires_approval")
+            default: refuse(field, "unknown field; valid fields: id, agent, needs, parameters, requires_approval")
             }
         }
         let identifier = 1...64
-        if !identifier.contains(draft.step.id.utf8.count) { refuse("\(draft.field).id", "must have 1 to 64 bytes") }
+        if !identifier.contains(draft.step.id.utf8.count) { refuse("\(draft.field).id", "must be 1 to 64 bytes long") }
         if known.agent(AgentID(rawValue: draft.step.agent)) == nil {
-            refuse("\(draft.field).agent", "there is no agent \"\(draft.step.agent)\"")
+            refuse("\(draft.field).agent", "unknown agent \"\(draft.step.agent)\"")
         }
     }
 
@@ -111,7 +114,7 @@ extension TaskDraft {
         var waiting = drafts
         for draft in drafts {
             for need in draft.needs where !drafts.contains(where: { $0.step.id == need }) {
-                refuse("\(draft.field).needs", "there is no step \"\(need)\"")
+                refuse("\(draft.field).needs", "unknown step \"\(need)\"")
             }
         }
         guard problems.isEmpty else { return }
@@ -125,7 +128,7 @@ extension TaskDraft {
         }
         guard waiting.isEmpty else {
             let names = waiting.map(\.step.id).joined(separator: ", ")
-            return refuse("plan.steps", "the needs of \(names) form a cycle")
+            return refuse("plan.steps", "the dependencies (needs) of \(names) form a cycle")
         }
         spec.steps = steps
     }

@@ -45,8 +45,8 @@ struct TaskDraft {
     }
 
     private var summary: String? {
-        if areMoreProblems { return "more than \(limits.problems) fields are wrong, see errors for the first" }
-        return problems.count == 1 ? nil : "\(problems.count) fields are wrong, see errors"
+        if areMoreProblems { return "more than \(limits.problems) fields are invalid; errors lists the first ones" }
+        return problems.count == 1 ? nil : "\(problems.count) fields are invalid; see errors"
     }
 
     mutating func refuse(_ field: String, _ message: String) {

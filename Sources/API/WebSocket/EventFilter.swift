@@ -22,20 +22,21 @@ struct EventFilter: Equatable, Sendable {
             case "events": events = Set(try member.value.texts(field))
             case "task_types": taskTypes = Set(try member.value.texts(field))
             case "created_by": createdBy = try member.value.text(field)
-            default: throw .badRequest(field, "is unknown; known are events, task_types and created_by")
+            default: throw .badRequest(field, "is unknown; valid fields: events, task_types and created_by")
             }
         }
         if let unknown = events.first(where: { !Self.eventNames.contains($0) }) {
-            throw .badRequest("filter.events", "\(unknown) is none")
+            throw .badRequest("filter.events", "contains unknown event \(unknown)")
         }
         guard taskTypes.count <= limits.filterTaskTypes,
             taskTypes.allSatisfy({ $0.utf8.count <= limits.taskTypeBytes })
         else {
             throw .badRequest(
-                "filter.task_types", "may be \(limits.filterTaskTypes) of \(limits.taskTypeBytes) bytes each")
+                "filter.task_types",
+                "must have at most \(limits.filterTaskTypes) entries of at most \(limits.taskTypeBytes) bytes each")
         }
         guard createdBy?.utf8.count ?? 0 <= limits.userNameBytes else {
-            throw .badRequest("filter.created_by", "may have \(limits.userNameBytes) bytes")
+            throw .badRequest("filter.created_by", "must be at most \(limits.userNameBytes) bytes long")
         }
     }
 

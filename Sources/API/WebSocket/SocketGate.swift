@@ -80,7 +80,7 @@ final class SocketGate: Sendable {
                 principal.permissions.isSubset(of: newer.permissions)
             else {
                 noteRefusal("socket.refresh", on: "", by: newer, from: origin)
-                return .failure(Problem(.forbidden, "the token is another user's, or allows less"))
+                return .failure(Problem(.forbidden, "the token belongs to another user or has fewer permissions"))
             }
             // What the policy has taken from the first credential the second does not give back.
             var renewed = newer
@@ -184,12 +184,15 @@ final class SocketGate: Sendable {
         var problem: Problem
         switch refusal {
         case .tooFast:
-            problem = Problem(.overloaded, "more clients come than this node can greet at once")
+            problem = Problem(.overloaded, "too many concurrent WebSocket handshakes on this node")
             // Who is turned away together must not come back together.
             problem.retryAfterSeconds = .random(in: 1...limits.returnSeconds)
-        case .nodeFull: problem = Problem(.overloaded, "\(limits.sockets) clients listen to this node already")
+        case .nodeFull:
+            problem = Problem(.overloaded, "this node has reached its limit of \(limits.sockets) listening clients")
         case .callerFull:
-            problem = Problem(.rateLimited, "\(limits.socketsPerUser) clients of yours listen to this node already")
+            problem = Problem(
+                .rateLimited,
+                "you have reached the limit of \(limits.socketsPerUser) listening clients per user on this node")
             problem.retryAfterSeconds = UInt64(limits.heartbeatSeconds)
         }
         return problem
@@ -205,7 +208,7 @@ final class SocketGate: Sendable {
             return problem
         }
         switch judge(head, origin) {
-        case .success: return Problem(.badRequest, "a handshake has no body, and comes when no other request is open")
+        case .success: return Problem(.badRequest, "a WebSocket handshake must have no body and must not be pipelined")
         case .failure(let problem): return problem
         }
     }
@@ -225,7 +228,7 @@ final class SocketGate: Sendable {
             return .failure(Problem(.forbidden))
         }
         guard origins.mayConnect(origin: head.headerFields[.origin], host: head.authority) else {
-            return .failure(Problem(.forbidden, "this origin may not connect"))
+            return .failure(Problem(.forbidden, "this origin is not allowed"))
         }
         // What is replayed is no news, and no offset can be judged before it has been.
         guard cluster.hasRecovered else { return .failure(Problem(.notReady, "the log is being replayed")) }

@@ -70,7 +70,7 @@ extension SocketHandler {
                 socket.openQuestions -= 1
                 guard socket.context != nil else { return }
                 guard isAnswered else {
-                    return socket.close(WebSocketSession.CloseCode.tryAgainLater, "the policy cannot be asked")
+                    return socket.close(WebSocketSession.CloseCode.tryAgainLater, "the policy agent is unavailable")
                 }
                 next(socket)
                 socket.flush()

@@ -18,7 +18,7 @@ extension SocketHandler {
         guard !isHidden(channel, in: state) else {
             // It may have had the channel until now.
             leave(channel)
-            return refuse(channel, "the cluster's policy does not allow it", id)
+            return refuse(channel, "denied by the cluster's policy", id)
         }
         let epoch = StreamEpoch.name(of: state)
         let end = EventOffset.end(of: state.index)

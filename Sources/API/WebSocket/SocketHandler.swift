@@ -114,7 +114,7 @@ final class SocketHandler: ChannelInboundHandler {
     func errorCaught(context: ChannelHandlerContext, error: any Error) {
         switch error {
         case NIOWebSocketError.invalidFrameLength, NIOWebSocketFrameAggregator.Error.accumulatedFrameSizeIsTooLarge:
-            close(1009, "a message may have \(limits.socketMessageBytes) bytes")
+            close(1009, "message exceeds the limit of \(limits.socketMessageBytes) bytes")
         case NIOWebSocketFrameAggregator.Error.tooManyFragments: close(1009, "too many fragments")
         case is NIOWebSocketError, is NIOWebSocketFrameAggregator.Error: close(1002, "protocol error")
         case let violation as FrameRules.Violation: close(1002, violation.rawValue)
@@ -129,7 +129,8 @@ final class SocketHandler: ChannelInboundHandler {
             case .subscribe(let channel, let since, let filter, let id):
                 subscribe(channel, since: since, filter: filter, id: id)
             case .unsubscribe(let channel, let id): unsubscribe(channel, id: id)
-            case .refuse(let channel, let id): refuse(channel, "\(channel.permission.rawValue) is needed", id)
+            case .refuse(let channel, let id):
+                refuse(channel, "permission \(channel.permission.rawValue) is required", id)
             case .renew(let token, let id): renew(with: token, id)
             case .ping: write(WebSocketFrame(fin: true, opcode: .ping, data: ByteBuffer()))
             case .close(let code, let reason): close(code, reason)
@@ -160,7 +161,7 @@ final class SocketHandler: ChannelInboundHandler {
         guard closing == .open else { return }
         let expiry = CredentialExpiry(of: principal, at: now, limits: limits)
         guard expiry != .over, gate.upholds(principal) else {
-            let reason = expiry == .over ? "the credential has expired" : "the credential is no longer good"
+            let reason = expiry == .over ? "the credential has expired" : "the credential is no longer valid"
             return close(WebSocketSession.CloseCode.unauthenticated, reason)
         }
         guard case .near(let end) = expiry, !isToldOfExpiry else { return }

@@ -92,7 +92,7 @@ struct WebSocketSession: Sendable {
         case "ping": return [.send(Self.text("pong", id: id))]
         case "refresh":
             guard let token = message["token"]?.stringValue else {
-                return [.send(Self.error("bad_message", "token must be an access token or a key", id: id))]
+                return [.send(Self.error("bad_message", "token must be an access token or an API key", id: id))]
             }
             return [.renew(token: token, id: id)]
         case "subscribe", "unsubscribe":
@@ -103,7 +103,7 @@ struct WebSocketSession: Sendable {
             return change(channel, isWanted: type == "subscribe", message, id)
         case "subscribe_task", "unsubscribe_task":
             guard let channel = message["task_id"]?.stringValue.flatMap({ EventChannel("task:\($0)") }) else {
-                return [.send(Self.error("unknown_channel", "task_id must be a task's id", id: id))]
+                return [.send(Self.error("unknown_channel", "task_id must be a task ID", id: id))]
             }
             return change(channel, isWanted: type == "subscribe_task", message, id)
         default:
@@ -120,7 +120,7 @@ struct WebSocketSession: Sendable {
         }
         guard permissions.contains(channel.permission) else { return [.refuse(channel, id: id)] }
         guard channels.contains(channel) || channels.count < limits.subscriptionsPerSocket else {
-            let limit = "a socket may have \(limits.subscriptionsPerSocket) subscriptions"
+            let limit = "a WebSocket can have at most \(limits.subscriptionsPerSocket) subscriptions"
             return [.send(Self.error("too_many", limit, id: id))]
         }
         do throws(BadField) {
@@ -147,7 +147,7 @@ struct WebSocketSession: Sendable {
             let offset = EventOffset(text)
         else {
             throw BadField(
-                code: "bad_since", message: "since must be {\"epoch\": …, \"offset\": …} as an event gave them")
+                code: "bad_since", message: "since must be {\"epoch\": …, \"offset\": …} with the values from an event")
         }
         return ResumePoint(epoch: epoch, offset: offset)
     }
@@ -155,13 +155,14 @@ struct WebSocketSession: Sendable {
     private func filter(_ node: JSONNode?, of channel: EventChannel) throws(BadField) -> EventFilter? {
         guard let node, !node.isNull else { return nil }
         guard channel.permission == .readTasks else {
-            throw BadField(code: "bad_filter", message: "\(channel.name) has no filter: it is not about tasks")
+            throw BadField(
+                code: "bad_filter", message: "\(channel.name) does not support filters: it has no task events")
         }
         do throws(Problem) {
             return try EventFilter(node, limits: limits)
         } catch {
             let field = error.fields.first
-            throw BadField(code: "bad_filter", message: "\(field?.field ?? "filter") \(field?.message ?? "is wrong")")
+            throw BadField(code: "bad_filter", message: "\(field?.field ?? "filter") \(field?.message ?? "is invalid")")
         }
     }
 
@@ -170,10 +171,10 @@ struct WebSocketSession: Sendable {
     /// Every `heartbeatSeconds`. The ping makes even a client that only listens say something.
     mutating func heartbeat(time: String) -> [Action] {
         guard silentHeartbeats < limits.silentHeartbeats else {
-            return [.close(code: CloseCode.stale, reason: "no answer to pings")]
+            return [.close(code: CloseCode.stale, reason: "ping timeout")]
         }
         guard !channels.isEmpty || idleHeartbeats < limits.idleHeartbeats else {
-            return [.close(code: CloseCode.stale, reason: "nothing is subscribed to")]
+            return [.close(code: CloseCode.stale, reason: "no subscriptions")]
         }
         silentHeartbeats += 1
         idleHeartbeats = channels.isEmpty ? idleHeartbeats + 1 : 0

@@ -160,7 +160,7 @@ final class WebSocketUpgrade: ChannelDuplexHandler, RemovableChannelHandler {
         do {
             try replaceHandlers(context, socket)
         } catch {
-            hub.logger.error("a connection could not become a WebSocket", metadata: ["error": "\(error)"])
+            hub.logger.error("WebSocket upgrade failed", metadata: ["error": "\(error)"])
             // Once in the pipeline the socket says itself when it is gone.
             if socket.context == nil { hub.closed() }
             context.close(promise: nil)
