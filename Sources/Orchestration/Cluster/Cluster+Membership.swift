@@ -47,7 +47,7 @@ extension Cluster {
                 reconciliation.note(refusal: nil)
             } catch {
                 guard reconciliation.note(refusal: error) else { return }
-                logger.notice("a change of the members waits", metadata: ["change": "\(change)", "reason": "\(error)"])
+                logger.notice("membership change is waiting", metadata: ["change": "\(change)", "reason": "\(error)"])
             }
         }
     }
@@ -100,7 +100,7 @@ extension Cluster {
         let busy = state.leavingMembers.filter(state.shallLeave)
         if !busy.isEmpty {
             let names = busy.map { name(of: $0) }.joined(separator: ", ")
-            return "the tasks and clients that \(names) still has"
+            return "the remaining tasks and clients of \(names)"
         }
         return status?.isLeader == true ? reconciliation.refusal.map { "\($0)" } : nil
     }

@@ -55,7 +55,7 @@ extension Cluster {
                 try Self.encode(
                     command, session: nil, sequence: 0, floor: 0, tenant: Self.defaultTenant, trace: .none))
         } catch {
-            logger.error("a command could not be encoded", metadata: ["error": "\(error)"])
+            logger.error("cannot encode a command", metadata: ["error": "\(error)"])
         }
     }
 

@@ -49,7 +49,7 @@ extension Cluster {
         }
         if isNew {
             logger.critical(
-                "a member has another state than this node",
+                "state hash mismatch with another member",
                 metadata: ["member": "\(node)", "index": .stringConvertible(report.index.rawValue)])
         }
         switch verdict {
@@ -57,10 +57,11 @@ extension Cluster {
         case .contradicted(let index):
             server.halt(
                 StateMachineHalt(
-                    reason: "a quorum has another state than this node at entry \(index)", isOfFolder: true))
+                    reason: "state hash mismatch: this node differs from a quorum at index \(index)", isOfFolder: true))
         case .undecidable(let index):
             server.halt(
-                StateMachineHalt(reason: "the members have different states at entry \(index), and no majority agrees"))
+                StateMachineHalt(
+                    reason: "state hash mismatch at index \(index): the members differ and no majority agrees"))
         }
     }
 

@@ -22,7 +22,7 @@ extension Cluster {
         if isDraining || machine.state.shallDrain(identity.node) { return "the node is draining" }
         guard let silence = server.millisecondsSinceLeaderContact, silence < configuration.limits.readyMilliseconds
         else {
-            return refusals.isEmpty ? "no word from a leader" : refusals.reason(for: identity.node)
+            return refusals.isEmpty ? "no contact with a leader" : refusals.reason(for: identity.node)
         }
         let state = machine.state
         guard hasRecovered(state) else { return "the node is joining" }

@@ -145,7 +145,7 @@ public final class Cluster: Sendable {
             case .done, .task, .replayed, .rejected(.stale), .rejected(.clusterExists): continue
             case .rejected(let reason):
                 logger.warning(
-                    "a command was refused",
+                    "command rejected",
                     metadata: ["index": .stringConvertible(applied.index.rawValue), "reason": "\(reason)"])
             }
         }

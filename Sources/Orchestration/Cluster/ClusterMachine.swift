@@ -129,7 +129,11 @@ final class ClusterMachine: ReplicatedStateMachine {
                     publish(state, applied)
                     throw StateMachineHalt(
                         reason:
-                            "entry \(error.index) needs machine version \(error.machineVersion.map { "\($0)" } ?? "a later one"), and this node applies \(state.supportedVersion): upgrade this node"
+                            """
+                            entry \(error.index) requires state machine \
+                            version \(error.machineVersion.map { "\($0)" } ?? "a later one"), but this node \
+                            supports \(state.supportedVersion): upgrade this node
+                            """
                     )
                 }
             case .noop:

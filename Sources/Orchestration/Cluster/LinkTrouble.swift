@@ -29,12 +29,12 @@ extension LinkTrouble: CustomStringConvertible {
         case .closed: "\(LinkDownCause.closed)"
         case .refused: "\(LinkDownCause.refused)"
         case .timeout: "\(LinkDownCause.timeout)"
-        case .unreachable: "no way to its host"
+        case .unreachable: "host unreachable"
         case .tls: "TLS failed"
-        case .noGreeting: "what listens there does not answer as a member does"
-        case .violation: "it sent what no member sends"
+        case .noGreeting: "the listener at this address did not complete the peer handshake"
+        case .violation: "peer protocol violation"
         case .refusedHere(let reason): "refused by the cluster: \(reason)"
-        case .refusedByPeer(let reason): "refused by the node there: \(reason)"
+        case .refusedByPeer(let reason): "refused by the remote node: \(reason)"
         }
     }
 }

@@ -17,13 +17,13 @@ public enum MemberObstacle: Equatable, Sendable {
     /// A sentence about the member.
     public func description(of name: String) -> String {
         switch self {
-        case .unreached(nil): "\(name) is not reached"
-        case .unreached(let trouble?): "\(name) is not reached: \(trouble)"
+        case .unreached(nil): "\(name) is unreachable"
+        case .unreached(let trouble?): "\(name) is unreachable: \(trouble)"
         case .behind(nil): "\(name) has not caught up"
-        case .behind(let entries?): "\(name) has not caught up: \(entries) entries are missing"
-        case .silent: "\(name) has caught up, and has yet to say that it is available"
-        case .dueToVote: "\(name) has caught up, and is about to vote"
-        case .partner: "\(name) has caught up, and votes when another has"
+        case .behind(let entries?): "\(name) has not caught up: \(entries) entries behind"
+        case .silent: "\(name) has caught up but has not reported itself available yet"
+        case .dueToVote: "\(name) has caught up and is about to be promoted to voter"
+        case .partner: "\(name) has caught up and will be promoted together with the next learner"
         }
     }
 }

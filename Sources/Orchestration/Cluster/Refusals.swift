@@ -39,16 +39,20 @@ final class Refusals: Sendable {
     }
 
     static func formerGeneration(_ node: NodeID) -> String {
-        "the cluster has gone on without member \(node), by `amas recover-quorum` on another: to take part again it is added anew, "
-            + "with an empty data folder"
+        """
+        member \(node) was dropped from the cluster by `amas recover-quorum` on another node: to rejoin, add it again \
+        with an empty data directory
+        """
     }
 
     static func removed(_ node: NodeID) -> String {
-        "member \(node) was removed from the cluster: to take part again it is added anew, with an empty data folder"
+        "member \(node) was removed from the cluster: to rejoin, add it again with an empty data directory"
     }
 
     static func otherFolder(_ node: NodeID) -> String {
-        "the cluster knows member \(node) with another data folder than this one: a member that has lost its folder has also "
-            + "lost what it promised the others: it takes part again after `amas cluster replace \(node)`"
+        """
+        the cluster has a different data directory on record for member \(node): a member that lost its data directory \
+        also lost its votes and acknowledged entries; to rejoin, run `amas cluster replace \(node)`
+        """
     }
 }

@@ -10,11 +10,11 @@ public struct ExecutionCounters: Sendable {
     public init(registry: MetricsRegistry) {
         started = registry.counter(
             "amas_task_starts_total",
-            help: "Attempts at tasks that began on this node; a task may be begun more than once.")
+            help: "Task attempts started on this node; a task may start more than once.")
         fenced = registry.counter(
             "amas_task_fenced_commits_total",
-            help: "Steps and results of this node that were refused because another node has the task.")
-        running = registry.gauge("amas_tasks_running", help: "Tasks that run on this node.")
+            help: "Steps and results from this node that were fenced because another node owns the task.")
+        running = registry.gauge("amas_tasks_running", help: "Tasks running on this node.")
         steps = StepTelemetry(registry: registry)
     }
 }

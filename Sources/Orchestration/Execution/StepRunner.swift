@@ -54,7 +54,7 @@ public struct StepRunner: Sendable {
         func elapsed() -> UInt64 { UInt64((ContinuousClock.now - start) / .milliseconds(1)) }
         let id = AgentID(rawValue: step.agent)
         guard let declaration = surroundings.agents.agent(id) else {
-            return Self.failed("there is no agent \(step.agent)", after: elapsed())
+            return Self.failed("unknown agent \(step.agent)", after: elapsed())
         }
         var limits = limits
         limits.resultBytes = min(limits.resultBytes, Int(clamping: surroundings.resultLimitBytes))

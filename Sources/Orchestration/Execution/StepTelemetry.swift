@@ -14,20 +14,21 @@ struct StepTelemetry: Sendable {
 
     init(registry: MetricsRegistry) {
         executions = registry.counters(
-            "amas_agent_executions_total", help: "Runs of an agent: completed, failed or cancelled.",
+            "amas_agent_executions_total", help: "Agent runs: completed, failed or cancelled.",
             labels: ["agent", "status"])
         duration = registry.histograms(
-            "amas_agent_duration_seconds", help: "Time of an agent's run, tools and models included.", unit: .seconds,
+            "amas_agent_duration_seconds", help: "Duration of agent runs, including tool and model calls.",
+            unit: .seconds,
             labels: ["agent"], buckets: .tasks)
         quality = registry.histograms(
-            "amas_agent_quality_ratio", help: "Quality scores of an agent's results.", unit: .ratio, labels: ["agent"],
+            "amas_agent_quality_ratio", help: "Quality scores of agent results.", unit: .ratio, labels: ["agent"],
             buckets: .ratio)
         tokens = registry.counters(
-            "amas_agent_tokens_total", help: "Tokens that an agent's results have used.", labels: ["agent", "type"])
+            "amas_agent_tokens_total", help: "Tokens used by agent results.", labels: ["agent", "type"])
         cost = registry.counters(
-            "amas_agent_cost_usd_total", help: "What an agent's results have cost.", unit: .usd, labels: ["agent"])
+            "amas_agent_cost_usd_total", help: "Cost of agent results.", unit: .usd, labels: ["agent"])
         tools = registry.counters(
-            "amas_agent_tool_runs_total", help: "Runs of an agent's tools: ok or failed.", labels: ["agent", "result"])
+            "amas_agent_tool_runs_total", help: "Tool runs by agents: ok or failed.", labels: ["agent", "result"])
     }
 
     /// - Parameter run: gives nil if it was cancelled.

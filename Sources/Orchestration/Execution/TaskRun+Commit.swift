@@ -35,7 +35,7 @@ extension TaskRun {
             } catch {
                 switch error {
                 case .stopped, .cancelled: return .stopped
-                case .tooLarge(let limit): return .refused("a command has at most \(limit) bytes")
+                case .tooLarge(let limit): return .refused("the command exceeds the limit of \(limit) bytes")
                 case .noQuorum, .cutOff, .timedOut, .overloaded, .diskFull: break
                 }
             }
@@ -103,8 +103,8 @@ extension TaskRun {
             return .taken
         case .wrongState, .unknownTask, .evicted, .sessionEnded, .stale: return .taken
         case .outcomeForgotten, .windowExceeded, .overloaded, .idempotencyTableFull: return nil
-        case .tooLarge(let limit): return .refused("a result has at most \(limit) bytes")
-        case .invalid(let field): return .refused("\(field) is outside its range")
+        case .tooLarge(let limit): return .refused("the result exceeds the limit of \(limit) bytes")
+        case .invalid(let field): return .refused("\(field) is out of range")
         case .malformed, .noCluster, .clusterExists, .idempotencyConflict, .unknownNode, .unknownIncarnation,
             .unknownDependency, .unknownStep, .alreadyExists, .notAllNodesReady, .changeInFlight, .noVoterLeft,
             .tooManyVoters, .notApproved, .noAttemptsLeft, .unknownAgent, .tooManyAgents, .noDeadLetter, .unknownUser,

@@ -40,7 +40,7 @@ extension TaskRun {
         do throws(StorageError) {
             surroundings = try await self.surroundings(of: ordinal, in: view)
         } catch {
-            let reason = "what the tasks before have found cannot be read: \(error)"
+            let reason = "cannot read the results of the task's dependencies: \(error)"
             return .reported(StepRunner.failed(reason, after: 0, retry: .onceReadable))
         }
         expenses.begin(ordinal)
@@ -51,7 +51,7 @@ extension TaskRun {
         // A tool may give up by itself. Without a report nobody would run the task any more, and it would never end.
         guard !Task.isCancelled, isOurs, cluster.state.task(key)?.status == .executing else { return .cancelled }
         return .reported(
-            StepRunner.failed("a tool was interrupted, and not by the cluster", after: 0, retry: .afterPause))
+            StepRunner.failed("a tool was interrupted, but not by the cluster", after: 0, retry: .afterPause))
     }
 
     /// What the step needs of the cluster's state, which nobody keeps while the step runs: see `KnownAgents`.
@@ -115,7 +115,7 @@ extension TaskRun {
         var result = await commit(ordinal, report)
         if case .refused(let reason) = result {
             // A result that the cluster does not take must not hold the task for ever.
-            report = StepRunner.failed("the result was refused: \(reason)", after: report.durationMilliseconds)
+            report = StepRunner.failed("the result was rejected: \(reason)", after: report.durationMilliseconds)
             result = await commit(ordinal, report)
         }
         switch result {
@@ -123,7 +123,7 @@ extension TaskRun {
             expenses.book(ordinal)
             return cluster.state.task(key)?.status.isTerminal == false
         case .refused(let reason):
-            await fail("the end of a step was refused: \(reason)")
+            await fail("the step's completion was rejected: \(reason)")
             return false
         case .taken, .stopped: return false
         }
@@ -205,7 +205,7 @@ extension TaskRun {
                         $0.taskID = key.id
                         $0.epoch = epoch.rawValue
                     }))
-        if case .refused(let reason) = end { await fail("no step of the plan can begin: \(reason)") }
+        if case .refused(let reason) = end { await fail("no step of the plan can start: \(reason)") }
     }
 
     /// Skips, one after the other, what needs a step that did not succeed. Returns whether the run goes on.
@@ -295,7 +295,7 @@ extension TaskRun {
     /// Ends the task as failed, where the run can do nothing more for it: an error that is seen instead of a task that hangs.
     func fail(_ message: String) async {
         logger.error(
-            "a task fails for a reason of our own", metadata: ["task_id": "\(key.id)", "reason": "\(message)"])
+            "task failed with an internal error", metadata: ["task_id": "\(key.id)", "reason": "\(message)"])
         _ = await commit(
             .taskFinished(
                 .with {

@@ -69,12 +69,12 @@ struct TaskRun: Sendable {
         }
         let attempt = view.record.attempt
         logger.debug(
-            "task begun",
+            "task started",
             metadata: ["epoch": .stringConvertible(epoch.rawValue), "attempt": .stringConvertible(attempt)])
         await runSteps(view)
         let status = cluster.state.task(key)?.status.name ?? "gone"
         logger.info(
-            "task left",
+            "task run ended on this node",
             metadata: [
                 "epoch": .stringConvertible(epoch.rawValue), "attempt": .stringConvertible(attempt),
                 "status": "\(status)",
@@ -90,7 +90,7 @@ struct TaskRun: Sendable {
                     $0.epoch = epoch.rawValue
                     $0.steps = cluster.state.readySteps(of: key)
                 }))
-        if case .refused(let reason) = begun { await fail("the task could not be begun: \(reason)") }
+        if case .refused(let reason) = begun { await fail("cannot start the task: \(reason)") }
         if case .committed = begun { return true }
         return false
     }
@@ -168,7 +168,7 @@ struct TaskRun: Sendable {
             switch begun {
             case .committed: break
             case .refused(let reason):
-                await fail("a step could not be begun: \(reason)")
+                await fail("cannot start a step: \(reason)")
                 return nil
             case .taken, .stopped: return nil
             }

@@ -95,8 +95,11 @@ public final class Projector: Sendable {
         switch condition {
         case .idle, .writing: logger.info("projector", metadata: ["state": "\(condition)"])
         case .waiting(let reason):
-            logger.warning("PostgreSQL cannot be written to; it will be caught up", metadata: ["reason": "\(reason)"])
-        case .refused(let reason): logger.error("PostgreSQL is not ours to write to", metadata: ["reason": "\(reason)"])
+            logger.warning("cannot write to PostgreSQL; it will catch up later", metadata: ["reason": "\(reason)"])
+        case .refused(let reason):
+            logger.error(
+                "not writing to PostgreSQL: the database does not match this cluster", metadata: ["reason": "\(reason)"]
+            )
         }
     }
 
@@ -174,7 +177,7 @@ public final class Projector: Sendable {
             if let history { reportLoss(in: history) }
             if let number = batch.differingRecord {
                 logger.critical(
-                    "PostgreSQL has another record of the audit chain than the cluster: somebody has changed it",
+                    "audit chain mismatch: a record in PostgreSQL differs from the cluster's and was modified",
                     metadata: ["number": "\(number)"])
             }
             for task in batch.tasks { written[task.key] = (task.revision, ContinuousClock.now) }
@@ -191,7 +194,7 @@ public final class Projector: Sendable {
     /// Has what PostgreSQL had after the watermark offered again.
     private func rewind(to watermark: Revision) {
         logger.warning(
-            "PostgreSQL has lost what it had; writing it again",
+            "PostgreSQL lost data; writing it again",
             metadata: ["watermark": .stringConvertible(watermark.rawValue)])
         reportGap(after: watermark)
         let generation = UInt32(cluster.state.generation)
@@ -209,14 +212,14 @@ public final class Projector: Sendable {
             let tasks = try await projection.endStranded(in: state)
             guard !tasks.isEmpty else { return true }
             logger.warning(
-                "tasks that PostgreSQL had as unfinished were lost in a recovery, and are ended",
+                "terminated tasks that were unfinished in PostgreSQL and lost in a recovery",
                 metadata: [
                     "tasks": .array(tasks.prefix(limits.namedTasks).map { "\($0.tenant)/\($0.id)" }),
                     "count": "\(tasks.count)",
                 ])
             return true
         } catch {
-            logger.info("PostgreSQL is searched for lost tasks later", metadata: ["reason": "\(error)"])
+            logger.info("search of PostgreSQL for lost tasks postponed", metadata: ["reason": "\(error)"])
             return false
         }
     }
@@ -226,12 +229,15 @@ public final class Projector: Sendable {
         if let missing = history.missingRecords {
             state.withLock { $0.losses += 1 }
             logger.error(
-                "PostgreSQL has lost records of the audit chain that have left the replicated state",
+                "PostgreSQL lost audit records that are no longer in the replicated state",
                 metadata: ["first": "\(missing.lowerBound)", "last": "\(missing.upperBound)"])
         }
         if let gap = history.gap {
             logger.warning(
-                "the history of tasks has a gap: events left the replicated state before PostgreSQL had them",
+                """
+                gap in task history: events were evicted from the replicated state before they were written to \
+                PostgreSQL
+                """,
                 metadata: ["after": "\(gap.after)", "through": "\(gap.through)"])
         }
     }
@@ -242,7 +248,7 @@ public final class Projector: Sendable {
         guard gap.count > 0 || !gap.isComplete else { return }
         state.withLock { $0.losses += 1 }
         logger.error(
-            "PostgreSQL has lost tasks that have left the replicated state",
+            "PostgreSQL lost tasks that are no longer in the replicated state",
             metadata: [
                 "tasks": .array(gap.tasks.map { "\($0.tenant)/\($0.id)" }), "named": "\(gap.tasks.count)",
                 "known": "\(gap.count)", "are_all_known": "\(gap.isComplete)",

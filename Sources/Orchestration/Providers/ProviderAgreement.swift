@@ -183,11 +183,11 @@ public final class ProviderAgreement: Sendable {
                         $0.message = (failure?.detail ?? "").cut(toBytes: Self.messageBytes)
                     }))
             if case .rejected(let reason) = outcome {
-                logger.info("a probe's outcome was refused", metadata: ["provider": "\(id)", "reason": "\(reason)"])
+                logger.info("provider probe result rejected", metadata: ["provider": "\(id)", "reason": "\(reason)"])
             }
         } catch {
             // The lease passes on when its time is up.
-            logger.info("a probe's outcome was not taken", metadata: ["provider": "\(id)", "error": "\(error)"])
+            logger.info("provider probe result not committed", metadata: ["provider": "\(id)", "error": "\(error)"])
         }
     }
 
@@ -203,7 +203,7 @@ public final class ProviderAgreement: Sendable {
                 router.settleSpending(report.number)
             } catch {
                 logger.info(
-                    "spending is reported again",
+                    "spending report failed; will retry",
                     metadata: ["accounts": "\(report.spending.count)", "reason": "\(error)"])
                 return
             }
