@@ -145,7 +145,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
                     }
                 } catch {
                     // Without it the log only grows; the next one tries again.
-                    logger.error("a snapshot could not be written", metadata: ["error": "\(error)"])
+                    logger.error("cannot write a snapshot", metadata: ["error": "\(error)"])
                     callbacks.snapshotFailed(.save)
                 }
                 writing.post(size)

@@ -4,7 +4,7 @@ import Raft
 public enum StalledThread: String, Sendable, CustomStringConvertible {
     case raft, apply
 
-    public var description: String { "the \(rawValue) thread makes no progress" }
+    public var description: String { "the \(rawValue) thread is not making progress" }
 }
 
 /// Notices a state machine that hangs, which Raft does not: a leader's heartbeats go on without it.

@@ -14,7 +14,7 @@ extension RaftServerConfiguration {
         let storage = try ServerRecovery.openStorage(configuration)
         if let found = try identity(in: storage), found.boot > 0 {
             throw .log(
-                "the data folder \(folder) already is that of node \(found.nodeID) of cluster \(found.clusterID)")
+                "the data directory \(folder) already belongs to node \(found.nodeID) of cluster \(found.clusterID)")
         }
         return Incarnation(try ServerRecovery.openLog(configuration, in: storage).identity.incarnation)
     }
@@ -32,11 +32,14 @@ extension RaftServerConfiguration {
     public var replacementObstacle: String? {
         // One that joined a cluster need not have been told of anybody.
         guard bootstrap == .empty || peers.keys.contains(where: { $0 != node }) else {
-            return "there is no other member to learn from"
+            return "there is no other member to recover from"
         }
         guard replacement == .done else { return nil }
-        return "that is the second time, \(asidePath) is of the first: once the disk is seen to be sound, "
-            + "remove that and start the node again to let it come back once more"
+        return
+            """
+            this is the second failure, and \(asidePath) holds the data from the first: check the disk, remove that \
+            directory and restart the node to rejoin
+            """
     }
 
     /// Has the next start find the folder `untrusted`. Durable on return. Blocks on the disk; for a node that does not run any more.
@@ -61,7 +64,7 @@ extension RaftServerConfiguration {
         if let replacementObstacle { throw .untrusted("\(reason); \(replacementObstacle)") }
         let storage = try ServerRecovery.openStorage(self)
         if replacement != .making {
-            guard try identity(in: storage) != nil else { throw .log("\(folder) is no node's data folder") }
+            guard try identity(in: storage) != nil else { throw .log("\(folder) is not an AMAS data directory") }
             try putAside(storage)
         }
         var configuration = self
@@ -81,7 +84,7 @@ extension RaftServerConfiguration {
                 try storage.syncDirectory()
             }
         } catch {
-            throw .log("the data folder cannot be put aside: \(error)")
+            throw .log("cannot move the data directory aside: \(error)")
         }
     }
 
@@ -93,7 +96,7 @@ extension RaftServerConfiguration {
         }
         switch replacement {
         case .none, .done: break
-        case .moving, .making: throw .untrusted("the node was stopped while its data folder was put aside")
+        case .moving, .making: throw .untrusted("the node was stopped while its data directory was being moved aside")
         }
     }
 

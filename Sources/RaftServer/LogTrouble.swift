@@ -13,10 +13,10 @@ public enum LogTrouble: String, CaseIterable, Sendable, CustomStringConvertible 
     public var description: String {
         switch self {
         case .full:
-            "the disk of the log is full: this node gives leadership away, and gets no tasks, until there is room"
+            "the log disk is full: this node gives up leadership and gets no tasks until space is freed"
         case .exhausted:
-            "the disk of the log is full, and what was kept of it is used up: nothing is written until there is room"
-        case .stalled: "the disk of the log does not answer"
+            "the log disk is full and its reserve is used up: nothing is written until space is freed"
+        case .stalled: "the log disk is not responding"
         }
     }
 }

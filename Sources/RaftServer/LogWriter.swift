@@ -179,12 +179,12 @@ private struct Writer {
         if let new {
             logger.error("\(new)")
         } else {
-            logger.notice("there is room on the disk of the log again")
+            logger.notice("the log disk has free space again")
         }
     }
 
     private mutating func waitForRoom(_ trouble: LogTrouble, _ error: WriteAheadLogError) {
-        logger.debug("no room for the log", metadata: ["error": "\(error)"])
+        logger.debug("no disk space for the log", metadata: ["error": "\(error)"])
         nextAttempt = MonotonicTime.now.adding(milliseconds: limits.roomMilliseconds)
         if space != .exhausted { become(trouble) }
     }
@@ -202,7 +202,7 @@ private struct Writer {
                 callbacks.failed("\(error)")
             default:
                 // Such as too many open files: the log goes on without a spare.
-                logger.warning("the next segment could not be prepared", metadata: ["error": "\(error)"])
+                logger.warning("cannot preallocate the next log segment", metadata: ["error": "\(error)"])
                 nextAttempt = MonotonicTime.now.adding(milliseconds: limits.roomMilliseconds)
             }
         }

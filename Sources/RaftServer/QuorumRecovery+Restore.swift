@@ -25,7 +25,7 @@ extension QuorumRecovery {
         do {
             _ = try recovery.store.save(descriptor, image: machine.image(), mark: recovery.payloads.mark())
         } catch {
-            throw .snapshot("\(error); empty \(configuration.folder) before you try again")
+            throw .snapshot("\(error); empty \(configuration.folder) before you retry")
         }
     }
 }

@@ -34,7 +34,7 @@ public struct QuorumRecovery: Sendable {
         let recovered = try Recovered(configuration, machine)
         let report = recovered.report
         guard report.membership.isVoter(configuration.node) else {
-            throw .log("node \(configuration.node) is no voter: only a voter's log can be the cluster's")
+            throw .log("node \(configuration.node) is not a voter: quorum can be recovered only from a voter's log")
         }
         let term = Term(max(recovered.term, report.last.term).rawValue + Self.termsAhead)
         let alone = Membership(voters: [configuration.node])
@@ -85,8 +85,11 @@ public struct QuorumRecovery: Sendable {
             let known = machine.recognized(asking: identity.node, identity.incarnation)
             if restored.isNewcomer, !(known?.contains(identity.node) ?? true) {
                 throw .log(
-                    "the log of node \(identity.node) ends before the cluster took in its folder: it could not lead, "
-                        + "and another survivor has more")
+                    """
+                    the log of node \(identity.node) ends before the cluster admitted its data directory, so it cannot \
+                    become leader: recover from another survivor with a longer log
+                    """
+                )
             }
             let latest = restored.entries.last { $0.kind == .configuration }
             log = recovery.log.take()

@@ -25,7 +25,7 @@ extension RaftLoop {
         case .membershipChangeRejected(_, let rejection): answerMembershipChange(.failure(rejection))
         case .memberForgot(let peer, let acknowledged, let last):
             logger.error(
-                "a member has lost what it had acknowledged: its disk was put back, or does not keep what it confirms",
+                "a member lost acknowledged log entries: its disk was rolled back or does not honour fsync",
                 metadata: [
                     "peer": .stringConvertible(peer.rawValue),
                     "acknowledged": .stringConvertible(acknowledged.rawValue),
@@ -58,7 +58,7 @@ extension RaftLoop {
 
     private func roleChanged(_ standing: Standing) {
         logger.info(
-            "raft role",
+            "raft role changed",
             metadata: [
                 "role": "\(standing.role.name)", "term": .stringConvertible(standing.term.rawValue),
                 "leader": standing.leader.map { .stringConvertible($0.rawValue) } ?? "none",

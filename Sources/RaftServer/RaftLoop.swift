@@ -285,7 +285,7 @@ final class RaftLoop {
 
     private func malformed(_ kind: FrameKind, _ peer: NodeID) {
         logger.warning(
-            "a frame that cannot be read was dropped",
+            "dropped an undecodable peer frame",
             metadata: ["peer": .stringConvertible(peer.rawValue), "kind": .stringConvertible(kind.rawValue)])
     }
 
@@ -309,7 +309,9 @@ final class RaftLoop {
     private func halt(_ reason: StateMachineHalt) {
         if raft.standing.role == .leader { step(.transferLeadership(to: nil)) }
         halted = reason
-        logger.critical("this node stops taking part; its files are kept", metadata: ["reason": "\(reason.reason)"])
+        logger.critical(
+            "this node has halted and no longer takes part in the cluster; its files are kept",
+            metadata: ["reason": "\(reason.reason)"])
         ports.stopRequests(.stopped(reason: reason.reason))
         ports.stopSnapshots()
         answerTransfers(.timedOut)

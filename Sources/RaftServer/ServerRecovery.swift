@@ -56,8 +56,11 @@ struct ServerRecovery {
             try stored?.install(into: machine)
         } catch SnapshotStore.Failure.damaged(let path, let reason) {
             throw .untrusted(
-                "the snapshot \(path) is damaged (\(reason)), and the log no longer holds what was in it: "
-                    + "this node must be replaced, not wiped")
+                """
+                the snapshot \(path) is damaged (\(reason)), and the log no longer has its entries: this node must be \
+                replaced, not wiped
+                """
+            )
         } catch {
             throw .snapshot("\(error)")
         }
@@ -135,8 +138,11 @@ struct ServerRecovery {
         guard let stored else {
             guard base.index == .zero else {
                 throw .untrusted(
-                    "the log begins after entry \(base.index), but the snapshot with what came before is missing: "
-                        + "this node must be replaced, not wiped")
+                    """
+                    the log starts after entry \(base.index), but the snapshot of the earlier entries is missing: this \
+                    node must be replaced, not wiped
+                    """
+                )
             }
             return Raft.Restored(
                 hardState: hardState, snapshot: SnapshotDescriptor(position: .zero, membership: bootstrap),

@@ -42,7 +42,7 @@ final class SnapshotReceiver: Sendable {
                             callbacks.received(stored, peer, chunk.leaderTerm)
                         } catch {
                             logger.error(
-                                "a snapshot could not be received",
+                                "cannot receive a snapshot",
                                 metadata: ["peer": .stringConvertible(peer.rawValue), "error": "\(error)"])
                             callbacks.failed()
                         }
@@ -129,7 +129,8 @@ struct SnapshotAssembly {
         try file.sync()
         let stored = try store.open(store.receivingPath)
         guard stored.descriptor.position == position else {
-            throw SnapshotStore.Failure.damaged(path: store.receivingPath, reason: "it is of another place in the log")
+            throw SnapshotStore.Failure.damaged(
+                path: store.receivingPath, reason: "its log position is not the expected one")
         }
         let intake = try PayloadIntake(stored.manifest, of: position.index.rawValue, into: store.payloads)
         return try progress(stored, intake)

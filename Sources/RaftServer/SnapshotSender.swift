@@ -148,7 +148,7 @@ final class SnapshotSender: Sendable {
                     ? try file.read(at: offset, count: min(limits.snapshotChunkBytes, file.length - offset))
                     : try payloads.read(at: offset - file.length, count: limits.snapshotChunkBytes)
             } catch {
-                logger.error("a snapshot cannot be read", metadata: ["error": "\(error)"])
+                logger.error("cannot read a snapshot", metadata: ["error": "\(error)"])
                 return false
             }
             guard hasTurn(bytes.count, transfer.stream) else { return false }

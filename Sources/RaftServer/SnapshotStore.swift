@@ -156,7 +156,7 @@ final class SnapshotStore: Sendable {
         let stored = try open(path)
         let missing = payloads.missing(of: stored.manifest)
         guard missing == 0 else {
-            throw Failure.damaged(path: path, reason: "\(missing) of the payloads that it needs are missing")
+            throw Failure.damaged(path: path, reason: "\(missing) of its payloads are missing")
         }
         return stored
     }
@@ -187,10 +187,10 @@ final class SnapshotStore: Sendable {
         guard bodyStart <= bodyEnd else { throw Failure.damaged(path: path, reason: "too short") }
         let trailer = try file.read(at: bodyEnd, count: Self.trailerLength)
         guard trailer[...].littleEndian(at: 0) == UInt64(bodyEnd - bodyStart) else {
-            throw Failure.damaged(path: path, reason: "its length is not what it says")
+            throw Failure.damaged(path: path, reason: "length mismatch")
         }
         guard try file.checksum(upTo: bodyEnd + 8) == trailer[...].littleEndian(at: 8) as UInt32 else {
-            throw Failure.damaged(path: path, reason: "its checksum does not match")
+            throw Failure.damaged(path: path, reason: "checksum mismatch")
         }
         guard let membership = try? Membership(decoding: file.read(at: Self.headerLength, count: membershipLength)[...])
         else {
@@ -209,7 +209,7 @@ final class SnapshotStore: Sendable {
         guard start + 8 <= file.length else { throw Failure.damaged(path: path, reason: "too short") }
         let count: UInt64 = try file.read(at: start, count: 8)[...].littleEndian(at: 0)
         guard count <= UInt64(file.length / PayloadEntry.byteCount) else {
-            throw Failure.damaged(path: path, reason: "its length is not what it says")
+            throw Failure.damaged(path: path, reason: "length mismatch")
         }
         let length = Int(count) * PayloadEntry.byteCount
         guard start + 8 + length <= file.length,

@@ -23,7 +23,8 @@ final class Timekeeper: Sendable {
         thread = ServerThread(name: "amas-timekeep") {
             let refusal = amas_thread_set_realtime(amas_thread_id(), priority)
             guard refusal == 0 else {
-                logger.notice("no real-time priority is permitted", metadata: ["errno": .stringConvertible(refusal)])
+                logger.notice(
+                    "real-time scheduling priority is not permitted", metadata: ["errno": .stringConvertible(refusal)])
                 return
             }
             var watched = threads.map { Watched(ask: $0, priority: priority) }

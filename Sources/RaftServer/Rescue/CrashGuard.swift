@@ -55,7 +55,7 @@ struct CrashGuard {
             precondition(entries.count == 1, "what is skipped is alone")
             skipped.removeAll { $0 == first.index }
             logger.critical(
-                "an entry of the log is skipped, by an operator's order",
+                "skipping a log entry as requested by an operator",
                 metadata: ["index": .stringConvertible(first.index.rawValue)])
             machine.skip(first)
             completions = []
@@ -72,7 +72,7 @@ struct CrashGuard {
             try file.append("passed \(index)")
         } catch {
             // Then the crashes go on counting: at worst one more at the same entry is taken for the third.
-            logger.error("a crash that is overcome could not be noted", metadata: ["error": "\(error)"])
+            logger.error("cannot record the recovery from a crash", metadata: ["error": "\(error)"])
         }
     }
 }
@@ -87,7 +87,7 @@ public enum Rescue {
             guard obstacle == index else {
                 throw ServerStartError.log(
                     obstacle.map { "this node cannot apply entry \($0), not \(index)" }
-                        ?? "this node is not in rescue mode: nothing is skipped")
+                        ?? "this node is not in rescue mode: nothing was skipped")
             }
             try CrashFile.open(folder).append("skip \(index)")
         }
@@ -98,7 +98,7 @@ public enum Rescue {
     public static func retry(folder: String) throws(ServerStartError) {
         try attempt {
             guard try CrashFile.read(folder).suspects != nil else {
-                throw ServerStartError.log("this node has crashed at no entry of the log: nothing to retry")
+                throw ServerStartError.log("this node has no recorded crash at a log entry: nothing to retry")
             }
             try CrashFile.open(folder).append("retry")
         }
@@ -119,8 +119,11 @@ extension StateMachineHalt {
     init(rescueAt index: LogIndex) {
         self.init(
             reason:
-                "rescue mode: applying entry \(index) of the log has ended this process \(CrashRecord.crashesBeforeRescue) "
-                + "times; upgrade and run `amas rescue retry`, or have every such node pass over the entry by "
-                + "`amas rescue skip \(index)`, and start again")
+                """
+                rescue mode: applying log entry \(index) crashed this process \(CrashRecord.crashesBeforeRescue) \
+                times; upgrade and run `amas rescue retry`, or run `amas rescue skip \(index)` on every affected node, \
+                then restart
+                """
+        )
     }
 }

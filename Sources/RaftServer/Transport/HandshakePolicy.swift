@@ -31,21 +31,25 @@ struct HandshakePolicy: Sendable {
     ) -> HandshakeRefusal? {
         if !own.protocolVersions.overlaps(hello.protocolVersions) {
             return refusal(
-                .incompatibleProtocol, "speaks \(hello.protocolVersions), this node \(own.protocolVersions)")
+                .incompatibleProtocol,
+                "the peer supports protocol versions \(hello.protocolVersions), this node \(own.protocolVersions)")
         }
         if hello.clusterID != own.clusterID {
-            return refusal(.otherCluster, "of cluster \(hello.clusterID), this node of \(own.clusterID)")
+            return refusal(
+                .otherCluster, "the peer belongs to cluster \(hello.clusterID), this node to \(own.clusterID)")
         }
         if hello.node == own.node || hello.node == NodeID(0) {
             return refusal(.ownIdentity, "claims node id \(hello.node)")
         }
         if let dialled, hello.node != dialled {
-            return refusal(.wrongNode, "node \(hello.node) answers where node \(dialled) was dialled")
+            return refusal(.wrongNode, "dialled node \(dialled), but node \(hello.node) responded")
         }
         if let refusal = refusalOfCredential(credential, of: hello) { return refusal }
         if let refusal = refusalOfMember(hello) { return refusal }
         if let known, known.incarnation == hello.incarnation, hello.boot < known.boot {
-            return refusal(.olderBoot, "boot \(hello.boot) of node \(hello.node), boot \(known.boot) was here")
+            return refusal(
+                .olderBoot,
+                "node \(hello.node) connected with boot \(hello.boot), but boot \(known.boot) was already seen")
         }
         return nil
     }
@@ -61,14 +65,16 @@ struct HandshakePolicy: Sendable {
         case .formerGeneration:
             return refusal(
                 .formerGeneration,
-                "the cluster has gone on without node \(hello.node), which is of generation \(hello.generation)")
+                "node \(hello.node) is of generation \(hello.generation) and was dropped from the cluster by a recovery"
+            )
         case .returning:
             return refusal(
                 .returning,
-                "node \(hello.node) has put its former data folder aside: it waits to be taken in with the new one")
+                "node \(hello.node) moved its old data directory aside and is waiting to be readmitted with the new one"
+            )
         case .otherIncarnation(let recorded):
-            let known = recorded.map { "with incarnation \($0) of its folder" } ?? "as one that founded it"
-            let came = "it came with \(hello.incarnation)\(recorded == nil ? ", made to join" : "")"
+            let known = recorded.map { "with data directory incarnation \($0)" } ?? "as a bootstrap member"
+            let came = "but it connected with \(hello.incarnation)\(recorded == nil ? ", initialized to join" : "")"
             return refusal(
                 .otherIncarnation,
                 "the cluster knows node \(hello.node) \(known), \(came): it must be replaced, not wiped")

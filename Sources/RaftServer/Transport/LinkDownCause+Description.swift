@@ -6,13 +6,13 @@ extension LinkDownCause: CustomStringConvertible {
     public var description: String {
         switch self {
         case .closed: "the other side closed the connection"
-        case .refused: "connection refused: nothing listens there"
-        case .timeout: "no answer in time"
-        case .unreachable(let reason): "no way there: \(reason)"
+        case .refused: "connection refused"
+        case .timeout: "timed out"
+        case .unreachable(let reason): "unreachable: \(reason)"
         case .handshake(let failure): "\(failure)"
-        case .violation(let reason): "the peer sent what no member sends: \(reason)"
-        case .replaced(let boot): "the peer was started anew, as boot \(boot)"
-        case .removed: "it is no peer any more"
+        case .violation(let reason): "peer protocol violation: \(reason)"
+        case .replaced(let boot): "the peer restarted (boot \(boot))"
+        case .removed: "no longer a peer"
         }
     }
 }
@@ -21,8 +21,8 @@ extension HandshakeFailure: CustomStringConvertible {
     public var description: String {
         switch self {
         case .tls(let reason): "TLS failed: \(reason)"
-        case .silent: "connected, but no greeting in time"
-        case .closed: "closed before a greeting"
+        case .silent: "connected, but the handshake timed out"
+        case .closed: "connection closed before the handshake"
         case .refusedHere(let refusal): "refused here: \(refusal)"
         case .refusedByPeer(let refusal): "refused by the peer: \(refusal)"
         }
@@ -42,20 +42,20 @@ extension HandshakeFailure: CustomStringConvertible {
 extension HandshakeRefusal.Reason: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .other: "for a reason of a later release"
-        case .unreadableHello: "unreadable greeting"
+        case .other: "unknown reason from a newer release"
+        case .unreadableHello: "malformed handshake"
         case .incompatibleProtocol: "no protocol version in common"
-        case .otherCluster: "another cluster"
-        case .ownIdentity: "this node's own id"
-        case .wrongNode: "another node than expected"
+        case .otherCluster: "cluster ID mismatch"
+        case .ownIdentity: "same node ID as this node"
+        case .wrongNode: "unexpected node ID"
         case .certificateNamesAnother: "certificate of another node"
         case .unknownNode: "not a member"
-        case .otherIncarnation: "another data folder"
+        case .otherIncarnation: "data directory mismatch"
         case .olderBoot: "older process"
         case .tooManyLinks: "too many connections"
         case .removed: "removed from the cluster"
-        case .formerGeneration: "of a former generation of the cluster"
-        case .returning: "it comes back with a new data folder"
+        case .formerGeneration: "from an earlier generation of the cluster"
+        case .returning: "rejoining with a new data directory"
         }
     }
 }
@@ -69,7 +69,7 @@ extension FrameError: CustomStringConvertible {
         case .tooLarge(let bytes, let limit): "a frame of \(bytes) bytes, limit: \(limit)"
         case .checksumMissing: "a frame without checksum"
         case .checksumMismatch: "a frame with a wrong checksum"
-        case .unexpectedKind(let kind): "a frame of kind \(kind.rawValue) out of place"
+        case .unexpectedKind(let kind): "an unexpected frame of kind \(kind.rawValue)"
         }
     }
 }
@@ -77,7 +77,7 @@ extension FrameError: CustomStringConvertible {
 extension Hello.DecodingError: CustomStringConvertible {
     var description: String {
         switch self {
-        case .truncated: "cut short"
+        case .truncated: "truncated"
         case .notUTF8: "text that is not UTF-8"
         case .emptyVersionRange: "an empty range of versions"
         }

@@ -7,7 +7,8 @@ extension LinkTable {
     func accepted(_ connection: PeerConnection) {
         greetings += 1
         guard !isStopping, greetings <= limits.greetings else {
-            complain(about: connection, "more than \(limits.greetings) connections have not said hello: closing one")
+            complain(
+                about: connection, "more than \(limits.greetings) connections have not sent a handshake: closing one")
             return connection.end(.handshake(.closed))
         }
         connection.begin()
@@ -53,7 +54,7 @@ extension LinkTable {
         let uninvited = links.values.filter { $0.address == nil }
         guard uninvited.count >= limits.uninvitedLinks else { return nil }
         guard let idle = uninvited.first(where: { $0.accepted == nil }) else {
-            let detail = "\(limits.uninvitedLinks) nodes outside the configuration are connected already"
+            let detail = "\(limits.uninvitedLinks) nodes outside the Raft configuration are already connected"
             return HandshakeRefusal(reason: .tooManyLinks, detail: detail)
         }
         remove(idle)
@@ -79,9 +80,9 @@ extension LinkTable {
         switch failure {
         case .closed:
             // Health checks and port scanners; nothing that an operator must see.
-            logger.debug("connection closed before hello", metadata: ["remote": "\(connection.remote)"])
+            logger.debug("connection closed before the handshake", metadata: ["remote": "\(connection.remote)"])
         case .tls, .silent, .refusedHere, .refusedByPeer:
-            complain(about: connection, "a connection did not become a link: \(failure)")
+            complain(about: connection, "peer handshake failed: \(failure)")
         }
     }
 }

@@ -195,7 +195,7 @@ final class PeerConnection: ChannelInboundHandler {
         do throws(FrameError) {
             while phase != .ended, let frame = try decoder.next() { try receive(frame) }
         } catch {
-            owner.complain(about: self, "broke the frame format: \(error)")
+            owner.complain(about: self, "invalid frame: \(error)")
             end(.violation("\(error)"))
         }
     }

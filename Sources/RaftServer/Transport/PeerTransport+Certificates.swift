@@ -18,10 +18,10 @@ extension PeerTransport {
         do throws(PeerTransportError) {
             let isNew = try await offLoop { () throws(PeerTransportError) in try security.reload(always: always) }
             if isNew {
-                logger.info("new certificates in use", metadata: ["certificate": "\(security.files.certificate)"])
+                logger.info("peer certificates reloaded", metadata: ["certificate": "\(security.files.certificate)"])
             }
         } catch {
-            logger.error("certificates not reloaded, the old ones stay in use: \(error)")
+            logger.error("cannot reload the peer certificates; the previous ones stay in use: \(error)")
             throw error
         }
     }

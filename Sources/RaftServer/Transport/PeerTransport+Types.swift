@@ -149,9 +149,9 @@ public enum PeerTransportError: Error, Equatable, Sendable, CustomStringConverti
         switch self {
         case .cannotListen(let address, let reason): "cannot listen on \(address): \(reason)"
         case .certificates(let reason): "\(reason)"
-        case .invalidIdentity(let reason): "the node's identity cannot be told to others: \(reason)"
-        case .alreadyStarted: "the links run already"
-        case .stopped: "the links are stopped"
+        case .invalidIdentity(let reason): "cannot send the node's identity to peers: \(reason)"
+        case .alreadyStarted: "the peer transport is already running"
+        case .stopped: "the peer transport is stopped"
         }
     }
 }

@@ -246,7 +246,7 @@ public final class PeerTransport: Sendable {
         // Half of the limit leaves room for the fixed fields and for those of later releases.
         guard texts <= configuration.limits.maximumHelloBytes / 2, !hello.clusterID.isEmpty, hello.node != NodeID(0)
         else {
-            throw .invalidIdentity(reason: "no hello can carry \(hello)")
+            throw .invalidIdentity(reason: "cannot encode \(hello) in a handshake")
         }
         return LinkTable(
             loop: loop, limits: configuration.limits, callbacks: callbacks, hello: hello, security: security,

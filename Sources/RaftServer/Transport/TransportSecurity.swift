@@ -40,7 +40,7 @@ final class TransportSecurity: Sendable {
         do {
             let chain = try NIOSSLCertificate.fromPEMFile(files.certificate)
             guard let leaf = chain.first else {
-                throw PeerTransportError.certificates(reason: "\(files.certificate) holds no certificate")
+                throw PeerTransportError.certificates(reason: "\(files.certificate) contains no certificate")
             }
             let key = try NIOSSLPrivateKey(file: files.privateKey, format: .pem)
             var configuration = TLSConfiguration.makeServerConfiguration(
