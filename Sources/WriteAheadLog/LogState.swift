@@ -39,7 +39,7 @@ struct LogState: Equatable {
     }
 
     private mutating func append(index: UInt64, term: UInt64) -> Effect {
-        guard index > 0, index - 1 == lastIndex else { return .refused("an entry does not follow the last one") }
+        guard index > 0, index - 1 == lastIndex else { return .refused("an entry's index is not consecutive") }
         guard term >= lastTerm else { return .refused("an entry has a lower term than the one before it") }
         // Pitfall P7: were the entry durable before its term, a crash between them would let the node vote again in a
         // term in which it has already followed a leader.
@@ -50,7 +50,7 @@ struct LogState: Equatable {
     }
 
     private mutating func castVote(term: UInt64, votedFor: UInt64) -> Effect {
-        guard term >= vote.term else { return .refused("the term falls") }
+        guard term >= vote.term else { return .refused("the term decreases") }
         guard term > vote.term || vote.votedFor == 0 || vote.votedFor == votedFor else {
             return .refused("a second vote in one term")
         }

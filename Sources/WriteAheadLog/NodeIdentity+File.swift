@@ -21,7 +21,7 @@ extension NodeIdentity {
         case .damaged: throw damage(.badChecksum)
         case .newerVersion(let version): throw .unknownFormatVersion(file: fileName, version: version)
         case .label(let label):
-            guard let identity = NodeIdentity(label) else { throw damage(.inconsistent("a bad cluster id")) }
+            guard let identity = NodeIdentity(label) else { throw damage(.inconsistent("invalid cluster ID")) }
             return identity
         }
     }

@@ -3,18 +3,20 @@ extension WriteAheadLogError: CustomStringConvertible {
     public var description: String {
         switch self {
         case .folderInUse(let folder):
-            "the data folder \(folder) is in use by another process"
+            "the data directory \(folder) is in use by another process"
         case .belongsElsewhere(let file, let mismatch):
-            "the data folder is not this node's: \(file) \(mismatch)"
+            "the data directory does not belong to this node: \(file) \(mismatch)"
         case .refused(let reason):
             "\(reason)"
         case .damaged(let report):
-            "the log is damaged: \(report). This node must not vote any more; replace it with a new one, "
-                + "do not wipe its data folder"
+            """
+            the log is damaged: \(report). This node must not vote any more; replace it with a new one, do not wipe \
+            its data directory
+            """
         case .unknownFormatVersion(let file, let version):
-            "\(file) has format version \(version), which only a newer program can read; upgrade this one"
+            "\(file) has format version \(version), which requires a newer release; upgrade this node"
         case .payloadTooLarge(let bytes, let maximum):
-            "an entry of \(bytes) bytes is larger than the log takes (\(maximum))"
+            "an entry of \(bytes) bytes exceeds the log's limit of \(maximum) bytes"
         case .noSpace(let error):
             "no space is left for the log: \(error)"
         case .failed(let error):
@@ -28,9 +30,9 @@ extension OwnerMismatch: CustomStringConvertible {
         switch self {
         case .cluster(let expected, let found): "belongs to cluster \(found), this node to cluster \(expected)"
         case .node(let expected, let found): "belongs to node \(found), this is node \(expected)"
-        case .group(let expected, let found): "holds group \(found), expected is group \(expected)"
+        case .group(let expected, let found): "holds group \(found), expected group \(expected)"
         case .incarnation(let expected, let found):
-            "was made under incarnation \(found), the identity says \(expected)"
+            "was created with incarnation \(found), but the identity file has \(expected)"
         }
     }
 }
@@ -39,12 +41,14 @@ extension RefusedFolder: CustomStringConvertible {
     public var description: String {
         switch self {
         case .empty(let folder):
-            "the data folder \(folder) is empty: a node that lost its own must be replaced, not given a new one; "
-                + "only of a node that never ran it is made, by `amas init`"
+            """
+            the data directory \(folder) is empty: run `amas init` if this node has never run; a node that lost its \
+            data must be replaced, not initialized again
+            """
         case .logWithoutIdentity(let folder):
-            "the data folder \(folder) has a log but no identity: it is not whole; replace the node"
+            "the data directory \(folder) is incomplete: it has a log but no identity; replace the node"
         case .identityWithoutLog(let folder):
-            "the data folder \(folder) has an identity but no log: it is not whole; replace the node"
+            "the data directory \(folder) is incomplete: it has an identity but no log; replace the node"
         }
     }
 }
@@ -59,10 +63,10 @@ extension DamageReport.Reason: CustomStringConvertible {
     public var description: String {
         switch self {
         case .wrongFileSize(let expected, let found): "the file has \(found) bytes instead of \(expected)"
-        case .badChecksum: "the checksum is wrong"
+        case .badChecksum: "checksum mismatch"
         case .inconsistent(let what): what
-        case .missingBytes: "bytes that were synced are gone"
-        case .missingSegment(let sequence): "segment \(sequence) is gone"
+        case .missingBytes: "synced bytes are missing"
+        case .missingSegment(let sequence): "segment \(sequence) is missing"
         }
     }
 }

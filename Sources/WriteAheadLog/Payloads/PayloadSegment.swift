@@ -92,7 +92,7 @@ final class PayloadSegment: @unchecked Sendable {
         let (indexBytes, overflowed) = count.multipliedReportingOverflow(by: UInt64(PayloadEntry.byteCount))
         guard !overflowed, count > 0, label.get(at: Field.group) as UInt32 == group, indexOffset <= UInt64(end),
             indexBytes == UInt64(end) - indexOffset
-        else { throw .damaged(file: name, "its length is not what it says") }
+        else { throw .damaged(file: name, "length mismatch") }
         let index = try read(file, Int(indexBytes), at: Int(indexOffset), name)
         guard checksum(index[...]) == label.get(at: Field.indexChecksum) as UInt32,
             let entries = PayloadEntry.list(decoding: index[...])
@@ -106,7 +106,9 @@ final class PayloadSegment: @unchecked Sendable {
     func read(_ place: Int) throws(PayloadStoreError) -> [UInt8] {
         let entry = entries[place]
         let bytes = try Self.read(file, entry.length, at: offsets[place], name)
-        guard Self.checksum(bytes[...]) == entry.checksum else { throw .damaged(file: name, "a payload's checksum") }
+        guard Self.checksum(bytes[...]) == entry.checksum else {
+            throw .damaged(file: name, "payload checksum mismatch")
+        }
         return bytes
     }
 
@@ -116,7 +118,7 @@ final class PayloadSegment: @unchecked Sendable {
         let bytes = try PayloadStoreError.storage { () throws(StorageError) in
             try file.read(count, at: UInt64(offset))
         }
-        guard bytes.count == count else { throw .damaged(file: name, "it ends too early") }
+        guard bytes.count == count else { throw .damaged(file: name, "it is truncated") }
         return bytes
     }
 }
@@ -149,10 +151,13 @@ extension PayloadStoreError: CustomStringConvertible {
         case .storage(let error): "\(error)"
         case .damaged(let file, let reason): "the payload segment \(file) is damaged: \(reason)"
         case .unknownFormatVersion(let file, let version):
-            "the payload segment \(file) has format \(version), written by a newer program"
-        case .closed: "the payloads are closed"
+            "the payload segment \(file) has format \(version), written by a newer release"
+        case .closed: "the payload store is closed"
         case .missing(let id):
-            "the payload \(id.bytes.prefix(4).map { String($0, radix: 16) }.joined(separator: " ")) … is not here"
+            """
+            the payload \(id.bytes.prefix(4).map { String($0, radix: 16) }.joined(separator: " ")) … is missing on \
+            this node
+            """
         }
     }
 }

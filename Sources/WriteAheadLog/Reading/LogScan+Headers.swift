@@ -17,7 +17,7 @@ extension LogScan {
         case .newerVersion(let version): throw .unknownFormatVersion(file: name, version: version)
         case .label(let label):
             guard let read = SegmentHeader(label), read.sequence == sequence else {
-                throw damage(at: 0, .inconsistent("the segment's header does not fit its name"))
+                throw damage(at: 0, .inconsistent("the segment header does not match the file name"))
             }
             header = read
         }

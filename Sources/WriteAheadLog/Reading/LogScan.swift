@@ -139,7 +139,9 @@ struct LogScan {
         case .damaged: throw reader.damage(at: offset, .badChecksum)
         case .newerVersion(let version): throw .unknownFormatVersion(file: reader.segment.name, version: version)
         case .label(let label):
-            guard let seal = SegmentSeal(label) else { throw reader.damage(at: offset, .inconsistent("a bad seal")) }
+            guard let seal = SegmentSeal(label) else {
+                throw reader.damage(at: offset, .inconsistent("invalid segment seal"))
+            }
             return seal
         }
     }

@@ -64,7 +64,7 @@ extension SegmentReader {
         guard header.sequence == position.sequence, header.previousOffset == position.previousOffset,
             header.group == group, header.recordCount > 0, header.contentBytes > 0,
             position.offset + UInt64(header.byteCount) <= segment.sealOffset
-        else { throw damage(at: position.offset, .inconsistent("the frame's header does not fit its place")) }
+        else { throw damage(at: position.offset, .inconsistent("the frame header does not match its position")) }
     }
 
     /// The content without the sector prefixes, in one allocation that the payloads of the frame then share.
