@@ -51,15 +51,16 @@ extension StorageError: CustomStringConvertible {
         switch self {
         case .unavailable(let reason), .failed(let reason): reason
         case .notMigrated: "the database has no tables yet"
-        case .newerSchema(let version): "the database has schema \(version), of a newer release: upgrade this node"
+        case .newerSchema(let version):
+            "the database has schema version \(version) from a newer release: upgrade this node"
         case .foreignDatabase(let cluster): "the database belongs to cluster \(cluster)"
         case .newerGeneration(let generation):
-            "the database belongs to generation \(generation) of the cluster, which has gone on without this node"
+            "the database belongs to generation \(generation) of the cluster, which was recovered without this node"
         case .ahead(let revision): "the database is already at \(revision)"
-        case .behind(let revision): "the database has lost what came after \(revision)"
-        case .tooFarBehind(let tasks): "\(tasks) tasks wait for the database"
-        case .invalidQuery(let field): "\(field) is not accepted"
-        case .unwritable(let task, let reason): "the database refuses task \(task): \(reason)"
+        case .behind(let revision): "the database has lost the changes after \(revision)"
+        case .tooFarBehind(let tasks): "\(tasks) tasks are waiting to be written to the database"
+        case .invalidQuery(let field): "\(field) is invalid"
+        case .unwritable(let task, let reason): "the database rejected task \(task): \(reason)"
         }
     }
 }

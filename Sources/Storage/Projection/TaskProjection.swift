@@ -108,7 +108,7 @@ public struct TaskProjection: Sendable {
         }
         guard plan.reduce(key) else { throw .unwritable(key, reason: error.label) }
         logger.warning(
-            "A task is written to PostgreSQL without its JSON",
+            "writing a task to PostgreSQL without its JSON",
             metadata: ["task_id": "\(key.id)", "tenant": "\(key.tenant)", "reason": "\(error.label)"])
     }
 
