@@ -44,14 +44,14 @@ final class PoolEngine: Sendable {
             }
             guard started == true else {
                 logger.error(
-                    "PostgreSQL connection without thread or descriptor",
+                    "cannot create a thread or file descriptor for a PostgreSQL connection",
                     metadata: ["connection": .stringConvertible(index)])
                 stopped(index)
                 continue
             }
         }
         if !DedicatedThread.start("pg-timekeeper", { [self] in keepTime() }) {
-            logger.error("PostgreSQL pool without timekeeper: queued requests end late")
+            logger.error("cannot start the PostgreSQL pool's timer thread: queued requests will time out late")
         }
     }
 

@@ -62,7 +62,7 @@ final class PoolWorker {
             return nil
         } catch {
             let level: Logger.Level = error.reason == loggedReason ? .debug : .warning
-            logger.log(level: level, "PostgreSQL refused", metadata: ["reason": "\(error.reason)"])
+            logger.log(level: level, "PostgreSQL connection failed", metadata: ["reason": "\(error.reason)"])
             loggedReason = error.reason
             engine.connectFailed(
                 index, reason: error.reason, retryAfter: backoff.delay(chance: Double.random(in: 0..<1)))

@@ -33,12 +33,12 @@ extension Session {
             let now = MonotonicTime.now()
             if let cancel {
                 if now >= cancel.graceEnd {
-                    lostReason = "no answer to a cancel request"
+                    lostReason = "no response to a cancel request"
                     return isComplete ? .complete(cancel.cause) : .abandoned(cancel.cause)
                 }
             } else if let cause = interruptionCause(bounds, now: now) {
                 guard let request = CancelRequest(connection, slots: cancelSlots, wake: wake) else {
-                    lostReason = "too many cancel requests under way"
+                    lostReason = "too many cancel requests in flight"
                     return .abandoned(cause)
                 }
                 cancel = (cause, request, now + limits.cancelGrace)
@@ -61,7 +61,7 @@ extension Session {
             endsInRow = result == nil ? endsInRow + 1 : 0
             // libpq ends each statement by one nil. More of them mean that it expects nothing further, while we do.
             if endsInRow > 2 {
-                lostReason = PQstatus(connection) == CONNECTION_BAD ? errorText : "answers out of step"
+                lostReason = PQstatus(connection) == CONNECTION_BAD ? errorText : "responses out of sync"
                 return false
             }
         }
