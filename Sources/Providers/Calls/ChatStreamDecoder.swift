@@ -57,7 +57,7 @@ public struct ChatStreamDecoder: Sendable {
             try read(message, into: &events)
         }
         guard isComplete || stream.hasFinished else {
-            throw .retryable(.connectionLost, "the stream ended before the answer did")
+            throw .retryable(.connectionLost, "the stream ended before the response was complete")
         }
         if let failure = ProviderFailure(finish, hasContent: hasContent, mayBeEmpty: mayBeEmpty) { throw failure }
         return events
@@ -98,7 +98,7 @@ public struct ChatStreamDecoder: Sendable {
     /// A server that knows no streams has sent the whole answer.
     private func document(_ json: JSONValue) throws(ProviderFailure) -> [ChatEvent] {
         guard let completion = provider.dialect.wire.completion(json) else {
-            throw .retryable(.malformedResponse, "the answer is not in the dialect")
+            throw .retryable(.malformedResponse, "the response does not match the provider's dialect")
         }
         return completion.events
     }
@@ -110,7 +110,7 @@ public struct ChatStreamDecoder: Sendable {
             guard index >= toolCalls else { return event }
             toolCalls = index + 1
             guard toolCalls <= limits.toolCalls else {
-                throw .retryable(.tooLarge, "the answer asks for more than \(limits.toolCalls) tools")
+                throw .retryable(.tooLarge, "the response has more than \(limits.toolCalls) tool calls")
             }
             guard id?.isEmpty != false else { return event }
             let made = ToolCallIDForm.made(from: message + [UInt8(truncatingIfNeeded: index)])

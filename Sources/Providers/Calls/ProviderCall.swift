@@ -97,12 +97,13 @@ extension ProviderCall {
             return Answer(result: .failure(ProviderFailure(reply, keys: keys, limits: limits, now: now)))
         }
         guard let json = JSONValue.read(reply.body) else {
-            return Answer(result: .failure(.retryable(.malformedResponse, "the answer is not JSON")))
+            return Answer(result: .failure(.retryable(.malformedResponse, "the response is not JSON")))
         }
         if let error = ProviderFailure(inBand: json, keys: keys, limits: limits) {
             return Answer(result: .failure(error))
         }
         return read(json)
-            ?? Answer(result: .failure(.retryable(.malformedResponse, "the answer is not in the dialect")))
+            ?? Answer(
+                result: .failure(.retryable(.malformedResponse, "the response does not match the provider's dialect")))
     }
 }

@@ -20,12 +20,13 @@ extension ProviderFailure {
         switch finish {
         case .stop where !hasContent && mayBeEmpty: return nil
         case .other(let reason) where ["error", "timeout", "network_error"].contains(reason.lowercased()):
-            self = .retryable(.malformedResponse, "the provider broke the answer off (\(reason))")
-        case .contentFilter where !hasContent: self = .refused(.contentPolicy, "the provider withholds the answer")
+            self = .retryable(.malformedResponse, "the provider aborted the response (\(reason))")
+        case .contentFilter where !hasContent:
+            self = .refused(.contentPolicy, "the provider withheld the response (content policy)")
         case .length where !hasContent:
-            self = .retryable(.cutAnswer, "the token limit cut the answer before its first word")
+            self = .retryable(.cutAnswer, "the token limit was reached before any output text")
         case .stop where !hasContent, .toolCalls where !hasContent, .other where !hasContent:
-            self = .retryable(.emptyAnswer, "the answer has no text")
+            self = .retryable(.emptyAnswer, "the response has no text")
         case .stop, .length, .contentFilter, .toolCalls, .other: return nil
         }
     }

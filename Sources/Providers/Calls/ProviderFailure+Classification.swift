@@ -10,7 +10,7 @@ extension ProviderFailure {
         case .resolution(let failure): self = .retryable(.resolution, "\(failure)")
         case .connect(let text): self = .retryable(.connect, text)
         case .tls(let text): self = .retryable(.tls, text)
-        case .timeout(let phase): self = .retryable(.timeout(phase), "no answer in time (\(phase.rawValue))")
+        case .timeout(let phase): self = .retryable(.timeout(phase), "timed out (\(phase.rawValue))")
         case .tooLarge(let limit): self = .init(limit)
         case .cancelled, .shutDown: self = .cancelled
         case .overloaded: self = .retryable(.overloadedHere, "too many requests in flight")
@@ -22,7 +22,7 @@ extension ProviderFailure {
     private init(_ limit: SizeLimit) {
         switch limit {
         case .requestBody(let bytes): self = .refused(.contextLength, "the request is longer than \(bytes) bytes")
-        case .responseHead(let bytes): self = .retryable(.tooLarge, "the response's head is longer than \(bytes) bytes")
+        case .responseHead(let bytes): self = .retryable(.tooLarge, "the response headers exceed \(bytes) bytes")
         case .responseBody(let bytes): self = .retryable(.tooLarge, "the response is longer than \(bytes) bytes")
         }
     }

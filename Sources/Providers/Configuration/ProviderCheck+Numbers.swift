@@ -4,7 +4,7 @@ import FoundationEssentials
 extension ProviderCheck {
     mutating func checkedPrice() -> ProviderPrice {
         if (settings.inputUSDPerMillionTokens == nil) != (settings.outputUSDPerMillionTokens == nil) {
-            report("input_usd_per_million_tokens", "and output_usd_per_million_tokens go together")
+            report("input_usd_per_million_tokens", "and output_usd_per_million_tokens must be set together")
         }
         return ProviderPrice(
             inputPerMillionTokens: checkedAmount("input_usd_per_million_tokens", settings.inputUSDPerMillionTokens),
@@ -62,7 +62,7 @@ extension ProviderCheck {
     mutating func checkedDeprecation() -> Date? {
         guard let text = settings.deprecatedAfter else { return nil }
         let day = text.utf8.count == 10 ? try? Date(text, strategy: .iso8601.year().month().day()) : nil
-        if day == nil { report("deprecated_after", "must be a day such as 2026-07-24") }
+        if day == nil { report("deprecated_after", "must be a date such as 2026-07-24") }
         return day
     }
 }

@@ -56,7 +56,7 @@ struct ProviderCheck {
         let id = settings.id ?? ""
         let allowed = "abcdefghijklmnopqrstuvwxyz0123456789._-"
         guard !id.isEmpty, id.utf8.count <= 64, id.allSatisfy(allowed.contains) else {
-            report("id", "must be 1 to 64 of a-z, 0-9, \".\", \"_\", \"-\"")
+            report("id", "must be 1 to 64 characters of a-z, 0-9, \".\", \"_\", \"-\"")
             return nil
         }
         guard id != ProviderID.builtin.text else {
@@ -84,7 +84,7 @@ struct ProviderCheck {
 
     private mutating func checkedURLs(_ dialect: Dialect?, model: String?, embeddingModel: String?) -> ProviderURLs? {
         guard let text = settings.baseURL else {
-            report("base_url", "is missing")
+            report("base_url", "is required")
             return nil
         }
         do throws(PolicyDenial) {
@@ -93,7 +93,7 @@ struct ProviderCheck {
             guard let wire = dialect?.wire, let model else { return nil }
             let embeddings = embeddingModel.flatMap { wire.embeddingsPath(model: $0) }
             if embeddingModel != nil, embeddings == nil {
-                report("embedding_model", "is not for the \(settings.dialect ?? "") dialect")
+                report("embedding_model", "is not supported by the \(settings.dialect ?? "") dialect")
             }
             return ProviderURLs(
                 chat: try base.appending(path: wire.chatPath(model: model, isStream: false)),
@@ -117,7 +117,7 @@ struct ProviderCheck {
     private mutating func checkedTrust(_ urls: ProviderURLs?) -> TLSTrust {
         guard let file = settings.caFile else { return .system }
         if !file.hasPrefix("/") { report("ca_file", "must be an absolute path") }
-        if urls?.chat.endpoint.scheme == .http { report("ca_file", "contradicts base_url, which is http") }
+        if urls?.chat.endpoint.scheme == .http { report("ca_file", "conflicts with base_url, which uses http") }
         return .authorities(file: file)
     }
 }

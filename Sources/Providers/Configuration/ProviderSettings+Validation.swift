@@ -16,7 +16,9 @@ extension ProviderSettings {
         for (index, settings) in list.enumerated() {
             var check = ProviderCheck(settings, at: "providers[\(index)]", limits: limits)
             if let provider = check.provider(secret: secret) { providers.append(provider) }
-            if let id = settings.id, !seen.insert(id).inserted { check.report("id", "\"\(id)\" is there twice") }
+            if let id = settings.id, !seen.insert(id).inserted {
+                check.report("id", "\"\(id)\" is used more than once")
+            }
             problems += check.problems
         }
         guard problems.isEmpty else { throw ProviderConfigurationError(problems: problems) }

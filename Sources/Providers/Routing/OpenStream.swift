@@ -54,7 +54,7 @@ final class OpenStream: Sendable {
             }
             let first = await group.next() ?? nil
             group.cancelAll()
-            return first ?? .failure(.retryable(.timeout(.firstByte), "no answer in time (first word)"))
+            return first ?? .failure(.retryable(.timeout(.firstByte), "timed out (first token)"))
         }
         return try result.get()
     }

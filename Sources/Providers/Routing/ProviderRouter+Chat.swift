@@ -29,7 +29,7 @@ extension ProviderRouter {
                 if completion.finish == .length, request.maximumOutputTokens == nil, provider.limitsAnswers {
                     cut.withLock { $0 = RoutedAnswer(value: completion, provider: provider.id, attempts: []) }
                     answer.result = .failure(
-                        .retryable(.partialAnswer, "the configured limit on tokens cut the answer"))
+                        .retryable(.partialAnswer, "the response was truncated at the configured token limit"))
                 }
                 return answer
             }
@@ -83,7 +83,7 @@ extension ProviderRouter {
         _ request: EmbeddingRequest, _ options: RoutingOptions
     ) async throws(RoutingError) -> RoutedAnswer<Embeddings> {
         guard (1...limits.embeddingInputs).contains(request.inputs.count) else {
-            throw .invalidRequest("there are 1 to \(limits.embeddingInputs) inputs")
+            throw .invalidRequest("a request must have 1 to \(limits.embeddingInputs) inputs")
         }
         let bytes = request.inputs.reduce(0) { $0 + $1.utf8.count }
         guard bytes <= limits.promptBytes else {
@@ -184,7 +184,7 @@ extension ProviderRouter {
 
     private func check(_ request: ChatRequest) throws(RoutingError) {
         guard !request.messages.isEmpty, request.messages.count <= limits.messages else {
-            throw .invalidRequest("a request has 1 to \(limits.messages) messages")
+            throw .invalidRequest("a request must have 1 to \(limits.messages) messages")
         }
         guard request.promptBytes <= limits.promptBytes else {
             throw .invalidRequest("the messages are longer than \(limits.promptBytes) bytes")
@@ -196,12 +196,12 @@ extension ProviderRouter {
             throw .invalidRequest("more than \(limits.stopSequences) stop sequences")
         }
         if let tokens = request.maximumOutputTokens, !(1...limits.outputTokens).contains(tokens) {
-            throw .invalidRequest("the longest answer is 1 to \(limits.outputTokens) tokens")
+            throw .invalidRequest("the output token limit must be 1 to \(limits.outputTokens)")
         }
         if let temperature = request.temperature, !(0...2).contains(temperature) {
-            throw .invalidRequest("the temperature is 0 to 2")
+            throw .invalidRequest("temperature must be 0 to 2")
         }
-        if let topP = request.topP, !(0...1).contains(topP) { throw .invalidRequest("top_p is 0 to 1") }
+        if let topP = request.topP, !(0...1).contains(topP) { throw .invalidRequest("top_p must be 0 to 1") }
     }
 }
 

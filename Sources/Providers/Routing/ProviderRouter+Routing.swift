@@ -211,10 +211,10 @@ extension ProviderRouter {
         let spent = hooks.spentToday(account)
         var refusal: String?
         if let limit = settings.dailyLimit, spent.tenant + pendingOfAll >= limit {
-            refusal = "all together may spend \(limit.dollars) USD a day"
+            refusal = "the cluster's daily spending limit is \(limit.dollars) USD"
         }
         if let limit = settings.dailyLimitPerPrincipal, spent.account + pending >= limit {
-            refusal = "\(account.principal) may spend \(limit.dollars) USD a day"
+            refusal = "the daily spending limit of \(account.principal) is \(limit.dollars) USD"
         }
         if let refusal {
             release(cost, of: account)

@@ -14,16 +14,16 @@ public enum Unavailability: String, Sendable, Hashable, CaseIterable {
     /// For a person, as the end of a sentence.
     var explanation: String {
         switch self {
-        case .disabled: "an operator has disabled it"
-        case .breakerOpen: "its circuit is open"
-        case .breakerHalfOpen: "its circuit is being probed"
-        case .noKey: "it refuses every key"
-        case .unknownModel: "it does not know its model"
-        case .limited: "it has asked for patience"
-        case .suspected: "it has failed, and a few calls find out whether it still does"
-        case .concurrency: "it has as many calls as it may have at once"
-        case .rate: "it has had as many calls as it may have for now"
-        case .budget: "it costs more than the request may"
+        case .disabled: "provider is disabled by an operator"
+        case .breakerOpen: "circuit breaker is open"
+        case .breakerHalfOpen: "circuit breaker is half-open"
+        case .noKey: "provider rejects all API keys"
+        case .unknownModel: "provider does not know the configured model"
+        case .limited: "provider is rate limited"
+        case .suspected: "provider failed recently and is limited to a few trial calls"
+        case .concurrency: "provider's concurrency limit is reached"
+        case .rate: "provider's configured request rate is reached"
+        case .budget: "estimated cost exceeds the request's budget"
         }
     }
 
