@@ -18,7 +18,7 @@ enum RequestSyntax {
         for header in request.headers {
             guard isToken(header.name) else { throw .invalidRequest("a header's name is malformed") }
             guard !reserved.contains(header.name.lowercased()) else {
-                throw .invalidRequest("the header \(header.name) is not the caller's to set")
+                throw .invalidRequest("the caller may not set the header \(header.name)")
             }
             guard header.value.utf8.allSatisfy({ $0 >= 0x20 && $0 != 0x7f || $0 == 0x09 }) else {
                 throw .invalidRequest("the value of the header \(header.name) has a control character")

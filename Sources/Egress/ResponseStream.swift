@@ -61,7 +61,7 @@ struct ResponseStream {
         switch end {
         case nil: return .pending
         case .failure(let error): return .failed(error)
-        case .success: return .failed(.protocolViolation("the response ended before its head"))
+        case .success: return .failed(.protocolViolation("the response ended before its headers"))
         }
     }
 

@@ -82,7 +82,7 @@ extension Transfer {
             verdict = .tooLarge(.responseHead(limitBytes: plan.limits.responseHeadBytes))
             return false
         case .malformed:
-            verdict = .protocolViolation("the head of the response is malformed")
+            verdict = .protocolViolation("the response headers are malformed")
             return false
         }
     }
