@@ -37,7 +37,7 @@ public final class LogOutput: Sendable {
         dropped = registry.counter(
             "amas_log_messages_dropped_total", help: "Events dropped because the log queue was full or closed.")
         suppressed = registry.counter(
-            "amas_log_messages_suppressed_total", help: "Warnings and errors left out as repeats.")
+            "amas_log_messages_suppressed_total", help: "Repeated warnings and errors that were suppressed.")
         repeats = Mutex(LogRepeats(limits: limits))
         queue = LogQueue(maximumEvents: limits.logQueueEvents, maximumBytes: limits.logQueueBytes)
         self.clock = clock

@@ -16,7 +16,8 @@ public final class MetricsRegistry: Sendable {
         overflows = CounterFamily(
             FamilyDescription(
                 name: "amas_metric_series_overflow_total", kind: .counter,
-                help: "Look-ups answered with the series named other because the family was at its limit.",
+                help:
+                    "Lookups that used the overflow series (other) because the metric family reached its series limit.",
                 unit: .none, labels: ["family"], buckets: [], maximumSeries: limits.families),
             labelValueBytes: limits.labelValueBytes, overflowed: nil, make: { Counter() })
         register(overflows)

@@ -3,24 +3,24 @@
 public enum ProcessMetrics {
     public static func register(in registry: MetricsRegistry) {
         registry.counter(
-            "process_cpu_seconds_total", help: "Processor time spent, user and system.", unit: .seconds,
+            "process_cpu_seconds_total", help: "CPU time, user and system.", unit: .seconds,
             sampledBy: { ProcessStatistics.current()?.cpuSeconds })
         registry.gauge(
-            "process_resident_memory_bytes", help: "Memory held in RAM.", unit: .bytes,
+            "process_resident_memory_bytes", help: "Resident memory size.", unit: .bytes,
             sampledBy: { ProcessStatistics.current()?.residentBytes })
         registry.gauge(
-            "process_virtual_memory_bytes", help: "Size of the address space.", unit: .bytes,
+            "process_virtual_memory_bytes", help: "Virtual memory size.", unit: .bytes,
             sampledBy: { ProcessStatistics.current()?.virtualBytes })
         registry.gauge(
             "process_threads", help: "Threads of the process.", sampledBy: { ProcessStatistics.current()?.threads })
         registry.gauge(
             "process_open_fds", help: "Open file descriptors.", sampledBy: { ProcessStatistics.openFileDescriptors() })
         registry.gauge(
-            "process_max_fds", help: "File descriptors that may be open at once.",
+            "process_max_fds", help: "Maximum number of open file descriptors.",
             sampledBy: { ProcessStatistics.maximumFileDescriptors() })
         let start = ProcessStatistics.startSeconds()
         registry.gauge(
-            "process_start_time_seconds", help: "When the process started, seconds since 1970.", unit: .seconds,
+            "process_start_time_seconds", help: "Process start time, in seconds since the Unix epoch.", unit: .seconds,
             sampledBy: { start })
     }
 }
@@ -37,7 +37,7 @@ public struct BuildInfo: Hashable, Sendable {
     }
 
     public func register(in registry: MetricsRegistry) {
-        let help = "The version that runs."
+        let help = "Version of the running build."
         guard let commit else { return registry.info("amas_build_info", help: help, labels: ["version": version]) }
         registry.info("amas_build_info", help: help, labels: ["version": version, "commit": commit])
     }

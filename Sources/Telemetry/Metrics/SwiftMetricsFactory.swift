@@ -22,7 +22,7 @@ final class SwiftMetricsFactory: MetricsFactory {
         self.registry = registry
         undeclared = registry.counter(
             "amas_metric_undeclared_total",
-            help: "Metrics of libraries that are not declared and whose values are ignored.")
+            help: "Undeclared library metrics whose values are ignored.")
     }
 
     func makeCounter(label: String, dimensions: [(String, String)]) -> any CounterHandler {

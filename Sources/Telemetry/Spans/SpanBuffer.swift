@@ -29,9 +29,9 @@ public final class SpanBuffer: Sendable {
             "service.name": "amas", "service.version": .string(source.version),
             "service.instance.id": .string(source.instance), "amas.cluster.id": .string(source.clusterID),
         ]
-        exported = registry.counter("amas_trace_spans_exported_total", help: "Spans that the collector has taken.")
+        exported = registry.counter("amas_trace_spans_exported_total", help: "Spans accepted by the collector.")
         dropped = registry.counters(
-            "amas_trace_spans_dropped_total", help: "Spans that will never reach the collector.",
+            "amas_trace_spans_dropped_total", help: "Spans dropped before they reached the collector.",
             labels: [.known("reason", ["queue_full", "refused"])])
     }
 
