@@ -30,10 +30,10 @@ public enum BackupError: Error, Equatable, Sendable, CustomStringConvertible {
 
     public var description: String {
         switch self {
-        case .unknownFormat: "this is no backup of AMAS, or it is still encrypted or compressed"
-        case .truncated: "the backup ends too early"
-        case .damaged: "the backup is damaged: its bytes are not those that were written"
-        case .upgradeRequired(let version): "the backup needs machine version \(version): use a newer amas"
+        case .unknownFormat: "not an AMAS backup, or still encrypted or compressed"
+        case .truncated: "the backup is truncated"
+        case .damaged: "the backup is damaged: checksum mismatch"
+        case .upgradeRequired(let version): "the backup requires state machine version \(version): use a newer amas"
         }
     }
 }

@@ -24,11 +24,12 @@ public struct AuditFault: Error, Equatable, Sendable, CustomStringConvertible {
 
     public var description: String {
         switch reason {
-        case .changed: "record \(number) does not follow from the one before it: it was changed, moved or put in"
+        case .changed: "record \(number) does not chain to the previous record: it was changed, moved or inserted"
         case .missing: "record \(number) is missing"
-        case .unexpected: "the cluster has written no record \(number) in this place"
-        case .contradicted: "record \(number), or one shortly before it, was changed together with the hashes behind it"
-        case .unsigned: "the checkpoint in record \(number) was signed by no key that the chain knows"
+        case .unexpected: "the cluster did not write record \(number) at this position"
+        case .contradicted:
+            "record \(number), or one shortly before it, was changed and the following hashes were recomputed"
+        case .unsigned: "the checkpoint in record \(number) is not signed by a key known to the chain"
         }
     }
 }

@@ -62,12 +62,12 @@ public enum SnapshotError: Error, Equatable, Sendable {
 extension SnapshotError: CustomStringConvertible {
     public var description: String {
         switch self {
-        case .truncated: "the snapshot ends too early"
+        case .truncated: "the snapshot is truncated"
         case .damaged(let chunk): "chunk \(chunk) of the snapshot is damaged"
-        case .inconsistent(let table): "the rows of the snapshot's table \(table) are not those of a state"
-        case .trailingBytes: "something follows the snapshot's end"
+        case .inconsistent(let table): "the snapshot's table \(table) has inconsistent rows"
+        case .trailingBytes: "the snapshot has trailing bytes"
         case .upgradeRequired(let format, let version):
-            "the snapshot has format \(format) and needs machine version \(version): upgrade this node"
+            "the snapshot has format \(format) and requires state machine version \(version): upgrade this node"
         }
     }
 }
