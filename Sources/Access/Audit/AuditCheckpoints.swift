@@ -78,15 +78,15 @@ public final class AuditCheckpoints: Sendable {
         let checkpoint = AuditCheckpoint(
             number: head.number, hash: head.place.hash.description, clusterID: clusterID, time: clock() / 1_000_000)
         guard let payload = try? JSONEncoder().encode(checkpoint), let signed = sign([UInt8](payload)) else {
-            return logger.warning("the audit chain gets no checkpoint: this node has no key yet")
+            return logger.warning("audit checkpoint skipped: this node has no signing key yet")
         }
         let command = Audited.with { $0.acts = [.checkpoint(signed, by: node)] }
         do throws(RequestError) {
             let outcome = try await log.propose(.audited(command), tenant: tenant, act: nil)
             guard case .rejected(let reason) = outcome else { return }
-            logger.warning("the audit chain gets no checkpoint", metadata: ["reason": "\(reason)"])
+            logger.warning("audit checkpoint failed", metadata: ["reason": "\(reason)"])
         } catch {
-            logger.warning("the audit chain gets no checkpoint", metadata: ["reason": "\(error)"])
+            logger.warning("audit checkpoint failed", metadata: ["reason": "\(error)"])
         }
     }
 }

@@ -61,7 +61,7 @@ public final class AuditTrail: Sendable {
         } while !isLast
         let left = state.withLock { $0.acts.count }
         guard left > 0 else { return }
-        logger.error("acts are missing in the audit chain: the log did not take them", metadata: ["records": "\(left)"])
+        logger.error("audit events dropped: Raft proposal failed", metadata: ["records": "\(left)"])
     }
 
     /// Returns whether this was the last pause, which `stop` cuts short.
@@ -92,7 +92,7 @@ public final class AuditTrail: Sendable {
             outcome = try await log.propose(
                 .audited(.with { $0.acts = batch.acts }), tenant: batch.tenant, act: nil)
         } catch {
-            logger.debug("acts wait for the log", metadata: ["reason": "\(error)"])
+            logger.debug("audit events are waiting for the Raft log", metadata: ["reason": "\(error)"])
             return false
         }
         switch outcome {
@@ -101,7 +101,7 @@ public final class AuditTrail: Sendable {
         case .rejected(let reason):
             // It would be the same the next time, and hold up all others.
             logger.error(
-                "acts are missing in the audit chain: apply refuses them",
+                "audit events dropped: rejected by the state machine",
                 metadata: ["records": "\(batch.acts.count)", "reason": "\(reason)"])
             return true
         }

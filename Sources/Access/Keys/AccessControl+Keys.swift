@@ -16,7 +16,7 @@ extension AccessControl {
         idempotency: IdempotencyKey? = nil
     ) async throws(AccessFailure) -> NewKey {
         guard case .login = principal.credential else {
-            throw .invalid(field: "authorization", reason: "is of no login: log in as a user to make keys")
+            throw .invalid(field: "authorization", reason: "is not a user login: log in as a user to create API keys")
         }
         try checkKey(title, scopes, lifetimeSeconds, of: principal)
         try await requireFreshLogin(of: principal)
@@ -45,11 +45,11 @@ extension AccessControl {
     ) throws(AccessFailure) {
         let titleBytes = 1...Limits.version1.nameBytes
         guard titleBytes.contains(title.utf8.count) else {
-            throw .invalid(field: "title", reason: "has 1 to \(titleBytes.upperBound) bytes")
+            throw .invalid(field: "title", reason: "must be 1 to \(titleBytes.upperBound) bytes long")
         }
         let lifetimes = 1...AccessConfiguration.longestKeySeconds
         if let lifetimeSeconds, !lifetimes.contains(lifetimeSeconds) {
-            throw .invalid(field: "lifetime_seconds", reason: "is 1 to \(lifetimes.upperBound)")
+            throw .invalid(field: "lifetime_seconds", reason: "must be 1 to \(lifetimes.upperBound)")
         }
         if let missing = scopes.first(where: { !principal.may($0) }) {
             throw .invalid(field: "scopes", reason: "\(missing.rawValue) is not among your permissions")

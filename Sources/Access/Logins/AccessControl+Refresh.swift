@@ -74,7 +74,8 @@ extension AccessControl {
         if case .login(let id) = principal.credential { command.ids = [id] }
         if everywhere { command.loginsOf = principal.name }
         guard everywhere || !command.ids.isEmpty else {
-            throw .invalid(field: "authorization", reason: "is of no login: a key is removed, not logged out")
+            throw .invalid(
+                field: "authorization", reason: "is not a user login: revoke an API key instead of logging out")
         }
         try await commit(.credentialsRemoved(command), act: act)
     }

@@ -43,7 +43,7 @@ extension IdentityProvider {
             identity.decidesRoles = settings.rolesClaim != nil
             return identity
         } catch {
-            logger.notice("a login with the identity provider failed", metadata: ["reason": "\(error)"])
+            logger.notice("identity provider login failed", metadata: ["reason": "\(error)"])
             throw .refused(error.refusal)
         }
     }
@@ -76,10 +76,10 @@ extension IdentityProvider {
         let reply = try await answer(to: request)
         let content = try? JSONDecoder().decode(TokenAnswer.self, from: Data(reply.body))
         if reply.status == 200, let token = content?.idToken { return token }
-        let reason = (content?.error ?? "without a reason").cut(toBytes: 64)
+        let reason = (content?.error ?? "no reason given").cut(toBytes: 64)
         // The code is too old, was used, or is another login's.
         throw ProviderTrouble(
-            "it gives no ID token: status \(reply.status), \(reason)",
+            "no ID token returned: status \(reply.status), \(reason)",
             refusal: reason == "invalid_grant" ? .invalid : .unavailable)
     }
 }

@@ -23,9 +23,9 @@ extension IdentityProvider {
     ) async throws(ProviderTrouble) -> Document {
         let url = try url(address)
         let reply = try await answer(to: request(.get, url))
-        guard reply.status == 200 else { throw ProviderTrouble("\(url) answers with status \(reply.status)") }
+        guard reply.status == 200 else { throw ProviderTrouble("\(url) returned status \(reply.status)") }
         guard let document = try? JSONDecoder().decode(type, from: Data(reply.body)) else {
-            throw ProviderTrouble("\(url) does not give what it should")
+            throw ProviderTrouble("\(url) returned an unexpected response")
         }
         return document
     }
@@ -36,10 +36,10 @@ extension IdentityProvider {
         do throws(PolicyDenial) {
             url = try EgressURL(address)
         } catch {
-            throw ProviderTrouble("it names an address that is none: \(error)")
+            throw ProviderTrouble("the identity provider lists an invalid URL: \(error)")
         }
         guard url.endpoint.scheme == .https || settings.endpoint.scheme == .http else {
-            throw ProviderTrouble("it names an address without TLS: \(url)")
+            throw ProviderTrouble("the identity provider lists a URL without TLS: \(url)")
         }
         return url
     }

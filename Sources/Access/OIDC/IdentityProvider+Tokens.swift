@@ -19,7 +19,7 @@ extension IdentityProvider {
     /// What the token says with which the provider has answered a login (OpenID Connect Core 1.0 §3.1.3.7).
     func claims(ofIDToken text: String, for login: PendingLogin) async throws(ProviderTrouble) -> ProviderClaims {
         guard let token = ProviderToken(text[...], from: settings.issuer) else {
-            throw ProviderTrouble("its ID token is none, or another issuer's", refusal: .invalid)
+            throw ProviderTrouble("the ID token is malformed or from another issuer", refusal: .invalid)
         }
         var known = token.claims(signedWith: published?.keys ?? [])
         if known == nil, let reading = read() {
@@ -28,17 +28,18 @@ extension IdentityProvider {
             known = token.claims(signedWith: published?.keys ?? [])
         }
         guard let claims = known else {
-            throw ProviderTrouble("its ID token is signed with no key of its own", refusal: .invalid)
+            throw ProviderTrouble("the ID token is not signed with a key of the identity provider", refusal: .invalid)
         }
         do throws(AccessRefusal) {
             try check(claims)
         } catch {
-            throw ProviderTrouble("its ID token is for somebody else, or not good at this time", refusal: error)
+            throw ProviderTrouble(
+                "the ID token has the wrong audience, has expired or is not valid yet", refusal: error)
         }
         let party = claims.text("azp")
         guard party == settings.clientID || party == nil && claims.audiences.count == 1,
             claims.text("nonce") == login.nonce
-        else { throw ProviderTrouble("its ID token is for another login", refusal: .invalid) }
+        else { throw ProviderTrouble("the ID token belongs to another login", refusal: .invalid) }
         return claims
     }
 

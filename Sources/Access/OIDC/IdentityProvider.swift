@@ -98,13 +98,13 @@ public final class IdentityProvider: Sendable {
             let known = try await documents()
             let wasAway = ended(with: known, nextAfter: Self.pauseMicroseconds)
             if wasAway {
-                logger.notice("the identity provider answers again", metadata: ["issuer": "\(settings.issuer)"])
+                logger.notice("the identity provider is reachable again", metadata: ["issuer": "\(settings.issuer)"])
             }
             keep(known.documents)
         } catch {
             let wasAway = ended(with: nil, nextAfter: Self.pauseAfterFailureMicroseconds)
             logger.log(
-                level: wasAway ? .debug : .warning, "the identity provider does not say what its keys are",
+                level: wasAway ? .debug : .warning, "cannot fetch the identity provider's signing keys",
                 metadata: ["issuer": "\(settings.issuer)", "reason": "\(error)"])
         }
     }
@@ -125,12 +125,16 @@ public final class IdentityProvider: Sendable {
         let issuer = settings.issuer.hasSuffix("/") ? String(settings.issuer.dropLast()) : settings.issuer
         var metadata = try await document(
             ProviderDocuments.Metadata.self, at: "\(issuer)/.well-known/openid-configuration")
-        guard metadata.issuer == settings.issuer else { throw ProviderTrouble("it says that it is another issuer") }
+        guard metadata.issuer == settings.issuer else {
+            throw ProviderTrouble("the discovery document names another issuer")
+        }
         // Browsers are sent there.
         metadata.authorizationEndpoint = try url(metadata.authorizationEndpoint).text
         let keySet = try await document(ProviderDocuments.KeySet.self, at: metadata.keySetURL)
         let documents = ProviderDocuments(metadata: metadata, keySet: keySet, readAt: clock())
-        guard let published = Published(documents) else { throw ProviderTrouble("it has no key that can be used") }
+        guard let published = Published(documents) else {
+            throw ProviderTrouble("the identity provider has no usable signing key")
+        }
         return published
     }
 
@@ -141,7 +145,7 @@ public final class IdentityProvider: Sendable {
             do {
                 try documents.write(to: file)
             } catch {
-                logger.warning("the identity provider's keys are not kept", metadata: ["reason": "\(error)"])
+                logger.warning("cannot store the identity provider's signing keys", metadata: ["reason": "\(error)"])
             }
         }
     }

@@ -139,7 +139,7 @@ public final class PolicyAgent: Sendable {
             defer { state.pausedUntil = nil }
             return state.pausedUntil != nil
         }
-        if wasPaused { logger.notice("the policy agent answers again") }
+        if wasPaused { logger.notice("the policy agent is reachable again") }
     }
 
     private func fail() {
@@ -149,7 +149,7 @@ public final class PolicyAgent: Sendable {
             return state.failures
         }
         guard failures == Self.failuresBeforePause else { return }
-        logger.error("the policy agent does not answer: nobody is let in", metadata: ["url": "\(settings.url)"])
+        logger.error("the policy agent is unreachable: denying all requests", metadata: ["url": "\(settings.url)"])
     }
 
     // MARK: Over HTTP
@@ -187,12 +187,12 @@ public final class PolicyAgent: Sendable {
         do throws(EgressError) {
             let reply = try await client.collect(request)
             guard reply.status == 200 else {
-                logger.debug("the policy agent fails", metadata: ["status": "\(reply.status)"])
+                logger.debug("the policy agent returned an error", metadata: ["status": "\(reply.status)"])
                 return nil
             }
             return try? JSONDecoder().decode(Answer.self, from: Data(reply.body)).isAllowed
         } catch {
-            logger.debug("the policy agent does not answer", metadata: ["reason": "\(error)"])
+            logger.debug("policy agent request failed", metadata: ["reason": "\(error)"])
             return nil
         }
     }

@@ -78,8 +78,8 @@ final class TokenSigner: Sendable {
         if case .done? = outcome {
             current.withLock { $0 = key }
         } else {
-            let reason = outcome.map { "\($0)" } ?? "the log does not answer"
-            logger.debug("the key for tokens is not published yet", metadata: ["reason": "\(reason)"])
+            let reason = outcome.map { "\($0)" } ?? "no response from the Raft log"
+            logger.debug("the token signing key is not published yet", metadata: ["reason": "\(reason)"])
         }
     }
 }

@@ -84,7 +84,7 @@ extension AccessControl {
             _ = try await user(named: principal.name, withPassword: old, from: origin)
         } catch {
             guard error == .refused(.invalid) else { throw error }
-            throw .invalid(field: "old_password", reason: "is not the password")
+            throw .invalid(field: "old_password", reason: "is incorrect")
         }
         var change = UserChange()
         change.password = new
@@ -140,9 +140,10 @@ extension AccessControl {
         return switch field {
         case "name":
             .invalid(
-                field: "name", reason: "has 1 to \(limits.identifierBytes) of the characters a-z, 0-9 and . _ - + @")
-        case "spec.display_name": .invalid(field: "display_name", reason: "has at most \(limits.nameBytes) bytes")
-        case "spec.email": .invalid(field: "email", reason: "has at most \(limits.principalBytes) bytes")
+                field: "name", reason: "must be 1 to \(limits.identifierBytes) characters of a-z, 0-9 and . _ - + @")
+        case "spec.display_name":
+            .invalid(field: "display_name", reason: "must be at most \(limits.nameBytes) bytes long")
+        case "spec.email": .invalid(field: "email", reason: "must be at most \(limits.principalBytes) bytes long")
         default: failure
         }
     }
@@ -159,10 +160,10 @@ extension AccessControl {
         let characters = AccessConfiguration.passwordCharacters
         guard characters.contains(password.count) else {
             throw .invalid(
-                field: "password", reason: "has \(characters.lowerBound) to \(characters.upperBound) characters")
+                field: "password", reason: "must have \(characters.lowerBound) to \(characters.upperBound) characters")
         }
         if password.lowercased() == name.lowercased() {
-            throw .invalid(field: "password", reason: "is not the name of its user")
+            throw .invalid(field: "password", reason: "must differ from the user name")
         }
     }
 }
