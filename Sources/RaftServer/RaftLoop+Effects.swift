@@ -58,7 +58,7 @@ extension RaftLoop {
 
     private func roleChanged(_ standing: Standing) {
         logger.info(
-            "raft role changed",
+            "raft role",
             metadata: [
                 "role": "\(standing.role.name)", "term": .stringConvertible(standing.term.rawValue),
                 "leader": standing.leader.map { .stringConvertible($0.rawValue) } ?? "none",

@@ -35,12 +35,12 @@ struct MemberTests {
             node.cluster.foundMembers(3)
             let removal = try await node.request("DELETE", "\(Self.members)/1")
             #expect(removal.status == 409 && removal.problem == "members_refused")
-            #expect(removal.text.contains("of the 2 voters that stay, 0 can be reached and 2 are needed"))
+            #expect(removal.text.contains("only 0 of the 2 remaining voters are reachable and 2 are required"))
             #expect(node.cluster.state.members.allSatisfy { $0.wanted == .voter })
         }
         try await TestNode.run { node async throws in
             node.cluster.foundMembers(1)
-            #expect(try await node.request("DELETE", "\(Self.members)/1").text.contains("no voter would be left"))
+            #expect(try await node.request("DELETE", "\(Self.members)/1").text.contains("would leave no voter"))
             #expect(try await node.request("DELETE", "\(Self.members)/9").status == 404)
         }
     }
@@ -54,7 +54,7 @@ struct MemberTests {
             let four = #"{"member_id":4,"peer_address":"127.0.0.1:7124"}"#
             let addition = try await node.post(Self.members, four)
             #expect(addition.status == 503 && addition.problem == "no_quorum", "\(addition.text)")
-            #expect(addition.text.contains("until a majority of the voters answers"))
+            #expect(addition.text.contains("until a majority of the voters is reachable"))
             #expect(try await node.request("DELETE", "\(Self.members)/3").problem == "no_quorum")
             #expect(node.cluster.state.member(NodeID(4)) == nil)
         }
@@ -122,18 +122,20 @@ struct MemberTests {
             node.cluster.settle(voters: [1], joining: [4])
             let address = try await node.post(Self.members, #"{"member_id":5,"peer_address":"127.0.0.1:7124"}"#)
             #expect(address.status == 422 && address.text.contains(#""field":"peer_address""#))
-            #expect(address.text.contains("is that of member 4"))
+            #expect(address.text.contains("is already used by member 4"))
             for name in ["node4", "n1"] {
                 let body = #"{"member_id":5,"peer_address":"127.0.0.1:7125","name":"\#(name)"}"#
                 let reply = try await node.post(Self.members, body)
                 #expect(reply.status == 422 && reply.text.contains(#""field":"name""#))
-                #expect(reply.text.contains("is that of member \(name.suffix(1))"))
+                #expect(reply.text.contains("is already used by member \(name.suffix(1))"))
             }
             node.cluster.settle(voters: [1, 4])
             let successor = #"{"member_id":5,"peer_address":"127.0.0.1:7124","name":"node4"}"#
             let replacement = try await node.post("\(Self.members)/4/replace", successor)
             #expect(replacement.status != 422, "what the member that goes has may be taken over")
-            #expect(try await node.post("\(Self.members)/1/replace", successor).text.contains("is that of member 4"))
+            #expect(
+                try await node.post("\(Self.members)/1/replace", successor).text.contains("is already used by member 4")
+            )
         }
     }
 
@@ -148,7 +150,7 @@ struct MemberTests {
             #expect(try await add(4, "127.0.0.1:7124").status == 202)
             #expect(node.cluster.state.member(NodeID(4))?.record.peerAddress == "127.0.0.1:7124")
             let refused = try await add(1, "127.0.0.1:7125")
-            #expect(refused.status == 409 && refused.text.contains("member 1 is one already; it votes"))
+            #expect(refused.status == 409 && refused.text.contains("member 1 already exists; it is a voter"))
             node.cluster.settle(voters: [1], joining: [4])
             _ = try await node.request("DELETE", "\(Self.members)/4")
             node.cluster.settle(voters: [1])
@@ -168,9 +170,9 @@ struct MemberTests {
             let nine = #"{"member_id":9,"peer_address":"127.0.0.1:7129"}"#
             let voter = try await node.post("\(Self.members)/1/replace", nine)
             #expect(voter.status == 409 && voter.text.contains("member 4 is joining"))
-            #expect(voter.text.contains("remove it first") && !voter.text.contains("when it has ended"))
+            #expect(voter.text.contains("remove it first") && !voter.text.contains("when it has finished"))
             let joiner = try await node.post("\(Self.members)/4/replace", nine)
-            #expect(joiner.status == 409 && joiner.text.contains("member 4 does not vote"))
+            #expect(joiner.status == 409 && joiner.text.contains("member 4 is not a voter"))
             #expect(joiner.text.contains("remove it"))
         }
     }

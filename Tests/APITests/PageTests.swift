@@ -16,10 +16,10 @@ struct PageTests {
             for path in ["/livez", "/startupz", "/readyz", "/api/v1/ready"] {
                 #expect(try await node.get(path).status == 200)
             }
-            node.cluster.behaviour.withLock { $0.unreadyReason = "no word from a leader" }
+            node.cluster.behaviour.withLock { $0.unreadyReason = "no contact with a leader" }
             for path in ["/readyz", "/api/v1/ready"] {
                 let reply = try await node.get(path)
-                #expect(reply.status == 503 && reply.json["detail"]?.stringValue == "no word from a leader")
+                #expect(reply.status == 503 && reply.json["detail"]?.stringValue == "no contact with a leader")
             }
             #expect(try await node.get("/livez").status == 200)
             let health = try await node.get("/api/v1/health")

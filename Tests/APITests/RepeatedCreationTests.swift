@@ -94,7 +94,7 @@ struct RepeatedCreationTests {
             #expect(try await node.post("/api/v1/users", body, Self.headers).status == 201)
             #expect(try await node.request("DELETE", "/api/v1/users/bob").status == 204)
             let late = try await node.post("/api/v1/users", body, Self.headers)
-            #expect(late.status == 409 && late.text.contains("gone since"))
+            #expect(late.status == 409 && late.text.contains("since been deleted"))
             let records = node.auditRecords.filter { $0["action"]?.stringValue == "user.create" }
             #expect(records.allSatisfy { $0["result"]?.stringValue == "done" })
             #expect(records.map { $0["details"]?.stringValue ?? "" } == ["", "replayed", "replayed"])

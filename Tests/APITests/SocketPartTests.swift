@@ -56,7 +56,7 @@ struct SocketPartTests {
         for _ in 0..<2 { #expect(session.heartbeat(time: "now").last == .ping) }
         session.heard()
         for _ in 0..<2 { #expect(session.heartbeat(time: "now").last == .ping) }
-        #expect(session.heartbeat(time: "now") == [.close(code: 4408, reason: "no answer to pings")])
+        #expect(session.heartbeat(time: "now") == [.close(code: 4408, reason: "ping timeout")])
     }
 
     @Test("a client that subscribes to nothing is closed after a while, however lively it is")
@@ -73,7 +73,7 @@ struct SocketPartTests {
         for _ in 0..<10 { #expect(beat() == .ping) }
         _ = session.received(Array(#"{"type":"unsubscribe","channel":"tasks"}"#.utf8), now: 0)
         for _ in 0..<3 { #expect(beat() == .ping) }
-        #expect(beat() == .close(code: 4408, reason: "nothing is subscribed to"))
+        #expect(beat() == .close(code: 4408, reason: "no subscriptions"))
     }
 
     @Test("a node, a caller and a moment have so many clients and not one more; who leaves makes room")

@@ -55,6 +55,6 @@ struct ToleranceTests {
     @Test("a member whose folder is new has no vote until it has caught up, and the others must do without")
     func risk() {
         #expect(change(3, down: [3], adding: [3]).risk == nil)
-        #expect(change(3, down: [2, 3], adding: [3]).risk?.contains("of the 2 voters that stay, 1 can be") == true)
+        #expect(change(3, down: [2, 3], adding: [3]).risk?.contains("only 1 of the 2 remaining voters") == true)
     }
 }

@@ -105,7 +105,7 @@ struct UserTests {
         let caller = try node.caller(with: tokens.accessToken)
         let (new, act) = ("a brand new password", Act.test("user.password"))
         let guessed = await failure { try await node.changePassword(of: caller, from: "a guess", to: new, act: act) }
-        #expect(guessed == .invalid(field: "old_password", reason: "is not the password"))
+        #expect(guessed == .invalid(field: "old_password", reason: "is incorrect"))
         try await node.changePassword(of: caller, from: rightPassword, to: new, act: act)
         #expect(node.result(of: tokens.accessToken) == .failure(.invalid))
         #expect(await failure { try await node.logIn("olga") } == .refused(.invalid))

@@ -65,7 +65,7 @@ struct GateTests {
     @Test("hashes, logs and the journal are heard")
     func nodes() {
         #expect(tripped { $0.hashes["node3"] = "b" } == [.hashMismatches])
-        #expect(tripped { $0.logLines = ["a member has another state than this node"] } == [.hashMismatches])
+        #expect(tripped { $0.logLines = ["state hash mismatch with another member"] } == [.hashMismatches])
         #expect(tripped { $0.logLines = ["*** Program crashed: Illegal instruction"] } == [.crashes])
         #expect(
             tripped { $0.journal = [.init(at: 1, event: .violation, text: "", gate: .breakerResets)] } == [

@@ -200,7 +200,7 @@ struct QuarantineTests {
             if isLeader { try await nodes.makeLeader(odd) } else { try await nodes.makeLeader(nodes.members[0]) }
             let key = try await submitLongTitle(nodes, at: nodes.members[0])
             try await eventually("the odd one is out") { odd.cluster.halted != nil }
-            #expect(odd.cluster.status?.unreadyReason?.contains("another state") == true)
+            #expect(odd.cluster.status?.unreadyReason?.contains("state hash mismatch") == true)
             #expect(odd.cluster.status?.isLeader == false)
             #expect(odd.cluster.isFenced)
             #expect(await odd.refusesProposals())
@@ -225,7 +225,7 @@ struct QuarantineTests {
             try Rescue.skip(entry, folder: folder.path)
             try await nodes.start(odd)
             try await eventually("the odd one is out") { odd.cluster.halted != nil }
-            #expect(odd.cluster.status?.unreadyReason?.contains("another state") == true)
+            #expect(odd.cluster.status?.unreadyReason?.contains("state hash mismatch") == true)
             // The same request may stand in the log again, of a node that waited long for its answer.
             #expect(odd.cluster.state.task(key)?.createdRevision.index != entry)
             let next = try await nodes.submit([("step", [])])
@@ -233,7 +233,7 @@ struct QuarantineTests {
 
             try await eventually("its process is told") { !odd.toldWishes.isEmpty }
             #expect(odd.toldWishes == [.distrusted(reason: odd.cluster.halted?.reason ?? "")])
-            try await nodes.replaceFolder(of: odd, because: "a quorum has another state")
+            try await nodes.replaceFolder(of: odd, because: "this node differs from a quorum")
             try await nodes.start(odd)
             try await nodes.agree(voters: [1, 2, 3])
             try await eventually("it serves again") { odd.isReady }

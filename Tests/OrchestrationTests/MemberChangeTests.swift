@@ -182,7 +182,7 @@ struct MemberChangeTests {
                 }
             }
             try await eventually("both others have refused it, and it knows that it is out") {
-                victim.exclusionReason?.contains("another data folder") == true
+                victim.exclusionReason?.contains("different data directory") == true
             }
             #expect(victim.cluster.state.index == .zero)
             try await nodes.change(
@@ -271,7 +271,7 @@ struct MemberChangeTests {
             for member in majority { try await nodes.start(member) }
             for member in majority {
                 try await eventually("it is told, and ends") { member.exclusionReason != nil }
-                #expect(member.exclusionReason?.contains("gone on without member \(member.id)") == true)
+                #expect(member.exclusionReason?.contains("member \(member.id) was dropped from the cluster") == true)
                 try await nodes.kill(member)
             }
             let lost = majority[0]

@@ -199,8 +199,8 @@ struct ProjectorTests {
             #expect(ids.count == 2)
             _ = try await pool.query("UPDATE projection SET revision = $1", [.int8(Int64(lost.rawValue) - 1)])
             _ = try await nodes.submit([("one", [])])
-            try await eventually("the alarm") { log.all.contains { $0.hasPrefix("error PostgreSQL has lost tasks") } }
-            let alarm = try #require(log.all.first { $0.hasPrefix("error PostgreSQL has lost tasks") })
+            try await eventually("the alarm") { log.all.contains { $0.hasPrefix("error PostgreSQL lost tasks") } }
+            let alarm = try #require(log.all.first { $0.hasPrefix("error PostgreSQL lost tasks") })
             for id in ids { #expect(alarm.contains("default/\(id)"), "\(alarm)") }
             #expect(alarm.contains("known=\(ids.count) named=\(ids.count)") && alarm.contains("are_all_known=true"))
         }

@@ -67,7 +67,7 @@ struct ConfigurationTests {
         }
         #expect(reason.contains("password authentication failed"))
         #expect(!reason.contains("hunter2"))
-        #expect(recorder.lines.all.contains { $0.contains("PostgreSQL refused") })
+        #expect(recorder.lines.all.contains { $0.contains("PostgreSQL connection failed") })
         #expect(!recorder.lines.all.contains { $0.contains("hunter2") })
     }
 }

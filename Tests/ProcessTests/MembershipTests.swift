@@ -21,7 +21,8 @@ extension ProcessTests {
                     guard number == 4 else { continue }
                     // Another node than the one that answered may be asked, which hears of it a moment later.
                     try await until("everybody knows") {
-                        try await cluster.waits(for: "node4 has caught up, and votes when another has")
+                        try await cluster.waits(
+                            for: "node4 has caught up and will be promoted together with the next learner")
                     }
                 }
                 try await cluster.amas("cluster", "promote", "5")
@@ -46,7 +47,7 @@ extension ProcessTests {
                 try await until("the wiped node ends") { !cluster.isRunning("node1") }
                 #expect(try cluster.lastWords(of: "node1").contains("amas cluster replace 1"))
                 async let vote: Void = cluster.amas("cluster", "replace", "1", "--incarnation", incarnation)
-                try await until("it may come back") { try await cluster.waits(for: "node1 is not reached") }
+                try await until("it may come back") { try await cluster.waits(for: "node1 is unreachable") }
                 try await cluster.start("node1")
                 try await vote
                 #expect(try await cluster.voters() == [1, 2, 4, 5, 6])

@@ -64,7 +64,7 @@ extension ProcessTests {
             #expect(held.json["detail"]?.stringValue?.contains("may still take effect") == true)
             #expect(try cluster.endedLinks(of: left) == ended)
             let refused = try await submit("refused")
-            #expect(refused.status == 503 && refused.json["detail"]?.stringValue == "nothing was accepted")
+            #expect(refused.status == 503 && refused.json["detail"]?.stringValue == "the request was not applied")
             try await cluster.signalAll(besides: left, "CONT")
             try await cluster.waitUntilReady()
             #expect(try await submit("accepted").status == 201)

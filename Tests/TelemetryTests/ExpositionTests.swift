@@ -31,7 +31,7 @@ struct ExpositionTests {
                 # TYPE amas_limit_bytes gauge
                 amas_limit_bytes +Inf
                 # HELP amas_metric_series_overflow_total \
-                Look-ups answered with the series named other because the family was at its limit.
+                Lookups that used the overflow series (other) because the metric family reached its series limit.
                 # TYPE amas_metric_series_overflow_total counter
                 amas_metric_series_overflow_total{family="amas_build_info"} 0
                 amas_metric_series_overflow_total{family="amas_requests_total"} 0

@@ -40,9 +40,7 @@ extension Handlers {
             var problem = Problem(error)
             if case .refused(.invalid) = error {
                 problem.detail =
-                    """
-                    this login has expired or was started in another browser; start again at \(Self.providerPath)/login
-                    """
+                    "the login expired or belongs to another browser; start again at \(Self.providerPath)/login"
             }
             throw problem
         }

@@ -70,10 +70,7 @@ extension Handlers {
                 responses: [
                     task(202, "The task will run."),
                     .init(
-                        409,
-                        """
-                        The task is running, or the data needed to rerun it was not retained.
-                        """, schema: "Problem"),
+                        409, "The task is running, or its data was not retained.", schema: "Problem"),
                 ], handler: executeTask),
             Route(
                 method: .post, path: "/api/v1/tasks/{task_id}/cancel", access: .needsForTask(.cancelTasks),

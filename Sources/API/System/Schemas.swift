@@ -129,9 +129,7 @@ enum Schemas {
             "parameters": [
                 "type": "object",
                 "description":
-                    """
-                Parameters as declared by the agents. Where a string is expected, other JSON is passed as its text.
-                """,
+                    "As declared by the agents. Where a string is expected, other JSON is passed as its text.",
             ],
             "priority": ["type": "integer", "minimum": 1, "maximum": 10, "default": 5],
             "agents": set(of: agentID, 1...limits.planSteps),

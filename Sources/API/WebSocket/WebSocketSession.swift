@@ -147,7 +147,7 @@ struct WebSocketSession: Sendable {
             let offset = EventOffset(text)
         else {
             throw BadField(
-                code: "bad_since", message: "since must be {\"epoch\": …, \"offset\": …} with the values from an event")
+                code: "bad_since", message: "since must be {\"epoch\": …, \"offset\": …} from an event")
         }
         return ResumePoint(epoch: epoch, offset: offset)
     }

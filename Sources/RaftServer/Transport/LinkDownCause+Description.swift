@@ -50,7 +50,7 @@ extension HandshakeRefusal.Reason: CustomStringConvertible {
         case .wrongNode: "unexpected node ID"
         case .certificateNamesAnother: "certificate of another node"
         case .unknownNode: "not a member"
-        case .otherIncarnation: "data directory mismatch"
+        case .otherIncarnation: "different data directory"
         case .olderBoot: "older process"
         case .tooManyLinks: "too many connections"
         case .removed: "removed from the cluster"

@@ -84,7 +84,7 @@ extension Evidence {
     /// A node that differs repairs itself, so the hashes at the end do not tell everything.
     fileprivate var hashMismatches: [String] {
         let atEnd = Set(hashes.values).count > 1 ? [hashes.map { "\($0) \($1)" }.sorted().joined(separator: ", ")] : []
-        return atEnd + logLines.filter { $0.contains("has a different state hash") }
+        return atEnd + logLines.filter { $0.contains("state hash mismatch") }
     }
 
     fileprivate var eventErrors: [String] {

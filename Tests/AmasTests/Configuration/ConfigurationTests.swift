@@ -259,7 +259,7 @@ struct ConfigurationTests {
         #expect(read.description.contains("model: \"phi3:3.8b\""))
         #expect(try configuration(Self.text(Self.lines)).providers.isEmpty)
         #expect(
-            problems(adding: ["providers:", "  - id: groq"]) == ["providers[0].api_key_env (line 13): holds no key"])
+            problems(adding: ["providers:", "  - id: groq"]) == ["providers[0].api_key_env (line 13): contains no key"])
     }
 
     @Test("one mistake in a provider hides none of the others, and each has its own line")

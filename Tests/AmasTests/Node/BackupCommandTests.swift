@@ -22,7 +22,7 @@ struct BackupCommandTests {
         #expect(try await Binary.run("backup", "create", nodes.folder, "--url", nodes.url(1)).code == 6)
 
         let restore = ["backup", "restore", file, "--config", nodes.file(2)]
-        #expect(try await Binary.run(restore).error.contains("already is that of node 2"))
+        #expect(try await Binary.run(restore).error.contains("already belongs to node 2"))
         try FileManager.default.removeItem(atPath: nodes.folder + "/data2")
         #expect(try await Binary.run(restore + ["--set", "cluster.id=other"]).error.contains("cluster.id is other"))
         #expect(try await Binary.run(restore + ["--dry-run"]).code == 0)
@@ -47,7 +47,7 @@ struct BackupCommandTests {
         let folder = try makeFolder()
         defer { try? FileManager.default.removeItem(atPath: folder) }
         let outcome = try await Binary.run("backup", "create", folder, "--url", server.url(""))
-        #expect(outcome.code == 1 && outcome.error.contains("ends too early"), "\(outcome)")
+        #expect(outcome.code == 1 && outcome.error.contains("is truncated"), "\(outcome)")
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder) == [])
     }
 

@@ -88,13 +88,13 @@ struct ClusterStatusTests {
         }
         #expect(await wiped.wait() == 1)
         let critical = try #require(wiped.error.split(separator: "\n").last { $0.contains("\"level\":\"critical\"") })
-        #expect(critical.contains("the cluster knows member 3 with another data folder"))
+        #expect(critical.contains("a different data directory on record for member 3"))
         #expect(critical.contains("amas cluster replace 3"))
         processes[3] = nil
         // The others go on, and their logs tell the same without the words of the program's own.
         for (id, process) in processes {
             #expect(try await nodes.get(id, "/readyz").status == 200)
-            let lines = process.error.split(separator: "\n").filter { $0.contains("another data folder") }
+            let lines = process.error.split(separator: "\n").filter { $0.contains("different data directory") }
             #expect(!lines.isEmpty, "node \(id) says whom it keeps out")
             for line in (process.error + wiped.error).split(separator: "\n") {
                 for word in ["HandshakeFailure", "HandshakeRefusal", "handshake(", "RaftServer."] {

@@ -71,7 +71,7 @@ struct EnrolmentTests {
         #expect(await mistaken.says("member 3 is no gateway"))
         #expect(await mistaken.end(SIGTERM) == 0)
         let former = try nodes.enrol(3, ["--set", "cluster.data_folder=\(nodes.folder)/former"])
-        #expect(await former.wait() == 1 && former.error.contains("another data folder"), "\(former.error)")
+        #expect(await former.wait() == 1 && former.error.contains("different data directory"), "\(former.error)")
 
         // With the folder that was taken it asks nobody.
         for process in [first, second] { _ = await process.end(SIGKILL) }

@@ -121,7 +121,7 @@ struct LifeTests {
         #expect(await TestNodes.eventually { process.error.contains("reloaded the certificates of the links") })
         try Data("none".utf8).write(to: URL(fileURLWithPath: nodes.folder + "/certs/node-1.crt"))
         process.signal(SIGHUP)
-        #expect(await TestNodes.eventually { process.error.contains("certificates not reloaded") })
+        #expect(await TestNodes.eventually { process.error.contains("cannot reload the peer certificates") })
         #expect(try await nodes.get(1, "/readyz").status == 200)
     }
 

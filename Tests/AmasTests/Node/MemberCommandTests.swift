@@ -14,7 +14,7 @@ struct MemberCommandTests {
         }
         let wrong = try await add(try TestPort.next(), seconds: 6)
         #expect(wrong.code == 5, "\(wrong.error)")
-        #expect(wrong.error.contains("node2 is not reached: connection refused"))
+        #expect(wrong.error.contains("node2 is unreachable: connection refused"))
         let newcomer = try nodes.serve(2)
         let right = try await add(nodes.ports[1].peer, seconds: 60)
         #expect(right.code == 0, "\(right.error)")

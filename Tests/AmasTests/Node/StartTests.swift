@@ -39,7 +39,7 @@ struct StartTests {
         _ = await process.wait()
         let second = try await Binary.run("init", "--config", nodes.file(1))
         #expect(second.code == 1)
-        #expect(lines(second).count == 1 && second.error.contains("already is that of node 1"), "\(second.error)")
+        #expect(lines(second).count == 1 && second.error.contains("already belongs to node 1"), "\(second.error)")
         try FileManager.default.removeItem(atPath: nodes.folder + "/data1")
         let wiped = try await serve(nodes)
         #expect(wiped.code == 1)
@@ -53,7 +53,7 @@ struct StartTests {
         try await nodes.waitUntilReady([1: process])
         let second = try await serve(nodes)
         #expect(second.code == 1)
-        #expect(lines(second) == ["error: the data folder \(nodes.folder)/data1 is in use by another process"])
+        #expect(lines(second) == ["error: the data directory \(nodes.folder)/data1 is in use by another process"])
     }
 
     @Test("a port in use, of the peers or of the clients", arguments: ["peer", "http"])

@@ -43,7 +43,7 @@ struct QuorumRecoveryTests {
     @Test("a survivor whose log ends before the cluster took in its folder is refused: alone it could never lead")
     func newcomer() throws {
         let refused = #expect(throws: ServerStartError.self) { try recover(recognized: [NodeID(2)]) }
-        #expect(refused?.description.contains("ends before the cluster took in its folder") == true)
+        #expect(refused?.description.contains("ends before the cluster admitted its data directory") == true)
         #expect(try recover(recognized: [Self.node, NodeID(2)]).last == LogPosition(index: LogIndex(1), term: Term(1)))
     }
 }

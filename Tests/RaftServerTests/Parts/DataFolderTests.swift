@@ -86,7 +86,7 @@ struct DataFolderTests {
 
             #expect(configuration.replacementObstacle != nil)
             let refused = #expect(throws: ServerStartError.self) { try configuration.replaceFolder(because: "again") }
-            #expect(refused?.description.contains("remove that and start the node again") == true)
+            #expect(refused?.description.contains("remove that directory and restart the node") == true)
             try FileManager.default.removeItem(atPath: configuration.asidePath)
             #expect(configuration.replacementObstacle == nil)
         }
@@ -98,7 +98,7 @@ struct DataFolderTests {
             _ = try open(configuration)
             let before = try contents(configuration.folder)
             let refused = #expect(throws: ServerStartError.self) { try configuration.replaceFolder(because: "damaged") }
-            #expect(refused?.description == "damaged; there is no other member to learn from")
+            #expect(refused?.description == "damaged; there is no other member to recover from")
             #expect(try contents(configuration.folder) == before)
         }
     }

@@ -42,7 +42,7 @@ struct CertificateReloadTests {
             try Data(contentsOf: URL(fileURLWithPath: try authority.node(3).privateKey))
                 .write(to: URL(fileURLWithPath: files.privateKey), options: .atomic)
             await #expect(throws: PeerTransportError.self) { try await second.transport.reloadCertificates() }
-            #expect(second.log.warned("certificates not reloaded"))
+            #expect(second.log.warned("cannot reload the peer certificates"))
             _ = try await first.start()
             first.transport.setPeers([NodeID(2): address])
             await first.recorder.waitForUp(2)

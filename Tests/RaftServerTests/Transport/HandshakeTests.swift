@@ -45,7 +45,7 @@ struct HandshakeTests {
             await raw.send(FrameKind(rawValue: 1), RawPeer.helloBytes(2))
             #expect(await raw.frame(FrameKind(rawValue: 2)) != nil)
             try await raw.waitForClose()
-            #expect(acceptor.log.warned("this node's own id"))
+            #expect(acceptor.log.warned("same node ID as this node"))
         }
     }
 
@@ -62,7 +62,8 @@ struct HandshakeTests {
         }
         try await expectRefused(TestNode(1), acceptor, .otherIncarnation)
         #expect(
-            acceptor.log.warned("with incarnation b2 of its folder, it came with a1: it must be replaced, not wiped"))
+            acceptor.log.warned(
+                "with data directory incarnation b2, but it connected with a1: it must be replaced, not wiped"))
     }
 
     @Test("a link that stands is closed when the cluster turns out to know the peer with another folder")
@@ -110,7 +111,7 @@ struct HandshakeTests {
             dialler.transport.setPeers([NodeID(2): try await acceptor.start()])
             _ = try await dialler.start()
             await dialler.recorder.waitForDown(2) { isRefusal($0, .wrongNode, byPeer: false) }
-            #expect(dialler.log.warned("node 3 answers where node 2 was dialled"))
+            #expect(dialler.log.warned("dialled node 2, but node 3 responded"))
             // The acceptor, which had accepted, hears why it was left.
             await acceptor.recorder.waitForDown(1) { isRefusal($0, .wrongNode, byPeer: true) }
         }
@@ -189,7 +190,7 @@ struct HandshakeTests {
             await halting.send(ByteBuffer(bytes: [10, 0, 0, 0, 1]))
             try await mute.waitForClose()
             try await halting.waitForClose()
-            #expect(acceptor.log.warned("no greeting in time"))
+            #expect(acceptor.log.warned("the handshake timed out"))
         }
     }
 
@@ -228,7 +229,7 @@ struct HandshakeTests {
             await raw.send(ByteBuffer(string: "GET / HTTP/1.1\r\nHost: node\r\n\r\n"))
             try await raw.waitForClose()
             #expect(acceptor.recorder.all.isEmpty)
-            #expect(acceptor.log.warned("unreadable greeting"))
+            #expect(acceptor.log.warned("malformed handshake"))
             #expect(acceptor.log.warned("limit: \(maximum)"))
         }
     }
