@@ -62,7 +62,7 @@ extension ClusterProcesses {
         #expect(leaving.last?.message == "stopped", "\(node) did not come to the end")
         let complaints = leaving.filter { $0.message.hasPrefix("stopping") && $0["level"] == .string("warning") }
         #expect(complaints.isEmpty, "\(node) took too long")
-        #expect(!leaving.contains { $0.message == "nobody has taken over leadership" })
+        #expect(!leaving.contains { $0.message == "leadership transfer failed" })
     }
 
     fileprivate func ledWhenAskedToEnd(_ node: String) throws -> Bool {

@@ -63,7 +63,7 @@ public struct CertificateAuthority {
     public static func open(directory: String) throws(CertificateError) -> CertificateAuthority {
         let path = "\(directory)/\(certificateFile)"
         guard let certificate = try Certificate.read(path).first else {
-            throw .file(.unreadable(path, "no certificate in it"))
+            throw .file(.unreadable(path, "the file contains no certificate"))
         }
         let key = try PrivateKey.read("\(directory)/\(privateKeyFile)")
         guard certificate.matches(key) else { throw .keyMismatch(certificate: path) }
@@ -80,7 +80,7 @@ public struct CertificateAuthority {
         nodeID: NodeID, names: [String], directory: String, force: Bool = false, settings: Settings = Settings(),
         now: Int
     ) throws(CertificateError) -> IssuedCertificate {
-        guard nodeID != NodeID(0) else { throw .invalidName("0", "node ids begin at 1") }
+        guard nodeID != NodeID(0) else { throw .invalidName("0", "node IDs start at 1") }
         let names = try CertificateNames.parse(names)
         let validity = try Certificate.Validity(from: now, days: settings.nodeLifetimeDays, settings)
         guard validity.end <= certificate.validUntil else {

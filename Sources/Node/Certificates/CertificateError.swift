@@ -19,13 +19,16 @@ public enum CertificateError: Error, Equatable, CustomStringConvertible {
         case .invalidName(let name, let reason):
             "'\(name)' cannot be used: \(reason)"
         case .invalidLifetime(let days):
-            "a certificate cannot be valid for \(days) days, only for \(CertificateAuthority.Settings.lifetimeDays)"
+            """
+            invalid certificate lifetime of \(days) days; the valid range \
+            is \(CertificateAuthority.Settings.lifetimeDays)
+            """
         case .keyMismatch(let certificate):
-            "the key beside \(certificate) belongs to another certificate"
+            "the private key does not match \(certificate)"
         case .notAnAuthority(let path):
-            "\(path) is not the authority of an AMAS cluster"
+            "\(path) is not the certificate authority of an AMAS cluster"
         case .outlivesAuthority(let ends):
-            "it would outlive its authority, which ends at \(UTCTime.text(ends)); make a new authority first"
+            "the certificate would outlive its CA, which expires at \(UTCTime.text(ends)); create a new CA first"
         case .library(let reason):
             "OpenSSL: \(reason)"
         }

@@ -24,10 +24,10 @@ enum CertificateNames {
     static func check(clusterID: String) throws(CertificateError) {
         guard !clusterID.isEmpty, clusterID.utf8.count <= CertificateAuthority.Settings.maximumClusterIDBytes else {
             let limit = CertificateAuthority.Settings.maximumClusterIDBytes
-            throw .invalidName(clusterID, "a cluster id has 1 to \(limit) characters")
+            throw .invalidName(clusterID, "a cluster ID must have 1 to \(limit) characters")
         }
         guard clusterID.utf8.allSatisfy({ isLetterOrDigit($0) || [0x2D, 0x2E, 0x5F].contains($0) }) else {
-            throw .invalidName(clusterID, "a cluster id consists of letters, digits, '.', '_' and '-'")
+            throw .invalidName(clusterID, "a cluster ID may contain only letters, digits, '.', '_' and '-'")
         }
     }
 

@@ -24,14 +24,14 @@ public struct CertificateReport: Equatable {
 
         var description: String {
             switch self {
-            case .notYetValid: "not valid yet: compare the clocks"
+            case .notYetValid: "not valid yet: check the clocks"
             case .expired: "expired"
             case .expiresWithinDays(let days): "expires within \(days) days"
             case .notSignedByAuthority: "not signed by an authority in \(CertificateAuthority.certificateFile)"
             case .keyMissing: "its key is missing"
             case .keyUnreadable(let reason): "its key cannot be read: \(reason)"
-            case .keyMismatch: "the key beside it belongs to another certificate"
-            case .keyExposed(let mode): "its key can be read by others (mode \(String(mode, radix: 8)))"
+            case .keyMismatch: "the private key does not match the certificate"
+            case .keyExposed(let mode): "its key is readable by other users (mode \(String(mode, radix: 8)))"
             }
         }
     }

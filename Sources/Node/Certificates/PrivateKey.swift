@@ -56,7 +56,7 @@ extension CertificateError {
     static func openSSLMessage() -> String {
         let code = ERR_get_error()
         ERR_clear_error()
-        guard code != 0 else { return "failed without a reason" }
+        guard code != 0 else { return "unknown error" }
         var bytes = [CChar](repeating: 0, count: 256)
         ERR_error_string_n(code, &bytes, bytes.count)
         return String(decoding: bytes.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)

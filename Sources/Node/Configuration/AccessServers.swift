@@ -39,7 +39,7 @@ extension SettingReader {
             let timeout = Duration.milliseconds(servers.policyMilliseconds)
             servers.policy = PolicySettings(url: url, timeout: timeout, token: token)
         } catch {
-            report("access.opa.url", "with access.opa.path is no address: \(error)")
+            report("access.opa.url", "does not form a valid URL with access.opa.path: \(error)")
         }
         return servers
     }
@@ -51,10 +51,12 @@ extension SettingReader {
         let (scopes, claim) = (list("access.oidc.scopes"), text("access.oidc.roles_claim"))
         let (map, standard) = (roleMap("access.oidc.role_map"), roles("access.oidc.default_roles"))
         if issuer.isEmpty { return nil }
-        if client.isEmpty { report("access.oidc.client_id", "is not set: the identity provider gives one") }
+        if client.isEmpty {
+            report("access.oidc.client_id", "is not set: use the client ID issued by the identity provider")
+        }
         for (key, url) in [("access.oidc.issuer", issuer), ("access.oidc.redirect_url", redirect)]
         where !Self.isProtected(url) {
-            report(key, "is no https URL, or http of this host: \(url)")
+            report(key, "must be an https URL, or an http URL on loopback: \(url)")
         }
         guard var settings = try? IdentityProviderSettings(issuer: issuer, clientID: client, redirectURL: redirect)
         else { return nil }
@@ -88,7 +90,7 @@ extension SettingReader {
         list(key).compactMap { text in
             // A group may have the character, a role has none.
             guard let equals = text.lastIndex(of: "=") else {
-                report(key, "is group=role, not \(text)")
+                report(key, "must be group=role, not \(text)")
                 return nil
             }
             let name = String(text[text.index(after: equals)...]).trimmed
@@ -98,7 +100,7 @@ extension SettingReader {
 
     private mutating func role(_ text: String, of key: String) -> Role? {
         if let role = Role(rawValue: text) { return role }
-        report(key, "is none of \(Role.allCases.map(\.rawValue).joined(separator: ", ")): \(text)")
+        report(key, "must be one of \(Role.allCases.map(\.rawValue).joined(separator: ", ")), not \(text)")
         return nil
     }
 }

@@ -16,7 +16,7 @@ public struct ConfigurationSources {
         read(environment)
         for override in overrides {
             guard let equals = override.firstIndex(of: "=") else {
-                report(override, "a --set flag is key=value", at: .flag)
+                report(override, "--set must be key=value", at: .flag)
                 continue
             }
             let key = String(override[..<equals])
@@ -67,7 +67,7 @@ public struct ConfigurationSources {
             flatten(root, prefix: "")
         } catch {
             isUnreadable = true
-            report("file", "is not YAML: \(error)")
+            report("file", "is not valid YAML: \(error)")
         }
     }
 
@@ -82,7 +82,7 @@ public struct ConfigurationSources {
                 if value.mapping != nil {
                     flatten(value, prefix: key + ".")
                 } else if value.null == nil {
-                    report(key, "holds settings, not one value", at: origin)
+                    report(key, "must be a mapping of settings, not a single value", at: origin)
                 }
             } else {
                 report(key, "unknown setting\(Self.suggestion(for: key, among: Setting.all.map(\.key)))", at: origin)
@@ -101,7 +101,7 @@ public struct ConfigurationSources {
             do {
                 values[setting.key] = try Yams.compose(yaml: text).map { ($0, origin) }
             } catch {
-                report(setting.key, "is not YAML: \(error)", at: origin)
+                report(setting.key, "is not valid YAML: \(error)", at: origin)
             }
         }
     }

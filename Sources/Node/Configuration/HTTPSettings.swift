@@ -39,7 +39,9 @@ extension SettingReader {
             if parts.count == 2, !parts[0].isEmpty, let limit = Int(parts[1]), Self.requestsPerMinute.contains(limit) {
                 rates.routes[parts[0]] = limit
             } else {
-                report("http.route_limits", "is operationId=requests a minute, such as create_task=600, not \(text)")
+                report(
+                    "http.route_limits", "must be operationId=requests per minute, such as create_task=600, not \(text)"
+                )
             }
         }
         return rates
@@ -52,7 +54,7 @@ extension SettingReader {
         if files.allSatisfy({ $0.1.isEmpty }) { return nil }
         for (key, path) in files {
             if path.isEmpty {
-                report(key, "is not set: http.tls.certificate and http.tls.key go together")
+                report(key, "is not set: http.tls.certificate and http.tls.key must be set together")
             } else if !canRead(path) {
                 report(key, "cannot be read: \(path)")
             }
@@ -77,14 +79,14 @@ extension SettingReader {
         if let header = ForwardingHeader.allCases.first(where: { $0.rawValue.lowercased() == name.lowercased() }) {
             return header
         }
-        report("http.trusted_header", "is X-Forwarded-For or Forwarded, not \(name)")
+        report("http.trusted_header", "must be X-Forwarded-For or Forwarded, not \(name)")
         return .xForwardedFor
     }
 
     private mutating func allowedOrigins() -> [String] {
         let origins = list("http.allowed_origins")
         for origin in origins where !APIConfiguration.isWebOrigin(origin) {
-            report("http.allowed_origins", "is no https origin such as https://ops.example.org: \(origin)")
+            report("http.allowed_origins", "is not an https origin such as https://ops.example.org: \(origin)")
         }
         return origins
     }

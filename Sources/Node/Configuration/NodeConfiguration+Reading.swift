@@ -83,13 +83,13 @@ extension NodeConfiguration {
 
         if let certificate = files[0], let key = files[1], let authorities = files[2] {
             peerTLS = PeerTLS(certificate: certificate, privateKey: key, authorities: authorities)
-            if insecure { reader.report("cluster.insecure", "contradicts the certificate that is set") }
+            if insecure { reader.report("cluster.insecure", "conflicts with the configured certificate") }
         } else {
             peerTLS = nil
             if files.contains(where: { $0 != nil }) {
-                reader.report("cluster.certificate", "certificate, private_key and authorities go together")
+                reader.report("cluster.certificate", "certificate, private_key and authorities must be set together")
             } else if !insecure {
-                reader.report("cluster.certificate", "is not set; make one with `amas certs`")
+                reader.report("cluster.certificate", "is not set; create one with `amas certs`")
             }
         }
         check(&reader)
@@ -105,26 +105,30 @@ extension NodeConfiguration {
     }
 
     private func check(_ reader: inout SettingReader) {
-        if Set(members.map(\.id)).count != members.count { reader.report("cluster.members", "names an id twice") }
-        if Set(members.map(\.name)).count != members.count { reader.report("cluster.members", "uses a name twice") }
+        if Set(members.map(\.id)).count != members.count { reader.report("cluster.members", "has a duplicate id") }
+        if Set(members.map(\.name)).count != members.count { reader.report("cluster.members", "has a duplicate name") }
         let peers = members.map(\.peer)
-        if Set(peers).count != peers.count { reader.report("cluster.members", "uses a peer address twice") }
-        if httpListen == peerListen, httpListen.port != 0 { reader.report("http.listen", "is cluster.listen as well") }
+        if Set(peers).count != peers.count { reader.report("cluster.members", "has a duplicate peer address") }
+        if httpListen == peerListen, httpListen.port != 0 {
+            reader.report("http.listen", "must differ from cluster.listen")
+        }
         if let address = http.administration, address.port != 0, [httpListen, peerListen].contains(address) {
-            reader.report("http.admin_listen", "is \(address == httpListen ? "http" : "cluster").listen as well")
+            reader.report("http.admin_listen", "must differ from \(address == httpListen ? "http" : "cluster").listen")
         }
         if !joins, !members.isEmpty, !members.contains(where: { $0.id == node }) {
-            reader.report("cluster.node", "\(node) is not among the members")
+            reader.report("cluster.node", "\(node) is not in cluster.members")
         }
         if !joins, !members.isEmpty, members.count % 2 == 0 {
             reader.report(
-                "cluster.members", "an even number of voters tolerates no more than one fewer; use 1, 3, 5 or 7")
+                "cluster.members", "an even number of voters adds no failure tolerance; use 1, 3, 5 or 7")
         }
         if heartbeatMilliseconds * 2 > electionMilliseconds {
             reader.report("cluster.election_milliseconds", "must be at least twice cluster.heartbeat_milliseconds")
         }
-        if Logger.Level(rawValue: logLevel) == nil { reader.report("log.level", "is not a level: \(logLevel)") }
-        if !["json", "text"].contains(logFormat) { reader.report("log.format", "is json or text, not \(logFormat)") }
+        if Logger.Level(rawValue: logLevel) == nil { reader.report("log.level", "is not a log level: \(logLevel)") }
+        if !["json", "text"].contains(logFormat) {
+            reader.report("log.format", "must be json or text, not \(logFormat)")
+        }
         for range in allowPrivateRanges where IPRange(range) == nil {
             reader.report("egress.allow_private", "is not an address range: \(range)")
         }
@@ -132,7 +136,7 @@ extension NodeConfiguration {
             for host in hosts where HostPattern(host) == nil { reader.report(key, "is not a host name: \(host)") }
         }
         for id in privacy.trustedProviders.sorted() where !providers.contains(where: { $0.id.text == id }) {
-            reader.report("privacy.trusted_providers", "is not among the providers: \(id)")
+            reader.report("privacy.trusted_providers", "is not a configured provider: \(id)")
         }
         if !proxy.isEmpty, (try? EgressURL(proxy)) == nil {
             reader.report("egress.proxy", "is not an http or https URL")
@@ -141,7 +145,7 @@ extension NodeConfiguration {
             reader.report("traces.collector", "is not an http or https URL")
         }
         if clusterID.utf8.count > 64 || !clusterID.utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) {
-            reader.report("cluster.id", "is 1 to 64 visible ASCII characters")
+            reader.report("cluster.id", "must be 1 to 64 visible ASCII characters")
         }
     }
 }

@@ -35,302 +35,366 @@ public struct Setting: Sendable {
 
     public static let all: [Setting] = [
         Setting(
-            key: "cluster.id", kind: .text, standard: nil, meaning: "identifies the cluster; the same on every node"),
+            key: "cluster.id", kind: .text, standard: nil, meaning: "Cluster ID. Must be the same on every node."),
         Setting(
             key: "cluster.node", kind: .integer(NodeConfiguration.memberIDs), standard: nil,
-            meaning: "this node's id among the members"),
+            meaning: "This node's member ID."),
         Setting(
-            key: "cluster.members", kind: .members, standard: nil, meaning: "the first members: id, name, peer address"),
+            key: "cluster.members", kind: .members, standard: nil,
+            meaning: "Initial members, each with id, name and peer address."),
         Setting(
             key: "cluster.join", kind: .flag, standard: "false",
-            meaning: "this node is added to a cluster that runs (amas cluster add); its members need not be named"),
+            meaning: "Join a running cluster (amas cluster add). Its members need not be listed in cluster.members."),
         Setting(
             key: "cluster.data_folder", kind: .text, standard: nil,
-            meaning: "holds the log, snapshots and identity of this node"),
-        Setting(key: "cluster.listen", kind: .address, standard: nil, meaning: "where other members reach this node"),
+            meaning: "Data directory for this node's Raft log, snapshots and identity."),
+        Setting(
+            key: "cluster.listen", kind: .address, standard: nil,
+            meaning: "Listen address for connections from other members."),
         Setting(
             key: "cluster.certificate", kind: .text, standard: nil,
-            meaning: "this node's certificate (PEM), made by `amas certs`; unless insecure"),
-        Setting(key: "cluster.private_key", kind: .text, standard: nil, meaning: "its private key (PEM)"),
+            meaning: "This node's peer certificate (PEM), from `amas certs`. Required unless cluster.insecure is set."),
         Setting(
-            key: "cluster.authorities", kind: .text, standard: nil, meaning: "the cluster's certificate authority (PEM)"
+            key: "cluster.private_key", kind: .text, standard: nil, meaning: "Private key of the certificate (PEM)."),
+        Setting(
+            key: "cluster.authorities", kind: .text, standard: nil, meaning: "Certificate of the cluster's CA (PEM)."
         ),
         Setting(
             key: "cluster.insecure", kind: .flag, standard: "false",
-            meaning: "plaintext between members; for tests on loopback"),
+            meaning: "Disable TLS between members. For tests on loopback only."),
         Setting(
             key: "cluster.heartbeat_milliseconds", kind: .integer(5...5000), standard: "50",
-            meaning: "how often a leader is heard"),
+            meaning: "Raft heartbeat interval."),
         Setting(
             key: "cluster.election_milliseconds", kind: .integer(50...60000), standard: "500",
-            meaning: "silence after which a new leader is sought"),
+            meaning: "Raft election timeout."),
         Setting(
             key: "cluster.realtime_priority", kind: .integer(0...99), standard: "10",
-            meaning: "SCHED_FIFO priority lent to Raft's threads that come late, where the system permits it; 0: none"),
+            meaning:
+                "SCHED_FIFO priority for Raft threads that are scheduled late, if the system permits it. 0 disables it."
+        ),
         Setting(
             key: "cluster.priority", kind: .integer(0...Int(RaftSettings.highestPriority)),
             standard: "\(RaftSettings.highestPriority)",
-            meaning: "how much this node is preferred as the leader: a lower one lets the others campaign first"),
+            meaning: "Election priority. A node with a lower value lets the others campaign first."),
         Setting(
             key: "cluster.outstanding_megabytes", kind: .integer(1...1024), standard: "64",
-            meaning: "writes get 503 at this node while so much of them waits for the log"),
+            meaning: "Limit on this node's pending Raft proposals. Further writes get 503."),
         Setting(
             key: "cluster.snapshot_megabytes_per_second", kind: .integer(1...10_000), standard: "64",
-            meaning: "what snapshots sent to members that are far behind may take of the network and the disk"),
+            meaning: "Bandwidth limit for sending snapshots to lagging members."),
         Setting(
             key: "cluster.log_entries", kind: .integer(1_000...10_000_000),
             standard: "\(ServerLimits().retainedEntries)",
             meaning:
-                "entries that the log keeps behind a snapshot for members that lag; after as many the next is taken"),
+                """
+                Log entries retained behind a snapshot for lagging members. Also the number of entries between \
+                snapshots.
+                """
+        ),
         Setting(
             key: "cluster.log_megabytes", kind: .integer(1...100_000),
             standard: "\(ServerLimits().retainedBytes >> 20)",
-            meaning: "the same in megabytes, whichever is less; up to twice as much is in memory"),
+            meaning:
+                """
+                Like cluster.log_entries, in megabytes; the lower limit applies. Up to twice this amount is held in \
+                memory.
+                """
+        ),
         Setting(
             key: "cluster.compat_version", kind: .integer(1...Int(Version.machine)), standard: "\(Version.machine)",
             meaning:
-                "the machine version that this node does no more than; an older one keeps the way back open while others are upgraded"
+                "Highest state machine version this node uses. Set the previous version to keep rollback possible."
         ),
         Setting(
             key: "cluster.admission_tasks", kind: .integer(1...10_000_000), standard: "500000",
-            meaning: "of a new cluster: new tasks get 503 while PostgreSQL has not taken so many"),
+            meaning:
+                "Initial admission limit of a new cluster: new tasks get 503 while this many are not yet in PostgreSQL."
+        ),
         Setting(
             key: "cluster.admission_megabytes", kind: .integer(1...1_000_000), standard: "1024",
-            meaning: "of a new cluster: new tasks get 503 while so much is live or not taken"),
+            meaning:
+                """
+                Initial admission limit of a new cluster: new tasks get 503 while this much task data is live or not \
+                yet in PostgreSQL.
+                """
+        ),
         Setting(
-            key: "http.listen", kind: .address, standard: "127.0.0.1:8080", meaning: "where clients reach this node"),
+            key: "http.listen", kind: .address, standard: "127.0.0.1:8080", meaning: "Listen address for clients."),
         Setting(
             key: "http.admin_listen", kind: .address, standard: "",
-            meaning: "where alone members, settings, metrics, users and audit are served; empty: at http.listen"),
+            meaning:
+                """
+                Separate listen address for the member, settings, metrics, user and audit routes. Empty: use \
+                http.listen.
+                """
+        ),
         Setting(
             key: "http.tls.certificate", kind: .text, standard: "",
-            meaning: "the certificate for clients with its chain (PEM), read again on SIGHUP; empty: plaintext"),
-        Setting(key: "http.tls.key", kind: .text, standard: "", meaning: "its private key (PEM)"),
+            meaning: "HTTP server certificate with its chain (PEM), reloaded on SIGHUP. Empty: no TLS."),
+        Setting(key: "http.tls.key", kind: .text, standard: "", meaning: "Private key of the certificate (PEM)."),
         Setting(
             key: "http.trusted_proxies", kind: .list, standard: "127.0.0.0/8,::1",
-            meaning: "address ranges of balancers, which are believed when they say who the client is"),
+            meaning: "Address ranges of load balancers that are trusted to report the client address."),
         Setting(
             key: "http.trusted_header", kind: .text, standard: ForwardingHeader.xForwardedFor.rawValue,
-            meaning: "where they say it: X-Forwarded-For or Forwarded; the other one is not read"),
+            meaning: "Header with the client address: X-Forwarded-For or Forwarded. The other one is ignored."),
         Setting(
             key: "http.allowed_origins", kind: .list, standard: "",
-            meaning: "other servers whose web pages may call this one, such as https://ops.example.org; empty: none"),
+            meaning:
+                "Origins allowed to make cross-origin (CORS) requests, such as https://ops.example.org. Empty: none."),
         Setting(
             key: "http.reads_per_minute", kind: .integer(SettingReader.requestsPerMinute),
             standard: "\(RateLimits().reads)",
             meaning:
-                "how often one user or key may use the same route to read, on all nodes together, the operator's key "
-                + "excepted; 0: any number of times"),
+                """
+                Cluster-wide rate limit for reads, per route and per user or API key. The operator key is exempt. 0: \
+                no limit.
+                """
+        ),
         Setting(
             key: "http.writes_per_minute", kind: .integer(SettingReader.requestsPerMinute),
             standard: "\(RateLimits().writes)",
-            meaning: "the same for requests that change something"),
+            meaning: "Like http.reads_per_minute, for writes."),
         Setting(
             key: "http.models_per_minute", kind: .integer(SettingReader.requestsPerMinute),
             standard: "\(RateLimits().models)",
-            meaning: "the same for questions to models"),
+            meaning: "Like http.reads_per_minute, for model requests."),
         Setting(
             key: "http.logins_per_minute", kind: .integer(SettingReader.requestsPerMinute),
             standard: "\(RateLimits().logins)",
-            meaning: "attempts to log in from one address, or one network of IPv6"),
+            meaning: "Rate limit for login attempts, per address or IPv6 network."),
         Setting(
             key: "http.route_limits", kind: .list, standard: "",
             meaning:
-                "limits of single routes in place of those above, by their operationId in /openapi.json, such as "
-                + "create_task=600"),
-        Setting(key: "http.api_key_file", kind: .text, standard: nil, meaning: "the file with the API key"),
+                "Rate limit overrides for single routes, by operationId in /openapi.json, such as create_task=600."),
+        Setting(
+            key: "http.api_key_file", kind: .text, standard: nil, meaning: "File that contains the operator API key."),
         Setting(
             key: "http.balancer_milliseconds", kind: .integer(0...10000), standard: "5000",
-            meaning: "at its end a node answers so long after it has said that it is not ready"),
+            meaning: "At shutdown, how long the node keeps serving requests after it reports not ready."),
         Setting(
             key: "postgres.url", kind: .secretText, standard: "",
-            meaning: "PostgreSQL connection string; empty runs without"),
+            meaning: "PostgreSQL connection string. Empty: run without PostgreSQL."),
         Setting(
             key: "postgres.owner_url", kind: .secretText, standard: "",
             meaning:
-                "the same for the role that owns the tables, used to migrate them: that of postgres.url then cannot "
-                + "change the audit chain; empty: one role for both"),
-        Setting(key: "postgres.connections", kind: .integer(1...64), standard: "4", meaning: "connections for queries"),
+                """
+                Connection string of the role that owns and migrates the tables. If set, the role of postgres.url \
+                cannot modify the audit chain. Empty: use postgres.url for both.
+                """
+        ),
+        Setting(
+            key: "postgres.connections", kind: .integer(1...64), standard: "4",
+            meaning: "Size of the connection pool for queries."),
         Setting(
             key: "workspace.roots", kind: .list, standard: nil,
-            meaning: "folders that agents may read; the first one is `.`"),
+            meaning: "Directories that agents may read. The target `.` is the first one."),
         Setting(
             key: "executor.slots", kind: .integer(0...4096), standard: "32",
-            meaning: "tasks that run here at once; 0 runs none"),
+            meaning: "Maximum concurrent tasks on this node. 0: run no tasks."),
         Setting(
             key: "executor.tool_threads", kind: .integer(1...256), standard: "8",
-            meaning: "agents whose tools run at once, each in a process of its own"),
+            meaning: "Maximum number of agents that run tools concurrently, each in its own process."),
         Setting(
             key: "access.token_minutes", kind: .integer(1...60), standard: "15",
-            meaning: "how long an access token is good; clients refresh it by themselves"),
+            meaning: "Lifetime of an access token. Clients refresh it automatically."),
         Setting(
             key: "access.idle_login_hours", kind: .integer(1...8_760), standard: "168",
-            meaning: "a login ends that nobody has used for so long"),
+            meaning: "Idle timeout of a login."),
         Setting(
             key: "access.login_hours", kind: .integer(1...8_760), standard: "720",
-            meaning: "the longest that a login lasts"),
+            meaning: "Maximum lifetime of a login."),
         Setting(
             key: "access.fresh_login_minutes", kind: .integer(1...1_440), standard: "15",
-            meaning: "who makes keys, or gives roles or passwords, must have logged in within this time"),
+            meaning: "Maximum age of the login for creating API keys, granting roles or setting passwords."),
         Setting(
             key: "access.failures_per_account", kind: .integer(1...1000), standard: "10",
-            meaning: "after so many wrong passwords in a row an address cannot log in to the account for a while"),
+            meaning: "Consecutive wrong passwords after which an address is locked out of that account."),
         Setting(
             key: "access.failures_per_address", kind: .integer(1...100_000), standard: "50",
-            meaning: "after so many wrong passwords nobody can log in from the address for a while"),
+            meaning: "Wrong passwords after which an address is locked out of all accounts."),
         Setting(
             key: "access.failure_minutes", kind: .integer(1...1_440), standard: "15",
-            meaning: "how long that while is"),
+            meaning: "Duration of a lockout."),
         Setting(
             key: "access.oidc.issuer", kind: .text, standard: "",
             meaning:
-                "an identity provider (OpenID Connect) with which users can log in, as it writes itself; empty: none"
+                """
+                Issuer of the OpenID Connect identity provider, exactly as the provider reports it. Empty: no OIDC \
+                login.
+                """
         ),
         Setting(
-            key: "access.oidc.client_id", kind: .text, standard: "", meaning: "what the provider calls this cluster"),
+            key: "access.oidc.client_id", kind: .text, standard: "",
+            meaning: "Client ID of this cluster at the identity provider."),
         Setting(
             key: "access.oidc.client_secret_file", kind: .text, standard: "",
-            meaning: "the file with the secret that the provider gave it; empty for a client without one"),
+            meaning: "File that contains the client secret. Empty for a public client."),
         Setting(
             key: "access.oidc.redirect_url", kind: .text, standard: "",
-            meaning: "/api/v1/auth/oidc/callback at the address that browsers know, as registered with the provider"),
+            meaning: "Public URL of /api/v1/auth/oidc/callback, as registered with the identity provider."),
         Setting(
             key: "access.oidc.scopes", kind: .list, standard: "profile,email",
-            meaning: "what the provider is asked about users, beside openid"),
+            meaning: "Scopes to request in addition to openid."),
         Setting(
             key: "access.oidc.roles_claim", kind: .text, standard: "",
-            meaning: "where the provider's tokens name a user's groups, such as groups or realm_access.roles"),
+            meaning: "Token claim that lists a user's groups, such as groups or realm_access.roles."),
         Setting(
             key: "access.oidc.role_map", kind: .list, standard: "",
-            meaning: "what a group may do here, such as operators=cluster_admin"),
+            meaning: "Mapping from groups to roles, such as operators=cluster_admin."),
         Setting(
             key: "access.oidc.default_roles", kind: .list, standard: "",
-            meaning: "what everybody may do whom the provider knows, such as viewer; empty: nothing"),
+            meaning: "Roles of every user that the identity provider authenticates, such as viewer. Empty: none."),
         Setting(
             key: "access.opa.url", kind: .text, standard: "",
-            meaning: "an Open Policy Agent, which can forbid what the roles allow; empty: none"),
+            meaning: "URL of an Open Policy Agent (OPA), which can deny requests that the roles allow. Empty: none."),
         Setting(
             key: "access.opa.path", kind: .text, standard: "/v1/data/amas/authz/allow",
-            meaning: "its decision; Sources/Access/Policy/Rego has a policy to begin with"),
+            meaning: "Path of the OPA decision. Sources/Access/Policy/Rego has an example policy."),
         Setting(
             key: "access.opa.timeout_ms", kind: .integer(1...10_000), standard: "100",
-            meaning: "how long it may take, twice; then the request gets 503"),
+            meaning: "Timeout of an OPA query. After two attempts the request gets 503."),
         Setting(
             key: "access.opa.token_file", kind: .text, standard: "",
-            meaning: "the file with the token that it asks for; empty: none"),
+            meaning: "File that contains the token for OPA. Empty: none."),
         Setting(
             key: "admin.password_file", kind: .text, standard: "",
             meaning:
-                "the file with the password of the first user, admin; without one it is made up, and written to "
-                + "admin-password in the data folder"),
+                """
+                File that contains the password of the first user, admin. If empty, a password is generated and \
+                written to admin-password in the data directory.
+                """
+        ),
         Setting(
             key: "egress.allow_private", kind: .list, standard: "",
-            meaning: "private address ranges that targets may name"),
+            meaning: "Private address ranges that task targets may use."),
         Setting(
             key: "egress.allow_hosts", kind: .list, standard: "",
-            meaning: "the only hosts that targets may name, such as example.org or *.example.org; empty: any public one"
+            meaning:
+                "Allowlist of hosts for task targets, such as example.org or *.example.org. Empty: any public host."
         ),
         Setting(
             key: "egress.allow_http", kind: .flag, standard: "false",
-            meaning: "whether targets may be asked without TLS, as metrics and inner services often are"),
+            meaning: "Allow task targets without TLS, as is common for metrics and internal services."),
         Setting(
             key: "egress.name_servers", kind: .list, standard: "",
             meaning:
-                "IPv4 addresses, with or without a port, that are asked for hosts in place of the system's name servers"
+                "DNS servers (IPv4 address, optional port) to use instead of the system's."
         ),
         Setting(
             key: "egress.proxy", kind: .text, standard: "",
-            meaning: "the HTTP proxy through which providers are asked; empty: none"),
+            meaning: "HTTP proxy for provider calls. Empty: none."),
         Setting(
-            key: "egress.proxy_bypass", kind: .list, standard: "", meaning: "providers' hosts that are asked without it"
+            key: "egress.proxy_bypass", kind: .list, standard: "", meaning: "Provider hosts that bypass the proxy."
         ),
         Setting(
             key: "egress.calls_per_host", kind: .integer(1...4096), standard: "256",
-            meaning: "requests that one host, such as a provider's, has at once from this node; more wait for a moment"),
+            meaning:
+                """
+                Maximum concurrent requests from this node to one host, such as a provider. Further requests wait \
+                briefly.
+                """
+        ),
         Setting(
             key: "registries.rdap", kind: .text, standard: DomainSources().registries,
-            meaning: "the list of registries that agents ask about domains, in the form of RFC 9224"),
+            meaning: "RDAP bootstrap registry (RFC 9224) that agents use for domain lookups."),
         Setting(
             key: "registries.whois", kind: .address, standard: "\(DomainSources().whois)",
-            meaning: "a server that knows those of all top-level domains, for registries without RDAP"),
+            meaning: "WHOIS server that refers to the servers of all top-level domains, for registries without RDAP."),
         Setting(
             key: "providers", kind: .providers, standard: "",
-            meaning: "AI providers in order of preference; of a known one the id is enough (amas config providers)"),
+            meaning: "AI providers in order of preference. For those in `amas config providers`, the id is enough."),
         Setting(
             key: "providers_catalogue", kind: .text, standard: "",
-            meaning: "a file that takes the place of the known providers that came with the program"),
+            meaning: "File that replaces the built-in provider catalogue."),
         Setting(
             key: "router.strategy", kind: .text, standard: "quality_first",
-            meaning: "who is asked first: quality_first, speed_first, cost_optimized or balanced"),
+            meaning: "Routing strategy: quality_first, speed_first, cost_optimized or balanced."),
         Setting(
             key: "router.hedge_percent", kind: .integer(0...100), standard: "5",
-            meaning: "of all requests, how many may be sent to a second provider because the first keeps them waiting"),
+            meaning:
+                "Maximum percentage of requests that are hedged: also sent to a second provider when the first is slow."
+        ),
         Setting(
             key: "router.cache_megabytes", kind: .integer(0...100_000), standard: "32",
-            meaning: "for answers that callers ask to be kept"),
+            meaning: "Size of the response cache, for requests that opt in."),
         Setting(
             key: "router.daily_usd", kind: .integer(0...1_000_000_000), standard: "0",
-            meaning: "what everybody together may spend on providers in a day (UTC); 0: no limit"),
+            meaning: "Daily (UTC) limit on the cluster's provider spending. 0: no limit."),
         Setting(
             key: "router.daily_usd_per_principal", kind: .integer(0...1_000_000_000), standard: "0",
-            meaning: "what one principal may spend on providers in a day (UTC); 0: no limit"),
+            meaning: "Daily (UTC) limit on one principal's provider spending. 0: no limit."),
         Setting(
             key: "breaker.failures_in_row", kind: .integer(1...1000), standard: "5",
-            meaning: "a provider's circuit opens after so many failures in a row, on all nodes together"),
+            meaning: "Consecutive failures, across all nodes, that open a provider's circuit breaker."),
         Setting(
             key: "breaker.error_percent", kind: .integer(1...100), standard: "50",
-            meaning: "or when so many of a hundred calls within the window have failed"),
+            meaning: "Percentage of failed calls in the window that opens the circuit breaker."),
         Setting(
             key: "breaker.fewest_calls", kind: .integer(1...100_000), standard: "10",
-            meaning: "fewer calls within the window say nothing about a percentage"),
-        Setting(key: "breaker.window_seconds", kind: .integer(1...3600), standard: "60", meaning: "see error_percent"),
+            meaning: "Minimum number of calls in the window for breaker.error_percent to apply."),
+        Setting(
+            key: "breaker.window_seconds", kind: .integer(1...3600), standard: "60",
+            meaning: "Length of the window for breaker.error_percent."),
         Setting(
             key: "breaker.first_wait_seconds", kind: .integer(1...86_400), standard: "60",
-            meaning: "an open circuit is probed after this; the wait doubles with each probe that fails"),
+            meaning: "Delay before an open circuit breaker is probed. It doubles after each failed probe."),
         Setting(
             key: "breaker.longest_wait_seconds", kind: .integer(1...86_400), standard: "600",
-            meaning: "the wait grows no longer than this"),
+            meaning: "Maximum delay between probes."),
         Setting(
             key: "breaker.successes_to_close", kind: .integer(1...10), standard: "2",
-            meaning: "probes that must succeed, one at a time in the whole cluster"),
+            meaning: "Successful probes needed to close the circuit breaker. The cluster runs one at a time."),
         Setting(
             key: "breaker.probe_seconds", kind: .integer(1...600), standard: "30",
-            meaning: "how long a probe may take"),
+            meaning: "Timeout of a probe."),
         Setting(
             key: "breaker.calls_under_suspicion", kind: .integer(1...1000), standard: "2",
             meaning:
-                "while a provider has failed and not succeeded since, a node begins no more calls than this at once"),
+                "Maximum concurrent calls per node to a provider that has failed and not succeeded since."),
         Setting(
             key: "privacy.class", kind: .text, standard: "internal",
             meaning:
-                "of what the cluster works on: public, internal, confidential, restricted or top_secret; a higher one keeps more from results and providers"
+                """
+                Data classification: public, internal, confidential, restricted or top_secret. A higher class redacts \
+                more from results and provider requests.
+                """
         ),
         Setting(
             key: "privacy.logs", kind: .list, standard: "",
             meaning:
-                "what is done in logs with a kind of personal data: ip_address=keep, or replace, mask, hash; others are replaced"
+                """
+                Treatment of each kind of personal data in logs, such as ip_address=keep: keep, replace (default), \
+                mask or hash.
+                """
         ),
         Setting(
             key: "privacy.stored_output", kind: .list, standard: "",
-            meaning: "the same for agents' results, where the class does not say it"),
+            meaning: "Like privacy.logs, for agent results. Overrides the treatment of privacy.class."),
         Setting(
             key: "privacy.provider_egress", kind: .list, standard: "",
-            meaning: "the same for what AI providers are sent, where the class does not say it"),
+            meaning: "Like privacy.logs, for requests to AI providers. Overrides the treatment of privacy.class."),
         Setting(
             key: "privacy.trusted_providers", kind: .list, standard: "",
-            meaning: "ids of AI providers that get everything as it is, such as one on your own machines"),
+            meaning: "IDs of AI providers that receive unredacted data, such as a self-hosted one."),
         Setting(
             key: "privacy.salt_file", kind: .text, standard: "",
-            meaning: "a file with a secret, the same on every node, so that hashes can be compared; empty: they cannot"),
+            meaning:
+                """
+                File with a secret salt, the same on every node, that makes hashes comparable. Empty: they are not \
+                comparable.
+                """
+        ),
         Setting(
             key: "log.level", kind: .text, standard: "info",
-            meaning: "trace, debug, info, notice, warning, error or critical"),
-        Setting(key: "log.format", kind: .text, standard: "json", meaning: "json or text"),
+            meaning: "Log level: trace, debug, info, notice, warning, error or critical."),
+        Setting(key: "log.format", kind: .text, standard: "json", meaning: "Log format: json or text."),
         Setting(
             key: "traces.per_second", kind: .integer(0...100_000), standard: "10",
-            meaning: "new traces that this node records in a second; a caller's traceparent decides for its own"),
+            meaning: "New traces that this node samples per second. A traceparent from the caller overrides this."),
         Setting(
             key: "traces.collector", kind: .text, standard: "",
-            meaning: "an OTLP/HTTP receiver, such as http://collector:4318; empty: spans are kept for amas trace only"),
+            meaning: "OTLP/HTTP collector, such as http://collector:4318. Empty: spans are kept only for amas trace."),
     ]
 }

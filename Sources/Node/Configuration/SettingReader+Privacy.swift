@@ -9,7 +9,7 @@ extension SettingReader {
             policy.dataClass = known
         } else {
             let all = DataClass.allCases.map(\.rawValue).joined(separator: ", ")
-            report("privacy.class", "is one of \(all), not \(name)")
+            report("privacy.class", "must be one of \(all), not \(name)")
         }
         for destination in TextDestination.allCases where destination != .audit {
             policy.exceptions[destination] = redactions("privacy.\(destination.rawValue)")
@@ -20,7 +20,7 @@ extension SettingReader {
         if salt.count < PrivacyPolicy.fewestSaltBytes {
             report(
                 "privacy.salt_file",
-                "cannot be read, or holds fewer than \(PrivacyPolicy.fewestSaltBytes) bytes: \(saltFile)")
+                "cannot be read, or is shorter than \(PrivacyPolicy.fewestSaltBytes) bytes: \(saltFile)")
         }
         policy.salt = salt
         return policy
@@ -36,7 +36,7 @@ extension SettingReader {
             } else {
                 let kinds = PIIKind.allCases.map(\.rawValue).joined(separator: ", ")
                 let all = Redaction.allCases.map(\.rawValue).joined(separator: ", ")
-                report(key, "is kind=treatment, not \(text); kinds are \(kinds); treatments are \(all)")
+                report(key, "must be kind=treatment, not \(text); kinds are \(kinds); treatments are \(all)")
             }
         }
         return redactions

@@ -34,7 +34,7 @@ struct SettingReader {
     mutating func optionalText(_ key: String) -> String? {
         guard let value = sources.value(key) else { return setting(key).standard }
         guard let text = value.scalar?.string else {
-            report(key, "must be one value")
+            report(key, "must be a single value")
             return nil
         }
         return text
@@ -45,7 +45,7 @@ struct SettingReader {
         let url = text(key)
         if url.isEmpty { return nil }
         if (try? PostgresConfiguration(connectionString: url)) == nil {
-            report(key, "is no connection string of PostgreSQL, such as postgresql://user:password@host/database")
+            report(key, "is not a PostgreSQL connection string, such as postgresql://user:password@host/database")
         }
         return url
     }
@@ -65,7 +65,7 @@ struct SettingReader {
         let text = text(key)
         if text.isEmpty { return range.lowerBound }
         guard let number = Int(text), range.contains(number) else {
-            report(key, "is a whole number from \(range.lowerBound) to \(range.upperBound), not \(text)")
+            report(key, "must be a whole number from \(range.lowerBound) to \(range.upperBound), not \(text)")
             return range.lowerBound
         }
         return number
@@ -78,7 +78,7 @@ struct SettingReader {
             router.strategy = known
         } else {
             let all = RoutingStrategy.allCases.map(\.rawValue).joined(separator: ", ")
-            report("router.strategy", "is one of \(all), not \(strategy)")
+            report("router.strategy", "must be one of \(all), not \(strategy)")
         }
         router.hedgePercent = integer("router.hedge_percent")
         router.cacheBytes = integer("router.cache_megabytes") << 20
@@ -117,7 +117,7 @@ struct SettingReader {
             if let server = NameServer(text) {
                 sources.nameServers.append(server)
             } else {
-                report("egress.name_servers", "is no IPv4 address with or without a port: \(text)")
+                report("egress.name_servers", "is not an IPv4 address with an optional port: \(text)")
             }
         }
         sources.registries = text("registries.rdap")
@@ -138,7 +138,7 @@ struct SettingReader {
         case "true": return true
         case "false", "": return false
         case let other:
-            report(key, "is true or false, not \(other)")
+            report(key, "must be true or false, not \(other)")
             return false
         }
     }
@@ -146,7 +146,7 @@ struct SettingReader {
     mutating func address(_ key: String) -> PeerAddress {
         let text = text(key)
         guard let address = PeerAddress(text) else {
-            if !text.isEmpty { report(key, "is host:port, not \(text)") }
+            if !text.isEmpty { report(key, "must be host:port, not \(text)") }
             return PeerAddress(host: "", port: 0)
         }
         return address
@@ -172,7 +172,7 @@ struct SettingReader {
 
     mutating func members(_ key: String, isOptional: Bool) -> [NodeConfiguration.Member] {
         guard let items = sources.value(key)?.sequence else {
-            if !isOptional { report(key, "is not set: a list of id, name and peer") }
+            if !isOptional { report(key, "is not set: expected a list of id, name and peer") }
             return []
         }
         var members: [NodeConfiguration.Member] = []
@@ -180,18 +180,18 @@ struct SettingReader {
             let path = "\(key)[\(place)]"
             let origin = sources.origin(key, part: item)
             guard let mapping = item.mapping else {
-                report(path, "needs id, name and peer", at: origin)
+                report(path, "must have id, name and peer", at: origin)
                 continue
             }
             for (name, _) in mapping where !["id", "name", "peer"].contains(name.string ?? "") {
                 report("\(path).\(name.string ?? "?")", "unknown setting", at: origin)
             }
             guard let id = item["id"]?.int, id > 0 else {
-                report("\(path).id", "is a whole number above zero", at: origin)
+                report("\(path).id", "must be a whole number above zero", at: origin)
                 continue
             }
             guard let text = item["peer"]?.string, let peer = PeerAddress(text) else {
-                report("\(path).peer", "is host:port", at: origin)
+                report("\(path).peer", "must be host:port", at: origin)
                 continue
             }
             members.append(.init(id: NodeID(UInt64(id)), name: item["name"]?.string ?? "node\(id)", peer: peer))
@@ -215,7 +215,7 @@ struct SettingReader {
         } catch let error as ProviderConfigurationError {
             for problem in error.problems { report(key, "\(path): \(problem)") }
         } catch {
-            report(key, "\(path) is no list of providers: \(error)")
+            report(key, "\(path) is not a valid provider catalogue: \(error)")
         }
         return []
     }

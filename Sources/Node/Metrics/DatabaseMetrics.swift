@@ -12,7 +12,7 @@ struct DatabaseMetrics: PostgresObserver {
         self.registry = registry
         duration = registry.histograms(
             "db_client_operation_duration_seconds",
-            help: "From the call to the answer, waiting for a connection included.", unit: .seconds,
+            help: "Duration of database operations, including the wait for a connection.", unit: .seconds,
             labels: ["db_system_name", "db_operation_name", "error_type"], buckets: .database)
         changes = registry.counters(
             "amas_db_connection_changes_total", help: "Connections opened, lost, and refused.",
@@ -26,11 +26,11 @@ struct DatabaseMetrics: PostgresObserver {
                 name, help: help, labels: [Self.pool],
                 sampledBy: { pools.map { MetricSample([$0.name], Double(value($0.pool.usage))) } })
         }
-        gauge("db_client_connection_max", "Connections that the pool would have.") { $0.connections }
-        gauge("db_client_connection_pending_requests", "Requests that wait for a connection.") { $0.queued }
+        gauge("db_client_connection_max", "Maximum size of the connection pool.") { $0.connections }
+        gauge("db_client_connection_pending_requests", "Requests waiting for a connection.") { $0.queued }
         // The conventions end it in `_count`, which Prometheus keeps for histograms.
         registry.gauges(
-            "db_client_connections", help: "Connections that stand: idle or used.",
+            "db_client_connections", help: "Open connections: idle or used.",
             labels: [Self.pool, "db_client_connection_state"],
             sampledBy: {
                 pools.flatMap { name, pool in

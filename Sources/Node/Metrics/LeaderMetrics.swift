@@ -12,7 +12,10 @@ enum LeaderMetrics {
         let changes = registry.counters(
             "amas_raft_leader_changes_total",
             help:
-                "Leaders that this node has seen come: its first one, after the connection to the last one was lost, or for another reason, such as a handover or silence.",
+                """
+                Leader changes seen by this node: the first leader, after losing the connection to the previous \
+                leader, or for another reason such as a transfer or timeout.
+                """,
             labels: [.known("reason", reasons)])
         Task { [standings = cluster.standings, weak cluster] in
             var last: Standing?

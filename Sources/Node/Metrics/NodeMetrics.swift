@@ -17,13 +17,14 @@ struct NodeMetrics: Sendable {
     init(registry: MetricsRegistry) {
         self.registry = registry
         logSync = registry.histogram(
-            "amas_raft_wal_fsync_duration_seconds", help: "Time of one sync of the log.", unit: .seconds, buckets: .disk
+            "amas_raft_wal_fsync_duration_seconds", help: "Duration of a write-ahead log fsync.", unit: .seconds,
+            buckets: .disk
         )
         apply = registry.histogram(
             "amas_raft_apply_duration_seconds", help: "Time to apply one batch of entries.", unit: .seconds,
             buckets: .disk)
         snapshots = registry.counters(
-            "amas_raft_snapshots_total", help: "What was done with snapshots of the state.",
+            "amas_raft_snapshots_total", help: "Snapshot operations.",
             labels: [
                 .known("op", SnapshotOperation.allCases.map(\.rawValue)), .known("result", ["ok", "failed"]),
             ])
@@ -45,19 +46,21 @@ struct NodeMetrics: Sendable {
         func gauge(_ name: String, _ help: String, _ value: @escaping @Sendable (ServerStatus) -> Double) {
             registry.gauge(name, help: help, sampledBy: { cluster.status.map { value($0.server) } })
         }
-        gauge("amas_raft_has_leader", "Whether this node knows a leader.") { $0.standing.leader == nil ? 0 : 1 }
+        gauge("amas_raft_has_leader", "1 if this node knows a leader.") { $0.standing.leader == nil ? 0 : 1 }
         registry.gauges(
-            "amas_raft_role", help: "1 for the role that this node has.", labels: ["role"],
+            "amas_raft_role", help: "1 for this node's current Raft role.", labels: ["role"],
             sampledBy: {
                 guard let own = cluster.status?.standing.role else { return [] }
                 return [Standing.Role.follower, .preCandidate, .candidate, .leader].map {
                     MetricSample([$0.name], $0 == own ? 1 : 0)
                 }
             })
-        gauge("amas_raft_term", "The current term.") { Double($0.standing.term.rawValue) }
-        gauge("amas_raft_commit_index", "The last committed entry known here.") { Double($0.commitIndex.rawValue) }
-        gauge("amas_raft_applied_index", "The last applied entry.") { Double($0.appliedIndex.rawValue) }
-        gauge("amas_raft_snapshot_index", "The last entry in the newest snapshot.") {
+        gauge("amas_raft_term", "Current Raft term.") { Double($0.standing.term.rawValue) }
+        gauge("amas_raft_commit_index", "Highest committed log index known to this node.") {
+            Double($0.commitIndex.rawValue)
+        }
+        gauge("amas_raft_applied_index", "Index of the last applied entry.") { Double($0.appliedIndex.rawValue) }
+        gauge("amas_raft_snapshot_index", "Index of the last entry in the newest snapshot.") {
             Double($0.snapshotIndex.rawValue)
         }
         gauge("amas_raft_log_entries", "Entries kept in the log.") {
@@ -65,27 +68,28 @@ struct NodeMetrics: Sendable {
             Double($0.lastIndex.rawValue + 1 - $0.firstIndex.rawValue)
         }
         registry.gauge(
-            "amas_raft_leader_last_contact_seconds", help: "Since this node last heard the leader; absent without one.",
+            "amas_raft_leader_last_contact_seconds",
+            help: "Time since this node last heard from the leader; absent without a leader.",
             unit: .seconds,
             sampledBy: { cluster.status?.server.millisecondsSinceLeaderContact.map { Double($0) / 1000 } })
         registry.gauge(
-            "amas_raft_proposals_pending", help: "Proposals of this node without an outcome.",
+            "amas_raft_proposals_pending", help: "Pending proposals of this node.",
             sampledBy: { Double(cluster.outstandingProposals) })
         registry.gauge(
-            "amas_raft_proposals_pending_bytes", help: "Bytes of the proposals of this node without an outcome.",
+            "amas_raft_proposals_pending_bytes", help: "Size of this node's pending proposals.",
             unit: .bytes, sampledBy: { Double(cluster.outstandingProposalBytes) })
         registry.gauge(
             "amas_raft_uncommitted_bytes", help: "Bytes that this leader has appended and not yet committed.",
             unit: .bytes, sampledBy: { cluster.status.map { Double($0.server.uncommittedBytes) } })
         registry.gauges(
-            "amas_raft_wal_trouble", help: "1 for what is wrong with the disk of the log.", labels: ["kind"],
+            "amas_raft_wal_trouble", help: "1 for the current fault of the write-ahead log disk.", labels: ["kind"],
             sampledBy: {
                 guard let status = cluster.status else { return [] }
                 return LogTrouble.allCases.map { MetricSample([$0.rawValue], $0 == status.server.logTrouble ? 1 : 0) }
             })
         registry.counter(
             "amas_raft_messages_refused_total",
-            help: "Messages dropped because no correct member sends them: a bug or damage at a peer.",
+            help: "Invalid Raft messages dropped, caused by a bug or corruption at a peer.",
             sampledBy: { cluster.status.map { Double($0.server.refusedMessages) } })
     }
 
@@ -101,7 +105,8 @@ struct NodeMetrics: Sendable {
                 }
             })
         registry.gauges(
-            "amas_raft_peer_rtt_seconds", help: "Smoothed round trip to a member.", unit: .seconds, labels: ["peer"],
+            "amas_raft_peer_rtt_seconds", help: "Smoothed round-trip time to a member.", unit: .seconds,
+            labels: ["peer"],
             sampledBy: {
                 cluster.status?.links.compactMap { link in
                     link.roundTrip.map { MetricSample([cluster.name(of: link.node)], Double($0.nanoseconds) / 1e9) }
@@ -109,7 +114,7 @@ struct NodeMetrics: Sendable {
             })
         registry.counters(
             "amas_raft_messages_dropped_total",
-            help: "Frames to a member that its link had no room for, or lost when it went down.",
+            help: "Frames to a member dropped because its send queue was full or its link went down.",
             labels: ["peer"],
             sampledBy: {
                 cluster.status?.links.map { MetricSample([cluster.name(of: $0.node)], Double($0.framesDropped)) } ?? []
@@ -118,11 +123,11 @@ struct NodeMetrics: Sendable {
 
     private func registerMembers(_ cluster: Cluster) {
         registry.info(
-            "amas_fsm_hash_info", help: "The state's hash at an index; nodes that report the same index must agree.",
+            "amas_fsm_hash_info", help: "State hash at a log index; nodes that report the same index must agree.",
             labels: ["index", "hash"],
             sampledBy: { cluster.comparableHash.map { ["\($0.index)", "\($0.hash)"] } })
         registry.gauges(
-            "amas_cluster_members", help: "Members, as the leader sees them, or this node without one.",
+            "amas_cluster_members", help: "Members as seen by the leader, or by this node if there is no leader.",
             labels: ["state", "role"],
             sampledBy: {
                 guard let members = cluster.status?.members.members else { return [] }
@@ -137,19 +142,23 @@ struct NodeMetrics: Sendable {
             })
         registry.gauge(
             "amas_cluster_failure_tolerance",
-            help: "Voters that may still fail; below zero if one that is lost or far behind is needed.",
+            help:
+                """
+                Additional voter failures that the cluster tolerates; negative if the quorum needs a lost or lagging \
+                voter.
+                """,
             sampledBy: { cluster.status.map { Double($0.members.failureTolerance) } })
         registry.gauge(
-            "amas_cluster_diverged_members", help: "Members that are known to have another state than this node.",
+            "amas_cluster_diverged_members", help: "Members with a state hash mismatch against this node.",
             sampledBy: { Double(cluster.dissenters.count) })
     }
 
     private func registerAudit(_ cluster: Cluster) {
         registry.gauge(
-            "amas_audit_chain_length", help: "Records of the audit chain.",
+            "amas_audit_chain_length", help: "Records in the audit chain.",
             sampledBy: { Double(cluster.state.auditHead.number) })
         registry.gauge(
-            "amas_audit_records_pending", help: "Records of the audit chain that PostgreSQL has not taken.",
+            "amas_audit_records_pending", help: "Audit records not yet written to PostgreSQL.",
             sampledBy: {
                 let head = cluster.state.auditHead
                 return Double(head.number) - Double(head.persistedNumber)
@@ -170,13 +179,13 @@ struct NodeMetrics: Sendable {
             "amas_executor_slots", help: "Tasks that this node can run at once.",
             sampledBy: { Double(cluster.configuration.slots) })
         registry.gauge(
-            "amas_task_queue_depth", help: "Tasks that wait for a slot.",
+            "amas_task_queue_depth", help: "Tasks waiting for an executor slot.",
             sampledBy: { Double(cluster.state.counts.queued) })
         registry.gauge(
-            "amas_outbox_pending", help: "Tasks that PostgreSQL has not taken.",
+            "amas_outbox_pending", help: "Tasks not yet written to PostgreSQL.",
             sampledBy: { Double(cluster.state.outboxCount) })
         registry.gauge(
-            "amas_outbox_oldest_age_seconds", help: "Age of the oldest change that PostgreSQL has not taken.",
+            "amas_outbox_oldest_age_seconds", help: "Age of the oldest change not yet written to PostgreSQL.",
             unit: .seconds,
             sampledBy: {
                 let state = cluster.state
@@ -186,7 +195,7 @@ struct NodeMetrics: Sendable {
                 return max(0, Double(WallTime.system().microsecondsSince1970) - Double(changed)) / 1e6
             })
         registry.gauge(
-            "amas_outbox_bytes", help: "Bytes that PostgreSQL has not taken.", unit: .bytes,
+            "amas_outbox_bytes", help: "Bytes not yet written to PostgreSQL.", unit: .bytes,
             sampledBy: { Double(cluster.state.outboxBytes) })
     }
 }

@@ -8,24 +8,25 @@ import Telemetry
 enum ProviderMetrics {
     static func register(_ router: ProviderRouter, _ cluster: Cluster, in registry: MetricsRegistry) {
         registry.gauges(
-            "amas_breaker_state", help: "A provider's circuit: 0 closed, 1 half-open, 2 open.", labels: ["provider"],
+            "amas_breaker_state", help: "State of a provider's circuit breaker: 0 closed, 1 half-open, 2 open.",
+            labels: ["provider"],
             sampledBy: { router.overview.map { MetricSample([$0.configuration.id.text], $0.standing.breaker.level) } })
         registry.gauges(
             "amas_ai_provider_usable",
-            help: "1 while a provider is enabled, its circuit is closed, and it takes a key.",
+            help: "1 if a provider is enabled, its circuit breaker is closed and it accepts a key.",
             labels: ["provider"],
             sampledBy: { router.overview.map { MetricSample([$0.configuration.id.text], isUsable($0) ? 1 : 0) } })
         registry.gauges(
-            "amas_ai_provider_calls_in_flight", help: "Calls of this node that have no answer yet.",
+            "amas_ai_provider_calls_in_flight", help: "Provider calls in flight from this node.",
             labels: ["provider"],
             sampledBy: { router.overview.map { MetricSample([$0.configuration.id.text], Double($0.own.inFlight)) } })
         registry.gauges(
             "amas_ai_provider_keys",
-            help: "A provider's keys: ok, limited until a moment, or disabled, which an operator must mend.",
+            help: "A provider's API keys by state: ok, limited (temporarily) or disabled (needs operator action).",
             labels: ["provider", .known("state", keyStates)], sampledBy: { router.overview.flatMap(keys) })
         registry.gauges(
             "amas_ai_provider_deprecation_timestamp_seconds",
-            help: "The day on which the vendor takes the configured model away; absent where none is known.",
+            help: "Date on which the vendor retires the configured model; absent if unknown.",
             unit: .seconds, labels: ["provider"],
             sampledBy: {
                 router.providers.compactMap { provider in
@@ -34,14 +35,15 @@ enum ProviderMetrics {
             })
         func tokens(_ kind: String, _ count: @escaping @Sendable (ProviderRouter.Overview) -> Double) {
             registry.counters(
-                "gen_ai_client_inference_usage_\(kind)_tokens_total", help: "Tokens of \(kind) of this node's calls.",
+                "gen_ai_client_inference_usage_\(kind)_tokens_total",
+                help: "Tokens (\(kind)) used by this node's provider calls.",
                 labels: ["gen_ai_provider_name"],
                 sampledBy: { router.overview.map { MetricSample([$0.configuration.id.text], count($0)) } })
         }
         tokens("input") { Double($0.own.inputTokens) }
         tokens("output") { Double($0.own.outputTokens) }
         registry.counters(
-            "amas_ai_provider_cost_usd_total", help: "What this node's calls cost at the configured prices.",
+            "amas_ai_provider_cost_usd_total", help: "Cost of this node's provider calls at the configured prices.",
             unit: .usd,
             labels: ["provider"],
             sampledBy: {
@@ -77,7 +79,7 @@ enum ProviderMetrics {
     /// Every node applies every change: the leader counts it, so that the cluster's sum is right.
     private static func countTransitions(_ cluster: Cluster, in registry: MetricsRegistry) {
         let transitions = registry.counters(
-            "amas_breaker_transitions_total", help: "Changes of a provider's circuit, counted by the leader.",
+            "amas_breaker_transitions_total", help: "Circuit breaker state transitions, counted by the leader.",
             labels: ["provider", .known("to", BreakerState.allCases.map(\.name))])
         _ = cluster.observe { [weak cluster] batch in
             for event in batch.applied.lazy.filter({ !$0.isDuplicate }).flatMap(\.events)

@@ -28,26 +28,26 @@ final class RequestMetrics: Sendable {
         state = Mutex(State(leaderless: Leaderless(since: clock())))
         commit = registry.histogram(
             "amas_raft_commit_duration_seconds",
-            help: "From a proposal of this node to its outcome here, waits for a leader included.", unit: .seconds,
+            help: "Latency of this node's proposals, including time spent waiting for a leader.", unit: .seconds,
             buckets: .disk)
         readIndex = registry.histogram(
-            "amas_raft_read_index_duration_seconds", help: "Time of a linearizable read of this node.", unit: .seconds,
+            "amas_raft_read_index_duration_seconds", help: "Latency of this node's linearizable reads.", unit: .seconds,
             buckets: .disk)
         failedProposals = registry.counters(
-            "amas_raft_proposals_failed_total", help: "Proposals of this node without an outcome.",
+            "amas_raft_proposals_failed_total", help: "Proposals of this node that failed or have an unknown outcome.",
             labels: [.known("reason", RequestError.metricLabels)])
         let results = MetricLabel.known("result", ["ok"] + RequestError.metricLabels)
         reads = registry.counters(
             "amas_raft_reads_total", help: "Linearizable reads of this node.", labels: [results])
         forwarded = registry.counters(
-            "amas_forwarded_requests_total", help: "Proposals and reads of this node that another one led.",
+            "amas_forwarded_requests_total", help: "Proposals and reads that this node forwarded to the leader.",
             labels: [results])
         held = registry.histogram(
             "amas_hold_duration_seconds",
-            help: "Time that proposals and reads of this node have waited for a leader; of those that did.",
+            help: "Time that proposals and reads waited for a leader; only those that waited.",
             unit: .seconds, buckets: .database)
         elections = registry.counters(
-            "amas_raft_elections_total", help: "Candidacies of this node.",
+            "amas_raft_elections_total", help: "Elections in which this node was a candidate.",
             labels: [.known("result", Elections.Result.allCases.map(\.rawValue))])
     }
 
@@ -86,7 +86,7 @@ final class RequestMetrics: Sendable {
 
     func register(_ cluster: Cluster, registry: MetricsRegistry) {
         registry.gauge(
-            "amas_held_requests", help: "Proposals and reads of this node that wait for a leader.",
+            "amas_held_requests", help: "Proposals and reads on this node that are waiting for a leader.",
             sampledBy: {
                 cluster.status.map { $0.standing.leader == nil ? Double(cluster.outstandingRequests) : 0 }
             })

@@ -37,14 +37,14 @@ enum ResourceMetrics {
             }
         }
         registry.gauge(
-            "amas_volume_available_bytes", help: "Room on the volume of the data folder.", unit: .bytes,
+            "amas_volume_available_bytes", help: "Free space on the data directory's volume.", unit: .bytes,
             sampledBy: { files.withLock { $0.volume?.available } })
         registry.gauge(
-            "amas_volume_size_bytes", help: "Size of the volume of the data folder.", unit: .bytes,
+            "amas_volume_size_bytes", help: "Size of the data directory's volume.", unit: .bytes,
             sampledBy: { files.withLock { $0.volume?.size } })
         registry.gauge(
             "amas_peer_certificate_expiry_timestamp_seconds",
-            help: "When the certificate in the file of cluster.certificate ends.", unit: .seconds,
+            help: "Expiry time of the certificate in cluster.certificate.", unit: .seconds,
             sampledBy: { files.withLock { $0.certificateEnd } })
     }
 
@@ -61,7 +61,7 @@ enum ResourceMetrics {
 
     private static func watchLag(in registry: MetricsRegistry) {
         let lag = registry.histogram(
-            "amas_runtime_loop_lag_seconds", help: "How late a timer of Swift's concurrency pool is served.",
+            "amas_runtime_loop_lag_seconds", help: "Timer lag of the Swift concurrency thread pool.",
             unit: .seconds, buckets: .network)
         Task {
             while true {

@@ -17,24 +17,24 @@ struct RouterMetrics: Sendable {
         let series = ProviderLimits().providers * Self.outcomes
         calls = registry.counters(
             "amas_ai_provider_calls_total",
-            help: "Calls of this node to a provider, by how they ended; overtaken: another provider was quicker.",
+            help: "Provider calls from this node by outcome; overtaken means that another provider responded first.",
             labels: ["provider", "outcome"], maximumSeries: series)
         durations = registry.histograms(
             "gen_ai_client_operation_duration_seconds",
-            help: "Time of calls to a provider, a stream's to its last word; without those that were overtaken.",
+            help: "Duration of provider calls, for streams until the last token; excludes overtaken calls.",
             unit: .seconds, labels: ["gen_ai_provider_name", "gen_ai_request_model", "error_type"],
             buckets: .generation,
             maximumSeries: series)
         skips = registry.counters(
-            "amas_ai_provider_skips_total", help: "Requests of this node that passed a provider over, by the reason.",
+            "amas_ai_provider_skips_total", help: "Requests on this node that skipped a provider, by reason.",
             labels: ["provider", "reason"], maximumSeries: series)
         hedges = registry.counter(
             "amas_ai_provider_hedges_total",
-            help: "Calls of this node to a second provider because the first kept a request waiting.")
+            help: "Hedged calls from this node: sent to a second provider because the first was slow.")
         cacheHits = registry.counter(
-            "amas_cache_hits_total", help: "Requests that would take a kept answer, and got one.")
+            "amas_cache_hits_total", help: "Cacheable requests served from the response cache.")
         cacheMisses = registry.counter(
-            "amas_cache_misses_total", help: "Requests that would take a kept answer where there was none.")
+            "amas_cache_misses_total", help: "Cacheable requests not found in the response cache.")
     }
 
     func observe(_ event: RouterEvent) {

@@ -15,17 +15,17 @@ struct TaskMetrics: Sendable {
 
     init(registry: MetricsRegistry) {
         executions = registry.counters(
-            "amas_task_executions_total", help: "Tasks that ended, by how.",
+            "amas_task_executions_total", help: "Finished tasks by outcome.",
             labels: [.known("status", ["completed", "failed", "cancelled"])])
         assignments = registry.counters(
             "amas_task_assignments_total",
-            help: "Tasks given to this node, and, on the leader, tasks taken back from any before their end.",
+            help: "Tasks assigned to this node and, on the leader, tasks reclaimed from any node before they finished.",
             labels: [.known("result", ["assigned", "released"])])
         deadLetters = registry.counter(
             "amas_task_dead_letters_total",
-            help: "Tasks that failed by their deadline, their last attempt, or as poison.")
+            help: "Tasks that failed by deadline, max_attempts or as poison.")
         duration = registry.histograms(
-            "amas_task_duration_seconds", help: "From a task's start to its end.", unit: .seconds,
+            "amas_task_duration_seconds", help: "Task duration from start to finish.", unit: .seconds,
             labels: [.known("status", ["completed", "failed", "cancelled"])], buckets: .tasks)
     }
 

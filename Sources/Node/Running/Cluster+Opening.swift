@@ -18,7 +18,7 @@ extension Cluster {
                 guard case .untrusted(let reason) = error else { throw error }
                 try settings.server.replaceFolder(because: reason)
                 logger.critical(
-                    "the data folder cannot be trusted: it is kept, and this member comes back with a new one",
+                    "the data directory cannot be trusted: moving it aside and rejoining with a new one",
                     metadata: ["reason": "\(reason)", "kept": "\(settings.server.asidePath)"])
                 return try Cluster(settings, hooks: hooks, logger: logger)
             }
@@ -61,7 +61,7 @@ extension Cluster.Hooks {
         self.init(
             failed: { reason in
                 logger.critical(
-                    "the disk has failed; ending, because nothing could be kept", metadata: ["reason": "\(reason)"])
+                    "disk failure: exiting because writes cannot be persisted", metadata: ["reason": "\(reason)"])
                 _ = output.flush()
                 // Not `exit`: other threads still use what its handlers take down.
                 _exit(74)
@@ -69,7 +69,7 @@ extension Cluster.Hooks {
             excluded: { reason in
                 // Ends as a folder does that is missing or another's: whoever starts it sees that it cannot stay up, and why.
                 logger.critical(
-                    "ending, because this node can never take part again", metadata: ["reason": "\(reason)"])
+                    "exiting: this node is permanently excluded from the cluster", metadata: ["reason": "\(reason)"])
                 _ = output.flush()
                 _exit(FailureCode.failed.rawValue)
             },

@@ -52,11 +52,11 @@ public final class FirstAdministrator: Sendable {
             let password = try givenPassword()
             guard let made = try await access.makeFirstAdministrator(password: password) else { return }
             guard password == nil else {
-                return logger.notice("the first user has been made", metadata: ["user": "\(made.name)"])
+                return logger.notice("created the first user", metadata: ["user": "\(made.name)"])
             }
             keep(made.password, of: made.name)
         } catch {
-            logger.warning("the first user could not be made yet", metadata: ["reason": "\(error)"])
+            logger.warning("cannot create the first user yet", metadata: ["reason": "\(error)"])
         }
     }
 
@@ -73,11 +73,11 @@ public final class FirstAdministrator: Sendable {
         do throws(FileError) {
             try DurableFile.write(Array("\(password)\n".utf8), to: path, mode: 0o600, force: true)
             logger.notice(
-                "the first user has been made; its password is in a file",
+                "created the first user; the password is in a file",
                 metadata: ["user": "\(name)", "file": "\(path)"])
         } catch {
             logger.error(
-                "the password of the first user could not be written; set one with `amas users change` and the API key",
+                "cannot write the first user's password; set one with `amas users change` and the operator key",
                 metadata: ["user": "\(name)", "reason": "\(error)"])
         }
     }

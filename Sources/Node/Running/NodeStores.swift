@@ -36,7 +36,7 @@ struct NodeStores {
             }, logger: logger)
         registry.counter(
             "amas_projection_losses_total",
-            help: "Times that PostgreSQL lacked tasks or audit records that cannot be written again.",
+            help: "Times that PostgreSQL was missing tasks or audit records that cannot be rewritten.",
             sampledBy: { [projector] in Double(projector.losses) })
         pools = [reading, writing]
         history = StoredHistory(pool: reading)

@@ -42,10 +42,12 @@ struct NodeTraces {
             body: body, deadlines: deadlines)
         do {
             let status = try await client.collect(request).head.status
-            if status >= 300 { logger.warning("the collector takes no spans", metadata: ["status": "\(status)"]) }
+            if status >= 300 { logger.warning("the trace collector rejected spans", metadata: ["status": "\(status)"]) }
             return status
         } catch {
-            if !Task.isCancelled { logger.warning("the collector takes no spans", metadata: ["reason": "\(error)"]) }
+            if !Task.isCancelled {
+                logger.warning("the trace collector rejected spans", metadata: ["reason": "\(error)"])
+            }
             return nil
         }
     }

@@ -11,6 +11,6 @@ public enum ProcessRestart {
         pthread_sigmask(SIG_SETMASK, &none, nil)
         execv("/proc/self/exe", CommandLine.unsafeArgv)
         return CommandFailure(
-            code: .failed, message: "cannot start anew: \(String(cString: strerror(errno))); start this node again")
+            code: .failed, message: "cannot restart: \(String(cString: strerror(errno))); start this node again")
     }
 }

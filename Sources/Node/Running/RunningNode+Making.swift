@@ -22,7 +22,7 @@ extension RunningNode {
         let logger = Logger(label: "amas")
         ProcessMetrics.register(in: registry)
         BuildInfo(version: Version.number).register(in: registry)
-        registry.info("amas_node_info", help: "The member that answers.", labels: ["name": configuration.name])
+        registry.info("amas_node_info", help: "Identity of this member.", labels: ["name": configuration.name])
 
         let metrics = NodeMetrics(registry: registry)
         let hooks = Cluster.Hooks(metrics: metrics, standing: standing, output: output, logger: logger, wishes: wishes)
@@ -65,7 +65,7 @@ extension RunningNode {
         _ configuration: NodeConfiguration, in registry: MetricsRegistry
     ) -> NodeConfiguration {
         let redactions = registry.counters(
-            "amas_pii_redactions_total", help: "Personal data and credentials taken out of logs, results and prompts.",
+            "amas_pii_redactions_total", help: "Personal data and credentials redacted from logs, results and prompts.",
             labels: [.known("entity", PIIKind.allCases.map(\.rawValue))])
         var configuration = configuration
         configuration.privacy.observe = { redactions.with($0.rawValue).increment() }

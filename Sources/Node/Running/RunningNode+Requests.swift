@@ -38,18 +38,19 @@ extension RunningNode {
             switch request {
             case .reload: await node.reload(Result(catching: reload))
             case .withdraw:
-                node.logger.notice("the cluster goes on without this node: ending tasks and clients")
+                node.logger.notice("this node is leaving the cluster: stopping tasks and closing clients")
                 await node.depart(Departure.withdrawal)
                 node.cluster.withdraw()
                 steps = steps.dropFirst(Departure.withdrawal.count)
             case .rejoin:
-                node.logger.notice("the cluster goes on with this node after all: starting anew")
+                node.logger.notice("this node stays in the cluster after all: restarting")
                 await node.stop(steps)
                 return signals.isToldToEnd ? .stopped : .wanted
             case .distrust(let reason):
                 if let obstacle = configuration.raftServer().replacementObstacle {
                     node.logger.critical(
-                        "this node stays out", metadata: ["reason": "\(reason)", "advice": "\(obstacle)"])
+                        "this node cannot rejoin the cluster",
+                        metadata: ["reason": "\(reason)", "advice": "\(obstacle)"])
                     continue
                 }
                 await node.stop(steps)
@@ -79,12 +80,12 @@ extension RunningNode {
             server.change(new.http.rates)
             logger.notice("reloaded the providers", metadata: ["providers": "\(new.providers.count)"])
         case .failure(let failure):
-            logger.error("the configuration is not reloaded", metadata: ["reason": "\(failure.message)"])
+            logger.error("configuration reload failed", metadata: ["reason": "\(failure.message)"])
         }
         if let files = ((try? configuration.get()) ?? self.configuration).http.tls { await server.reload(files) }
         guard self.configuration.peerTLS != nil else { return }
         // A failure is in the log already, with its reason.
         guard await cluster.reloadCertificates() else { return }
-        logger.notice("reloaded the certificates of the links; other settings need a restart")
+        logger.notice("reloaded the peer certificates; other settings need a restart")
     }
 }

@@ -85,7 +85,7 @@ public struct RunningNode: Sendable {
             if isDone {
                 logger.info("stopping: done", metadata: metadata)
             } else {
-                logger.warning("stopping: took too long, going on", metadata: metadata)
+                logger.warning("stopping: timed out, continuing", metadata: metadata)
             }
         }
     }
@@ -98,7 +98,7 @@ public struct RunningNode: Sendable {
             try? await Task.sleep(for: departure.balancerWait)
         case .handOverLeadership:
             guard await !cluster.handOverLeadership() else { return }
-            logger.info("nobody has taken over leadership")
+            logger.info("leadership transfer failed")
         case .finishTasks:
             let timeout = configuration.awaitsTasksOnStop ? departure.patience(of: step) - .seconds(1) : .zero
             await executor.stop(patience: timeout)

@@ -57,9 +57,9 @@ struct ConfigurationTests {
             [10: "  listen: nowhere"], environment: ["AMAS_EXECUTOR_SLOTS": "many"], overrides: ["log.level=loud"])
         #expect(
             found == [
-                "http.listen (line 10): is host:port, not nowhere",
-                "executor.slots (AMAS_EXECUTOR_SLOTS): is a whole number from 0 to 4096, not many",
-                "log.level (--set): is not a level: loud",
+                "http.listen (line 10): must be host:port, not nowhere",
+                "executor.slots (AMAS_EXECUTOR_SLOTS): must be a whole number from 0 to 4096, not many",
+                "log.level (--set): is not a log level: loud",
             ])
     }
 
@@ -85,22 +85,25 @@ struct ConfigurationTests {
     @Test(
         "what is of another kind than its setting is refused",
         arguments: [
-            (["executor:", "  slots: 1.5"], "executor.slots (line 13): is a whole number from 0 to 4096, not 1.5"),
-            (["executor:", "  slots: [1]"], "executor.slots (line 13): must be one value"),
-            (["executor: 7"], "executor (line 12): holds settings, not one value"),
+            (
+                ["executor:", "  slots: 1.5"],
+                "executor.slots (line 13): must be a whole number from 0 to 4096, not 1.5"
+            ),
+            (["executor:", "  slots: [1]"], "executor.slots (line 13): must be a single value"),
+            (["executor: 7"], "executor (line 12): must be a mapping of settings, not a single value"),
             (["workspace:", "  roots: {a: b}"], "workspace.roots (line 13): must be a list"),
             (
                 ["workspace:", "  roots:", "    - /a", "    - [b]"],
                 "workspace.roots (line 15): must be a list of single values"
             ),
-            (["log:", "  format: xml"], "log.format (line 13): is json or text, not xml"),
+            (["log:", "  format: xml"], "log.format (line 13): must be json or text, not xml"),
             (
                 ["egress:", "  allow_private: [everything]"],
                 "egress.allow_private (line 13): is not an address range: everything"
             ),
             (
                 ["egress:", "  name_servers: [\"192.0.2.1:5353\", 192.0.2.1, \"ns.example.org\"]"],
-                "egress.name_servers (line 13): is no IPv4 address with or without a port: ns.example.org"
+                "egress.name_servers (line 13): is not an IPv4 address with an optional port: ns.example.org"
             ),
             (["registries:", "  rdap: dns.json"], "registries.rdap (line 13): is not an http or https URL"),
         ])
@@ -120,7 +123,7 @@ struct ConfigurationTests {
             for value in [range.lowerBound - 1, range.upperBound + 1] {
                 let found = problems(overrides: ["\(setting.key)=\(value)"])
                 #expect(
-                    found.contains { $0.hasPrefix("\(setting.key) (--set): is a whole number") },
+                    found.contains { $0.hasPrefix("\(setting.key) (--set): must be a whole number") },
                     "\(setting.key)=\(value)")
             }
         }
@@ -152,31 +155,32 @@ struct ConfigurationTests {
         #expect(http.description.contains(#"  route_limits: ["create_task=600", "list_tasks=0"]"#))
         for wrong in ["create_task", "create_task=", "=5", "create_task=-1", "a=b=1"] {
             let found = problems(overrides: ["http.route_limits=\(wrong)"])
-            #expect(found.count == 1 && found[0].hasPrefix("http.route_limits (--set): is operationId="), "\(found)")
+            #expect(
+                found.count == 1 && found[0].hasPrefix("http.route_limits (--set): must be operationId="), "\(found)")
         }
     }
 
     @Test("members: ids, names and peer addresses once, an odd number, this node among them")
     func members() {
         #expect(problems([8: Self.lines[7] + "\n" + Self.lines[7]]).count == 4)
-        #expect(problems([3: "  node: 2"]) == ["cluster.node (line 3): 2 is not among the members"])
-        #expect(problems([8: "    - {id: 1, name: a}"]).first == "cluster.members[0].peer (line 8): is host:port")
+        #expect(problems([3: "  node: 2"]) == ["cluster.node (line 3): 2 is not in cluster.members"])
+        #expect(problems([8: "    - {id: 1, name: a}"]).first == "cluster.members[0].peer (line 8): must be host:port")
     }
 
     @Test("clients and members have a port each")
     func listeners() {
         let found = problems(overrides: ["http.listen=127.0.0.1:7000"])
-        #expect(found == ["http.listen (--set): is cluster.listen as well"])
+        #expect(found == ["http.listen (--set): must differ from cluster.listen"])
     }
 
     @Test("administration has an address of its own, or none")
     func administration() throws {
         #expect(
             problems(overrides: ["http.admin_listen=127.0.0.1:8000"])
-                == ["http.admin_listen (--set): is http.listen as well"])
+                == ["http.admin_listen (--set): must differ from http.listen"])
         #expect(
             problems(overrides: ["http.admin_listen=127.0.0.1:7000"])
-                == ["http.admin_listen (--set): is cluster.listen as well"])
+                == ["http.admin_listen (--set): must differ from cluster.listen"])
         #expect(try configuration(Self.text(Self.lines)).http.administration == nil)
     }
 
@@ -184,7 +188,7 @@ struct ConfigurationTests {
     func clientCertificate() {
         #expect(
             problems(overrides: ["http.tls.certificate=/c"])
-                == ["http.tls.key: is not set: http.tls.certificate and http.tls.key go together"])
+                == ["http.tls.key: is not set: http.tls.certificate and http.tls.key must be set together"])
         let whole = ["http.tls.certificate=/c", "http.tls.key=/k"]
         #expect(problems(overrides: whole).isEmpty)
         #expect(problems(overrides: whole, canRead: { $0 != "/k" }) == ["http.tls.key (--set): cannot be read: /k"])
@@ -201,7 +205,7 @@ struct ConfigurationTests {
                 == ["http.trusted_proxies (--set): is not an address range: balancer"])
         #expect(
             problems(overrides: ["http.trusted_header=Via"])
-                == ["http.trusted_header (--set): is X-Forwarded-For or Forwarded, not Via"])
+                == ["http.trusted_header (--set): must be X-Forwarded-For or Forwarded, not Via"])
     }
 
     @Test("only whole origins that nobody on the way can speak for may be allowed")
@@ -212,16 +216,16 @@ struct ConfigurationTests {
             "https://", "https://OPS.example.org",
         ] {
             let found = problems(overrides: ["http.allowed_origins=\(bad)"])
-            #expect(found.first?.hasPrefix("http.allowed_origins (--set): is no https origin") == true, "\(bad)")
+            #expect(found.first?.hasPrefix("http.allowed_origins (--set): is not an https origin") == true, "\(bad)")
         }
     }
 
     @Test("certificates come together, and not with plaintext")
     func certificates() {
-        #expect(problems([6: ""]) == ["cluster.certificate: is not set; make one with `amas certs`"])
+        #expect(problems([6: ""]) == ["cluster.certificate: is not set; create one with `amas certs`"])
         #expect(problems([6: "  certificate: /c"]).count == 1)
         let whole = ["cluster.certificate=/c", "cluster.private_key=/k", "cluster.authorities=/a"]
-        #expect(problems(overrides: whole) == ["cluster.insecure (line 6): contradicts the certificate that is set"])
+        #expect(problems(overrides: whole) == ["cluster.insecure (line 6): conflicts with the configured certificate"])
         #expect(problems([6: ""], overrides: whole).isEmpty)
     }
 
@@ -306,7 +310,7 @@ struct ConfigurationTests {
     func notYAML() {
         let sources = ConfigurationSources(yaml: "a: [", environment: [:], overrides: [])
         #expect(sources.problems.count == 1)
-        #expect(sources.problems.first?.message.hasPrefix("is not YAML") == true)
+        #expect(sources.problems.first?.message.hasPrefix("is not valid YAML") == true)
         #expect(throws: ConfigurationError(problems: sources.problems)) {
             try NodeConfiguration(sources, secret: { _ in nil }, canRead: { _ in true })
         }

@@ -23,12 +23,12 @@ struct EnrolmentTests {
         let nodes = try await TestNodes(1)
         try nodes.wipe(1)
         let first = try nodes.enrol(1)
-        #expect(await first.says("waits to be taken in"))
+        #expect(await first.says("waiting to join the cluster"))
         #expect(await first.end(SIGTERM) == 0)
         #expect(!FileManager.default.fileExists(atPath: nodes.data(1)))
 
         let second = try nodes.enrol(1)
-        #expect(await second.says("waits to be taken in"))
+        #expect(await second.says("waiting to join the cluster"))
         #expect(try await Binary.run("init", "--new-cluster", "--config", nodes.file(1)).code == 0)
         try await nodes.waitUntilReady([1: second])
     }
@@ -39,7 +39,7 @@ struct EnrolmentTests {
         try nodes.wipe(2)
         let voter = try nodes.enrol(1)
         let stranger = try nodes.enrol(2, nodes.namingItself(2))
-        #expect(await stranger.says("member 2 is no voter"))
+        #expect(await stranger.says("member 2 is not a voter"))
         #expect(await stranger.end(SIGTERM) == 0)
         for signal in [SIGKILL, SIGTERM, SIGTERM] {
             let gateway = try nodes.enrol(2, ["--gateway"] + nodes.namingItself(2))
@@ -55,7 +55,7 @@ struct EnrolmentTests {
         let nodes = try await TestNodes(3)
         try nodes.wipe(3)
         var (first, second, third) = (try nodes.enrol(1), try nodes.enrol(2), try nodes.enrol(3))
-        #expect(await third.says("not all founders"))
+        #expect(await third.says("not all bootstrap members"))
         #expect(try await Binary.run("init", "--new-cluster", "--config", nodes.file(3)).code == 0)
         try await nodes.waitUntilReady([1: first, 2: second, 3: third])
         for process in [second, third] { _ = await process.end(SIGKILL) }
@@ -68,7 +68,7 @@ struct EnrolmentTests {
 
         _ = await third.end(SIGKILL)
         let mistaken = try nodes.enrol(3, ["--gateway", "--set", "cluster.join=true"])
-        #expect(await mistaken.says("member 3 is no gateway"))
+        #expect(await mistaken.says("member 3 is not a gateway"))
         #expect(await mistaken.end(SIGTERM) == 0)
         let former = try nodes.enrol(3, ["--set", "cluster.data_folder=\(nodes.folder)/former"])
         #expect(await former.wait() == 1 && former.error.contains("different data directory"), "\(former.error)")

@@ -91,12 +91,12 @@ struct LifeTests {
         defer { replace.signal(SIGKILL) }
         #expect(
             await TestNodes.eventually {
-                self.message(old.error, "the cluster goes on without this node: ending tasks and clients")
+                self.message(old.error, "this node is leaving the cluster: stopping tasks and closing clients")
             })
         newcomer.signal(SIGKILL)
         #expect(
             await TestNodes.eventually {
-                self.message(old.error, "the cluster goes on with this node after all: starting anew")
+                self.message(old.error, "this node stays in the cluster after all: restarting")
             }, "\(old.error)")
         try await nodes.waitUntilReady([1: old])
         #expect(await TestNodes.eventually { try await nodes.client("cluster", "remove", "2").code == 0 })
@@ -118,7 +118,7 @@ struct LifeTests {
         let process = try nodes.serve(1)
         try await nodes.waitUntilReady([1: process])
         process.signal(SIGHUP)
-        #expect(await TestNodes.eventually { process.error.contains("reloaded the certificates of the links") })
+        #expect(await TestNodes.eventually { process.error.contains("reloaded the peer certificates") })
         try Data("none".utf8).write(to: URL(fileURLWithPath: nodes.folder + "/certs/node-1.crt"))
         process.signal(SIGHUP)
         #expect(await TestNodes.eventually { process.error.contains("cannot reload the peer certificates") })
