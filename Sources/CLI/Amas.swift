@@ -9,8 +9,8 @@ struct Amas: AsyncParsableCommand {
         commandName: "amas",
         abstract: "A highly available cluster that runs AI agents.",
         discussion: """
-            Clients name their cluster by --url or AMAS_URL (several, separated by commas: the next one is tried when one fails) \
-            and their key by AMAS_TOKEN or --token-file, or log in once (amas login).
+            Client commands find the cluster through --url or AMAS_URL (a comma-separated list, tried in order). They \
+            authenticate with AMAS_TOKEN, --token-file or a saved login (amas login).
 
             Exit codes: 0 ok, 1 failed, 2 usage, 3 degraded, 4 no quorum, 5 timeout, 6 access.
             """,

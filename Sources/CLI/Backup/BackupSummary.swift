@@ -22,11 +22,14 @@ struct BackupSummary {
         Terminal.table([
             ["file", file],
             ["cluster", "\(clusterID), generation \(state.generation), machine version \(state.machineVersion)"],
-            ["last entry", "\(state.index), of \(lastEntry)"],
+            ["last entry", "\(state.index), written at \(lastEntry)"],
             ["revision", "\(state.revision)"],
             ["state hash", "\(state.hash)"],
             ["holds", "\(tasks) tasks, \(state.payloadCount) payloads"],
-            ["PostgreSQL", "needs projection.revision >= \(state.projectedThrough): any dump begun after this backup"],
+            [
+                "PostgreSQL",
+                "needs projection.revision >= \(state.projectedThrough): any dump started after this backup",
+            ],
         ])
     }
 

@@ -28,7 +28,8 @@ struct RestoreTarget {
     /// Throws unless the three belong together.
     func check() async throws(CommandFailure) -> Findings {
         guard backup.clusterID == node.clusterID else {
-            throw refusal("the backup is of cluster \(backup.clusterID ?? "none"), and cluster.id is \(node.clusterID)")
+            throw refusal(
+                "the backup belongs to cluster \(backup.clusterID ?? "none"), but cluster.id is \(node.clusterID)")
         }
         guard let url = node.postgresOwner ?? node.postgres else { return Findings(generation: try generation(nil)) }
         let pool = PostgresPool(
@@ -39,7 +40,7 @@ struct RestoreTarget {
             findings = .success(try await check(pool))
         } catch {
             findings = .failure(
-                error as? CommandFailure ?? refusal("PostgreSQL cannot be compared with the backup: \(error)"))
+                error as? CommandFailure ?? refusal("cannot compare PostgreSQL with the backup: \(error)"))
         }
         await pool.close()
         return try findings.get()
@@ -51,8 +52,11 @@ struct RestoreTarget {
         var findings = Findings(generation: try generation(database))
         guard sessions == 0 || allowsConnectedNodes else {
             throw refusal(
-                "nodes have \(sessions) connections to this database, and the restored node would shut their cluster out of "
-                    + "it. To try a backup, give it a database of its own. If their voters are lost: --allow-connected-nodes"
+                """
+                nodes have \(sessions) open connections to this database, and the restored node would lock their \
+                cluster out of it. To test a backup, use a separate database. If that cluster's voters are lost, pass \
+                --allow-connected-nodes
+                """
             )
         }
         if let database { findings.undone = try await undone(in: AuditQueries(pool: pool), of: database.cluster) }
@@ -61,16 +65,21 @@ struct RestoreTarget {
 
     private func generation(_ database: ProjectionPosition?) throws(CommandFailure) -> UInt16 {
         if let other = database?.cluster.clusterID, other != node.clusterID {
-            throw refusal("PostgreSQL holds cluster \(other), and the backup is of \(node.clusterID)")
+            throw refusal("PostgreSQL belongs to cluster \(other), but the backup belongs to \(node.clusterID)")
         }
         let watermark = database?.watermark ?? .zero
         guard watermark >= backup.projectedThrough || allowsMissingHistory else {
             throw refusal(
-                "PostgreSQL is at revision \(watermark), and the backup needs \(backup.projectedThrough): first restore "
-                    + "a dump begun after the backup, or give up what only that has with --allow-missing-history")
+                """
+                PostgreSQL is at revision \(watermark), but the backup needs \(backup.projectedThrough): restore a \
+                dump started after the backup first, or accept the loss of that history with --allow-missing-history
+                """
+            )
         }
         let generation = max(backup.generation, database?.cluster.generation ?? 0)
-        guard generation < Self.lastGeneration else { throw refusal("generation \(generation) is the last") }
+        guard generation < Self.lastGeneration else {
+            throw refusal("generation \(generation) is the highest possible")
+        }
         return generation + 1
     }
 

@@ -44,7 +44,7 @@ final class AwaitedApprovals: Sendable {
         else { return "" }
         let text = String(decoding: json, as: UTF8.self)
         let shown = text.cut(toBytes: intentionBytes)
-        return "step \(name) is to run \(TaskPrinting.plain(step["agent"])) with \(shown)\(shown == text ? "" : "…")\n"
+        return "step \(name) will run \(TaskPrinting.plain(step["agent"])) with \(shown)\(shown == text ? "" : "…")\n"
     }
 
     func take(_ event: JSONValue) {
@@ -57,6 +57,6 @@ final class AwaitedApprovals: Sendable {
     }
 
     private func sentence(_ step: String) -> String {
-        "step \(step) waits for a person: amas task approve \(taskID), or reject"
+        "step \(step) is awaiting approval: amas task approve \(taskID), or reject"
     }
 }

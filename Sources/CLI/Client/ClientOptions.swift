@@ -12,22 +12,23 @@ enum OutputFormat: String, ExpressibleByArgument, CaseIterable {
 struct ClientOptions: ParsableArguments {
     @Option(
         name: .long,
-        help: "Where the cluster is; several are separated by commas (default: $AMAS_URL, then $AMAS_NODES).")
+        help: "Cluster URLs, separated by commas (default: $AMAS_URL, then $AMAS_NODES).")
     var url: String?
 
-    @Option(name: .long, help: "A file with the API key (default: $AMAS_TOKEN, then what amas login was given).")
+    @Option(
+        name: .long, help: "File that contains the API key (default: $AMAS_TOKEN, then the login saved by amas login).")
     var tokenFile: String?
 
-    @Option(name: .long, help: "Seconds to wait for an answer.")
+    @Option(name: .long, help: "Timeout in seconds.")
     var timeout: Int = 30
 
-    @Option(name: [.customShort("o"), .long], help: "How to print: table or json.")
+    @Option(name: [.customShort("o"), .long], help: "Output format: table or json.")
     var output: OutputFormat = .table
 
     static let timeouts: ClosedRange<Int> = 1...3600
 
     func validate() throws {
-        guard Self.timeouts.contains(timeout) else { throw ValidationError("--timeout is from 1 to 3600 seconds") }
+        guard Self.timeouts.contains(timeout) else { throw ValidationError("--timeout must be from 1 to 3600 seconds") }
     }
 
     func client() throws(CommandFailure) -> ClusterClient { try client(of: urlsOrLogin) }
@@ -37,7 +38,7 @@ struct ClientOptions: ParsableArguments {
         let named = Self.list(url ?? ProcessInfo.processInfo.environment["AMAS_NODES"])
         let urls = named.isEmpty ? urlsOrLogin : named
         guard !urls.isEmpty else {
-            throw CommandFailure(code: .usage, message: "name the nodes with --url or AMAS_NODES")
+            throw CommandFailure(code: .usage, message: "specify the nodes with --url or AMAS_NODES")
         }
         return NodeClients(clients: try urls.map { url throws(CommandFailure) in (url, try client(of: [url])) })
     }
@@ -86,7 +87,7 @@ struct ClientOptions: ParsableArguments {
 
     private static func key(in tokenFile: String) throws(CommandFailure) -> String {
         guard let text = try? String(contentsOfFile: tokenFile, encoding: .utf8) else {
-            throw CommandFailure(code: .usage, message: "cannot read the key in \(tokenFile)")
+            throw CommandFailure(code: .usage, message: "cannot read the API key from \(tokenFile)")
         }
         return text.trimmed
     }

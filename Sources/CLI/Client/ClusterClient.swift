@@ -36,7 +36,7 @@ struct ClusterClient: Sendable {
         var endpoints: [EgressURL] = []
         for text in urls {
             guard text.contains("://") else {
-                throw CommandFailure(code: .usage, message: "\(text) has no scheme: write http://\(text)")
+                throw CommandFailure(code: .usage, message: "\(text) has no scheme: use http://\(text)")
             }
             do {
                 endpoints.append(try EgressURL(text))
@@ -45,7 +45,7 @@ struct ClusterClient: Sendable {
             }
         }
         guard !endpoints.isEmpty else {
-            throw CommandFailure(code: .usage, message: "name a cluster with --url or AMAS_URL")
+            throw CommandFailure(code: .usage, message: "specify a cluster with --url or AMAS_URL")
         }
         var policy = EgressPolicy()
         policy.operatorEndpoints = Set(endpoints.map(\.endpoint))
@@ -80,7 +80,7 @@ struct ClusterClient: Sendable {
             return try await attempt(method, path, body, json, headers, patience, suffices)
         } catch {
             guard error.needsFreshLogin, case .login(let file) = credential, let login = file.read(),
-                let password = try? SecretPrompt.ask("Password of \(login.name), once more")
+                let password = try? SecretPrompt.ask("Re-enter the password for \(login.name)")
             else { throw error }
             try await file.renew(login, with: password, timeout: timeout)
             return try await attempt(method, path, body, json, headers, patience, suffices)
@@ -98,7 +98,7 @@ struct ClusterClient: Sendable {
         }
         let bytes = body.flatMap { try? AgentJSON.encode($0) } ?? json
         if !bytes.isEmpty { all.append(HTTPHeader("content-type", "application/json")) }
-        var last = CommandFailure(code: .failed, message: "no endpoint answered")
+        var last = CommandFailure(code: .failed, message: "no endpoint responded")
         var insufficient: Answer?
         // What a node says of the cluster tells more than that another could not be asked.
         var isRefused = false
@@ -134,7 +134,7 @@ struct ClusterClient: Sendable {
         let headers = token.map { [HTTPHeader("authorization", prefix: "Bearer ", secret: $0)] } ?? []
         let deadlines = EgressDeadlines(firstByte: timeout, idle: timeout, total: Self.longestDownload)
         var refusal: CommandFailure?
-        var last = CommandFailure(code: .failed, message: "no endpoint answered")
+        var last = CommandFailure(code: .failed, message: "no endpoint responded")
         for endpoint in endpoints {
             var hasBegun = false
             do {
@@ -218,7 +218,7 @@ struct ClusterClient: Sendable {
     }
 
     private static let nobody = CommandFailure(
-        code: .access, message: "nobody is logged in here: amas login NAME --url URL, or set AMAS_TOKEN")
+        code: .access, message: "not logged in: run amas login NAME --url URL, or set AMAS_TOKEN")
 
     /// A problem document in a person's words, with the exit code of its kind.
     private static func failure(_ answer: Answer) -> CommandFailure {
@@ -266,13 +266,13 @@ extension EgressError {
         switch self {
         case .connect(let reason), .tls(let reason), .invalidRequest(let reason): reason
         case .connectionLost(let reason): "the connection was lost: \(reason)"
-        case .protocolViolation(let reason): "the answer is not HTTP: \(reason)"
-        case .policyDenied(let denial): "refused here: \(denial)"
-        case .resolution(let failure): "its name has no address: \(failure)"
-        case .timeout: "no answer in time"
-        case .tooLarge: "the answer is too large"
-        case .cancelled, .shutDown: "given up"
-        case .overloaded: "too many requests at once"
+        case .protocolViolation(let reason): "invalid HTTP response: \(reason)"
+        case .policyDenied(let denial): "blocked by this client: \(denial)"
+        case .resolution(let failure): "cannot resolve the host name: \(failure)"
+        case .timeout: "timed out"
+        case .tooLarge: "the response is too large"
+        case .cancelled, .shutDown: "cancelled"
+        case .overloaded: "too many concurrent requests"
         }
     }
 

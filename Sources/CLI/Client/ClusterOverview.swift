@@ -30,7 +30,7 @@ struct ClusterOverview {
     var text: String {
         // A node that is cut off sees no quorum where another does.
         guard let best = now.first(where: { $0.cluster["has_quorum"] == true }) ?? now.first else {
-            return "no node answers"
+            return "no node is reachable"
         }
         let head = [
             "NODE", "ROLE", "STATUS", "LAG", "COMMIT P99 MS", "REQ/S", "5XX/S", "TASKS/S", "RUNNING", "SOCKETS",
@@ -43,7 +43,7 @@ struct ClusterOverview {
     }
 
     private func standing(_ cluster: JSONValue) -> String {
-        let margin = "may lose \(TaskPrinting.plain(cluster["failure_tolerance"]))"
+        let margin = "failure tolerance \(TaskPrinting.plain(cluster["failure_tolerance"]))"
         return [
             TaskPrinting.plain(cluster["cluster_id"]), "leader \(cluster["leader"]?.stringValue ?? "none")",
             "term \(TaskPrinting.plain(cluster["term"]))", cluster["has_quorum"] == true ? margin : "NO QUORUM",

@@ -20,7 +20,7 @@ struct SavedLogin: Codable, Equatable, Sendable {
     init(_ answer: JSONValue, urls: [String]) throws(CommandFailure) {
         guard let access = answer["access_token"]?.stringValue, let refresh = answer["refresh_token"]?.stringValue,
             let seconds = answer["expires_in"]?.integerValue
-        else { throw CommandFailure(code: .failed, message: "the answer has no tokens: is this a cluster of AMAS?") }
+        else { throw CommandFailure(code: .failed, message: "the response has no tokens: is this an AMAS cluster?") }
         self.urls = urls
         name = answer["user"]?["name"]?.stringValue ?? ""
         accessToken = access
@@ -61,7 +61,7 @@ struct LoginFile: Sendable {
             try UserDirectory.create(URL(filePath: path).deletingLastPathComponent().path)
             try DurableFile.write(try AgentJSON.encode(login), to: path, mode: 0o600, force: true)
         } catch {
-            throw CommandFailure(code: .failed, message: "the login cannot be kept: \(error)")
+            throw CommandFailure(code: .failed, message: "cannot save the login: \(error)")
         }
     }
 
@@ -110,7 +110,8 @@ struct LoginFile: Sendable {
         _ = try? await old.request(.post, "/api/v1/auth/logout")
     }
 
-    private static let ended = CommandFailure(code: .access, message: "the login has ended: amas login")
+    private static let ended = CommandFailure(
+        code: .access, message: "the login has expired or was revoked: run amas login")
 
     /// Held until the descriptor is closed.
     private func lock() async throws(CommandFailure) -> Int32 {
@@ -122,7 +123,7 @@ struct LoginFile: Sendable {
             try? await Task.sleep(for: .milliseconds(50))
         }
         if descriptor >= 0 { close(descriptor) }
-        throw CommandFailure(code: .failed, message: "\(path).lock cannot be had: another command may hold it")
+        throw CommandFailure(code: .failed, message: "cannot lock \(path).lock: another command may hold it")
     }
 }
 

@@ -10,12 +10,13 @@ enum SecretPrompt {
     static func ask(_ question: String) throws(CommandFailure) -> Secret {
         let terminal = open("/dev/tty", O_RDWR | O_CLOEXEC)
         guard terminal >= 0 else {
-            throw CommandFailure(code: .usage, message: "there is no terminal to ask at: use --password-file")
+            throw CommandFailure(
+                code: .usage, message: "cannot prompt for a password without a terminal: use --password-file")
         }
         defer { close(terminal) }
         var before = termios()
         guard tcgetattr(terminal, &before) == 0 else {
-            throw CommandFailure(code: .failed, message: "the terminal cannot be told to show nothing")
+            throw CommandFailure(code: .failed, message: "cannot disable terminal echo")
         }
         var silent = before
         silent.c_lflag &= ~tcflag_t(ECHO)
@@ -29,8 +30,8 @@ enum SecretPrompt {
     /// For a new one: asked twice, since it cannot be seen.
     static func askForNew(_ question: String) throws(CommandFailure) -> Secret {
         let first = try ask(question)
-        guard try ask("The same again") == first else {
-            throw CommandFailure(code: .usage, message: "the two are not the same")
+        guard try ask("Repeat the password") == first else {
+            throw CommandFailure(code: .usage, message: "the passwords do not match")
         }
         return first
     }

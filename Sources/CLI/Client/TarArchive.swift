@@ -23,7 +23,7 @@ enum TarArchive {
                     && archive_write_close(archive) == ARCHIVE_OK
             }
         }
-        guard isWritten else { throw CommandFailure(code: .failed, message: "the archive could not be made") }
+        guard isWritten else { throw CommandFailure(code: .failed, message: "cannot create the archive") }
         return bytes
     }
 

@@ -35,7 +35,7 @@ struct TaskArtifacts {
     /// - Returns: the paths.
     func write(to folder: String) throws(CommandFailure) -> [String] {
         guard !documents.isEmpty else {
-            throw CommandFailure(code: .failed, message: "the task's agents have made no documents")
+            throw CommandFailure(code: .failed, message: "the task has no artifacts")
         }
         let paths = documents.map { "\(folder)/\($0.name)" }
         do throws(FileError) {
@@ -47,7 +47,8 @@ struct TaskArtifacts {
             }
         } catch {
             guard case .exists(let path) = error else { throw CommandFailure(code: .failed, message: "\(error)") }
-            throw CommandFailure(code: .failed, message: "\(path) exists already: name another folder, or remove it")
+            throw CommandFailure(
+                code: .failed, message: "\(path) already exists: choose another directory, or remove it")
         }
         return paths
     }

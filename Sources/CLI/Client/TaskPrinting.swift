@@ -32,7 +32,7 @@ enum TaskPrinting {
         }
         Terminal.output(Terminal.table([["TASK", "STATUS", "TYPE", "PRIORITY", "CREATED", "TITLE"]] + rows))
         guard let total = page["total"]?.integerValue, total > tasks.count else { return }
-        let next = page["next_cursor"]?.stringValue.map { "; the next: --cursor '\($0)'" } ?? ""
+        let next = page["next_cursor"]?.stringValue.map { "; next page: --cursor '\($0)'" } ?? ""
         Terminal.error("\(tasks.count) of \(total)\(next)")
     }
 
@@ -69,7 +69,7 @@ enum TaskPrinting {
     /// What there is to decide on: the reports of the steps that have ended.
     private static func reports(_ task: JSONValue) -> [String] {
         (task["agent_results"]?.objectValue ?? [:]).sorted { $0.key < $1.key }.map { step, result in
-            "step \(step) has ended:\n\n\(PlainReport.text(plain(result["output"])))"
+            "step \(step) finished:\n\n\(PlainReport.text(plain(result["output"])))"
         }
     }
 

@@ -78,7 +78,7 @@ struct TaskTimeline {
                 details: detail.isEmpty ? [] : [detail])
         }
         switch event["event"]?.stringValue {
-        case "approval_required": return entry("waits for a person", word("subject", of: data))
+        case "approval_required": return entry("awaiting approval", word("subject", of: data))
         case "approval_given":
             return entry("approved by \(word("decided_by", of: data))", word("reason", of: data))
         case "agent_failed":
@@ -113,7 +113,7 @@ struct TaskTimeline {
 
     private static func call(_ attempt: JSONValue) -> String {
         var text =
-            "asked \(TaskPrinting.plain(attempt["provider"])): \(TaskPrinting.plain(attempt["outcome"])), "
+            "called \(TaskPrinting.plain(attempt["provider"])): \(TaskPrinting.plain(attempt["outcome"])), "
             + "\(TaskPrinting.plain(attempt["elapsed_ms"])) ms"
         if let tokens = attempt["tokens"], tokens != .null {
             text += ", \(TaskPrinting.plain(tokens["input"])) + \(TaskPrinting.plain(tokens["output"])) tokens"

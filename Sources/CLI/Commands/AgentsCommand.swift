@@ -6,12 +6,13 @@ import TextEncoding
 
 struct AgentsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "agents", abstract: "Look at the agents, and make your own out of their tools.",
+        commandName: "agents", abstract: "List built-in agents and manage custom agents.",
         subcommands: [List.self, Show.self, Create.self, Delete.self])
     static let path = "/api/v1/agents"
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Every agent with the task types that it takes.")
+        static let configuration = CommandConfiguration(
+            abstract: "List the agents and the task types that they handle.")
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -23,14 +24,14 @@ struct AgentsCommand: ParsableCommand {
                     TaskPrinting.plain(agent["task_types"]), TaskPrinting.plain(agent["description"]),
                 ]
             }
-            Terminal.output(Terminal.table([["AGENT", "BY", "TASK TYPES", "WHAT IT DOES"]] + rows))
+            Terminal.output(Terminal.table([["AGENT", "BY", "TASK TYPES", "DESCRIPTION"]] + rows))
         }
     }
 
     struct Show: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "An agent's tools, and what a task can give it.")
+        static let configuration = CommandConfiguration(abstract: "Show an agent's tools and parameters.")
         @OptionGroup var options: ClientOptions
-        @Argument(help: "The agent's id.") var id: String
+        @Argument(help: "Agent ID.") var id: String
 
         func run() async throws {
             let agent = try await options.client().request(.get, "\(AgentsCommand.path)/\(id.percentEncoded)").body
@@ -55,16 +56,16 @@ struct AgentsCommand: ParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make an agent out of tools that there are.",
-            discussion: "amas agents show ID lists the tools of each agent; the new one may have any of them.")
+            abstract: "Create a custom agent from existing tools.",
+            discussion: "amas agents show ID lists the tools of an agent. A custom agent can use any of them.")
         @OptionGroup var options: ClientOptions
-        @Option(name: .long, help: "Its name; its id is made from it.") var name: String
-        @Option(name: .long, help: "What it is for.") var description: String = ""
-        @Option(name: .long, help: "A tool; several run in the order given.") var tool: [String]
-        @Option(name: .long, help: "A task type that goes to it; may be given several times.") var type: [String]
-        @Option(name: .long, help: "A file with what its model is told; - is the standard input.") var promptFile:
+        @Option(name: .long, help: "Agent name. The ID is derived from it.") var name: String
+        @Option(name: .long, help: "Description of the agent.") var description: String = ""
+        @Option(name: .long, help: "Tool to use. Repeat for several; they run in the given order.") var tool: [String]
+        @Option(name: .long, help: "Task type that the agent handles. Can be repeated.") var type: [String]
+        @Option(name: .long, help: "File with the instructions for the model; - for standard input.") var promptFile:
             String
-        @Option(name: .long, help: "The model that is asked first.") var model: String?
+        @Option(name: .long, help: "Preferred model.") var model: String?
 
         func run() async throws {
             let prompt = try InputFile.text(promptFile)
@@ -77,18 +78,18 @@ struct AgentsCommand: ParsableCommand {
                 .body
             guard options.output == .table else { return TaskPrinting.printJSON(agent) }
             let id = TaskPrinting.plain(agent["agent_id"])
-            Terminal.output("made \(id)")
+            Terminal.output("created \(id)")
             for other in agent["behind"]?.arrayValue ?? [] {
                 let (type, first) = (TaskPrinting.plain(other["task_type"]), TaskPrinting.plain(other["agent_id"]))
-                Terminal.output("\(type) goes to \(first), unless a task names this one: --agent \(id)")
+                Terminal.output("\(type) tasks go to \(first) by default; select this agent with --agent \(id)")
             }
         }
     }
 
     struct Delete: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Remove an agent of yours.")
+        static let configuration = CommandConfiguration(abstract: "Delete a custom agent.")
         @OptionGroup var options: ClientOptions
-        @Argument(help: "The agent's id.") var id: String
+        @Argument(help: "Agent ID.") var id: String
 
         func run() async throws {
             _ = try await options.client().request(.delete, "\(AgentsCommand.path)/\(id.percentEncoded)")

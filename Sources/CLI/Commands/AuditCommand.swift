@@ -8,18 +8,18 @@ import TextEncoding
 
 struct AuditCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "audit", abstract: "Who did what, and whether anybody has changed the record of it.",
+        commandName: "audit", abstract: "Read, export and verify the audit log.",
         subcommands: [Tail.self, Export.self, Verify.self])
     static let path = "/api/v1/audit"
 
     struct Tail: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Print the last records, the newest at the end.")
+        static let configuration = CommandConfiguration(abstract: "Print the most recent audit records, newest last.")
         @OptionGroup var options: ClientOptions
-        @Option(name: [.customShort("n"), .long], help: "How many, up to 1000.") var lines = 20
-        @Option(name: .long, help: "Only what this user did.") var actor: String?
-        @Option(name: .long, help: "Only such acts, as task.create.") var action: String?
-        @Option(name: .long, help: "Only what was done to this, as task/task_01....") var resource: String?
-        @Option(name: .long, help: "Only with this result: done, refused or failed.") var result: String?
+        @Option(name: [.customShort("n"), .long], help: "Number of records, at most 1000.") var lines = 20
+        @Option(name: .long, help: "Only records of this user.") var actor: String?
+        @Option(name: .long, help: "Only this action, such as task.create.") var action: String?
+        @Option(name: .long, help: "Only this resource, such as task/task_01....") var resource: String?
+        @Option(name: .long, help: "Only this result: done, refused or failed.") var result: String?
 
         func run() async throws {
             let filters = [("actor", actor), ("action", action), ("resource", resource), ("result", result)]
@@ -38,14 +38,15 @@ struct AuditCommand: ParsableCommand {
 
     struct Export: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print the chain, a record a line, each as it was hashed.",
+            abstract: "Export the audit chain, one record per line, exactly as hashed.",
             discussion: """
-                What was exported can be checked without the cluster: amas audit verify --file FILE. The last record's \
-                number and hash go to the standard error. Keep them where nobody can change them with the file, and \
-                compare: --head NUMBER:HASH.
+                An export can be verified offline: amas audit verify --file FILE. The number and hash of the last \
+                record are printed to standard error. Store them separately from the file, and pass them to verify as \
+                --head NUMBER:HASH.
                 """)
         @OptionGroup var options: ClientOptions
-        @Option(help: "Only what follows this record, given as NUMBER or as the NUMBER:HASH that an export ended with.")
+        @Option(
+            help: "Export only the records after this one: NUMBER, or the NUMBER:HASH printed by an earlier export.")
         var after: KnownRecord?
 
         func run() async throws {
@@ -96,7 +97,7 @@ struct AuditCommand: ParsableCommand {
 
         private static func line(_ record: JSONValue, _ walk: inout AuditWalk) throws(CommandFailure) -> String {
             guard let line = AuditLine(record) else {
-                throw CommandFailure(code: .failed, message: "the API gave something that is no record")
+                throw CommandFailure(code: .failed, message: "the API returned an invalid audit record")
             }
             if let fault = walk.take(number(record), line.text) { throw CommandFailure(fault) }
             guard walk.place.hash.description == record["hash"]?.stringValue else {
@@ -108,32 +109,34 @@ struct AuditCommand: ParsableCommand {
 
     struct Verify: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Find out whether a record was changed, removed, put in or moved, and name the first.",
+            abstract: "Verify the audit chain and report the first changed, removed, inserted or moved record.",
             discussion: """
-                The cluster compares PostgreSQL with what it knows itself. A file is checked by the signed \
-                checkpoints in it, with the keys that it publishes: that shows that nobody has changed a part of it. It \
-                does not show that nobody has made the whole of it anew, with keys of their own. Only a number and a \
-                hash that you know from elsewhere do: --head.
+                Without --file, the cluster compares PostgreSQL with its replicated state. A file is verified with its \
+                signed checkpoints and the public keys in it. That detects a partial change, but not a file that was \
+                completely rewritten with other keys. To detect that, pass a number and hash from a trusted source as \
+                --head.
 
-                Exit code 1 if something is wrong, 3 if neither a checkpoint nor --head vouches for a file.
+                Exit code 1 if verification fails, 3 if neither a checkpoint nor --head authenticates a file.
                 """)
         @OptionGroup var options: ClientOptions
-        @Option(name: .long, help: "An export to check without the cluster; - is the standard input.") var file: String?
-        @Option(name: .long, help: "A record that the file must have, as NUMBER:HASH: what an export ended with.")
+        @Option(name: .long, help: "Exported file to verify offline; - for standard input.") var file: String?
+        @Option(name: .long, help: "Record that the file must contain: the NUMBER:HASH printed by an export.")
         var head: KnownRecord?
         @Option(
             help:
-                "Take this record and those before it on trust: a NUMBER, or for a file the NUMBER:HASH that it follows."
+                "Trust this record and all earlier ones: NUMBER, or with --file the NUMBER:HASH that the file follows."
         )
         var after: KnownRecord?
 
         func validate() throws {
-            if head != nil, file == nil { throw ValidationError("--head goes with --file") }
-            if let head, head.place == nil { throw ValidationError("--head is NUMBER:HASH") }
+            if head != nil, file == nil { throw ValidationError("--head requires --file") }
+            if let head, head.place == nil { throw ValidationError("--head must be NUMBER:HASH") }
             if let after, (after.place == nil) != (file == nil) {
-                throw ValidationError("--after is NUMBER:HASH with --file, and NUMBER without")
+                throw ValidationError("--after must be NUMBER:HASH with --file, and NUMBER without")
             }
-            if let head, let after, head.number <= after.number { throw ValidationError("--head must follow --after") }
+            if let head, let after, head.number <= after.number {
+                throw ValidationError("--head must be later than --after")
+            }
         }
 
         func run() async throws {
@@ -153,8 +156,11 @@ struct AuditCommand: ParsableCommand {
             if options.output == .table {
                 let (records, checkpoints) = (body["sound_records"], body["checkpoints"])
                 Terminal.output(
-                    "\(TaskPrinting.plain(records)) records, all as they were written; "
-                        + "\(TaskPrinting.plain(checkpoints)) signed checkpoints")
+                    """
+                    \(TaskPrinting.plain(records)) records verified; \(TaskPrinting.plain(checkpoints)) signed \
+                    checkpoints
+                    """
+                )
                 if let after { Terminal.output("The records up to \(after.number) were not checked.") }
             }
         }
@@ -188,7 +194,8 @@ enum ExportedChain {
         var walk = AuditWalk(after: origin)
         while let line = try input.next() {
             guard let number = AuditLine.member("number", of: line).flatMap({ UInt64($0) }) else {
-                throw CommandFailure(code: .failed, message: "what follows record \(walk.place.number) is no record")
+                throw CommandFailure(
+                    code: .failed, message: "the line after record \(walk.place.number) is not a valid record")
             }
             var fault = walk.take(number, line)
             if fault == nil { fault = walk.heed(reader.voucher(in: line)) }
@@ -201,16 +208,16 @@ enum ExportedChain {
             guard head.number <= walk.place.number else {
                 throw CommandFailure(AuditFault(.missing, at: walk.place.number + 1))
             }
-            return "\(walk.count) records in order; up to record \(head.number) they are those that you know"
+            return "\(walk.count) records in order; they match --head up to record \(head.number)"
         }
         guard walk.checkpoints > 0 else {
             throw CommandFailure(
-                code: .degraded, message: "\(walk.count) records in order, and no checkpoint that vouches for them")
+                code: .degraded, message: "\(walk.count) records in order, but no checkpoint authenticates them")
         }
         return """
-            \(walk.count) records in order; \(walk.checkpoints) signed checkpoints vouch for them up to record \
-            \(walk.vouchedThrough)
-            Their keys are in the file itself: that nobody has made all of it anew is shown by --head NUMBER:HASH alone.
+            \(walk.count) records in order; \(walk.checkpoints) signed checkpoints authenticate them up to \
+            record \(walk.vouchedThrough)
+            The signing keys come from the file itself: use --head NUMBER:HASH to detect a complete rewrite.
             """
     }
 }

@@ -9,21 +9,23 @@ import RaftServer
 struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup",
-        abstract: "Keep the replicated state outside the cluster, and make a cluster of it again.",
+        abstract: "Back up the replicated state, and restore a cluster from a backup.",
         discussion: """
-            A backup has tasks, results, users, agents and settings as of one entry of the log. Older history is in PostgreSQL: \
-            dump that after the backup. It has no private key and no provider's key, but all texts of tasks and the hashes of \
-            passwords, unencrypted. To encrypt it: amas backup create - | age -r RECIPIENT >FILE
+            A backup contains the tasks, results, users, agents and settings at one log index. Older history is in \
+            PostgreSQL: dump the database after the backup. A backup has no private keys or provider keys, but it \
+            contains all task text and password hashes, unencrypted. To encrypt it: amas backup create - | age -r \
+            RECIPIENT >FILE
             """, subcommands: [Create.self, Verify.self, Restore.self])
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Fetch a backup with everything that the running cluster has acknowledged.",
+            abstract: "Back up a running cluster, including all acknowledged writes.",
             discussion: """
-                Needs a quorum and the permission system:backup. The file appears only when all of it is verified and on disk, \
-                and replaces none. --timeout limits a silence, not the whole transfer.
+                Requires a quorum and the permission system:backup. The file appears only after it is verified and on \
+                disk, and never replaces an existing file. --timeout is an idle timeout, not a limit on the whole \
+                transfer.
                 """)
-        @Argument(help: "A new file, a folder in which a dated one is made, or - for the standard output.")
+        @Argument(help: "New file, directory in which to create a dated file, or - for standard output.")
         var file: String
         @OptionGroup var options: ClientOptions
 
@@ -41,7 +43,7 @@ struct BackupCommand: ParsableCommand {
         private func pipe() async throws(CommandFailure) {
             guard isatty(STDOUT_FILENO) == 0 else {
                 throw CommandFailure(
-                    code: .usage, message: "a backup is not for a terminal: name a file, or use a pipe")
+                    code: .usage, message: "refusing to write a backup to a terminal: specify a file, or use a pipe")
             }
             let state = try await fetch { bytes in
                 guard Terminal.write(bytes, to: STDOUT_FILENO) else {
@@ -63,9 +65,9 @@ struct BackupCommand: ParsableCommand {
 
     struct Verify: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Check every byte of a backup, load its state, and say what it holds. Needs no cluster.")
-        @Argument(help: "The backup, or - for the standard input.") var file: String
-        @Option(name: [.customShort("o"), .long], help: "How to print: table or json.")
+            abstract: "Verify a backup, load its state and print a summary. Works offline.")
+        @Argument(help: "Backup file, or - for standard input.") var file: String
+        @Option(name: [.customShort("o"), .long], help: "Output format: table or json.")
         var output: OutputFormat = .table
 
         func run() throws {
@@ -76,21 +78,22 @@ struct BackupCommand: ParsableCommand {
 
     struct Restore: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make the data folder of one node from a backup, when all nodes are lost.",
+            abstract: "Restore one node's data directory from a backup, after all nodes are lost.",
             discussion: """
-                Restore PostgreSQL first. Run this on ONE node, in place of `amas init`: it becomes the only voter of a new \
-                generation. Start it, and bring others in with empty folders: `amas init`, `amas cluster add`. What was accepted \
-                after the backup is lost, so if a voter's folder is left use `amas recover-quorum` instead. The former members \
-                must never run again with the folders that they have. Lists as `undone` the users, keys, logins and \
-                tasks that PostgreSQL knows to have been changed, removed or cancelled since: do that again. PostgreSQL is only \
-                read. All steps, and how to try a backup: docs/backup.md.
+                Restore PostgreSQL first. Run this command on ONE node, instead of `amas init`: the node becomes the \
+                only voter of a new generation. Start it, then add other nodes with empty data directories (`amas \
+                init`, `amas cluster add`). Writes accepted after the backup are lost, so use `amas recover-quorum` \
+                instead if any voter's data directory survives. Never start the former members with their old data \
+                directories. The `undone` list shows the users, keys, logins and tasks that, according to PostgreSQL, \
+                were changed, removed or cancelled after the backup: repeat those changes. The command does not write \
+                to PostgreSQL. For the full procedure and how to test a backup, see docs/backup.md.
                 """)
-        @Argument(help: "The backup, or - for the standard input.") var file: String
+        @Argument(help: "Backup file, or - for standard input.") var file: String
         @OptionGroup var options: ConfigurationOptions
-        @Flag(help: "Go on although PostgreSQL is empty or older than the backup.") var allowMissingHistory = false
-        @Flag(help: "Go on although nodes are connected to PostgreSQL: gateways or dead machines of the lost cluster.")
+        @Flag(help: "Continue even if PostgreSQL is empty or older than the backup.") var allowMissingHistory = false
+        @Flag(help: "Continue even if nodes, such as gateways of the lost cluster, are connected to PostgreSQL.")
         var allowConnectedNodes = false
-        @Flag(help: "Compare the backup with the configuration and with PostgreSQL, and make no data folder.")
+        @Flag(help: "Check the backup against the configuration and PostgreSQL without creating the data directory.")
         var dryRun = false
 
         func run() async throws {
@@ -113,8 +116,11 @@ struct BackupCommand: ParsableCommand {
                 try QuorumRecovery.restore(server, from: state, payloads: payloads, by: refounding)
             }
             Terminal.error(
-                "node \(node.node) is the only voter of generation \(findings.generation): start it, then add the others "
-                    + "with empty folders")
+                """
+                node \(node.node) is the only voter of generation \(findings.generation): start it, then add the other \
+                nodes with empty data directories
+                """
+            )
         }
     }
 

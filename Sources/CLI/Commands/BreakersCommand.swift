@@ -5,13 +5,13 @@ import Node
 
 struct BreakersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "breakers", abstract: "Look at the providers' circuit breakers, and move them.",
+        commandName: "breakers", abstract: "Show and control the providers' circuit breakers.",
         subcommands: [List.self, Watch.self, Open.self, Close.self, Reset.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Every circuit, and why it is as it is.",
-            discussion: "Exit code 3 if one is not closed, or a provider refuses a key.")
+            abstract: "Show the state of each circuit breaker and its cause.",
+            discussion: "Exit code 3 if a breaker is not closed or a provider rejects a key.")
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -36,8 +36,8 @@ struct BreakersCommand: ParsableCommand {
 
     struct Watch: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print each change once, until the command is ended.",
-            discussion: "When the node dies that it listens to, it goes on at the next endpoint where it was.")
+            abstract: "Print circuit breaker changes until interrupted.",
+            discussion: "If the connected node fails, the command resumes at the next endpoint.")
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -60,20 +60,21 @@ struct BreakersCommand: ParsableCommand {
 
     struct Open: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Nobody calls the provider until probes find it well.")
+            abstract: "Open a provider's circuit breaker. It closes after successful probes.")
         @OptionGroup var change: ProviderRequest
         func run() async throws { try await change.run("breaker/open") }
     }
 
     struct Close: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "The provider is called again at once.")
+        static let configuration = CommandConfiguration(
+            abstract: "Close a provider's circuit breaker. Calls resume at once.")
         @OptionGroup var change: ProviderRequest
         func run() async throws { try await change.run("breaker/close") }
     }
 
     struct Reset: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Close the circuit and forget what was wrong with the keys.")
+            abstract: "Close a provider's circuit breaker and clear the error state of its keys.")
         @OptionGroup var change: ProviderRequest
         func run() async throws { try await change.run("breaker/reset") }
     }

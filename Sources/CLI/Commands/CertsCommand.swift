@@ -5,14 +5,15 @@ import Raft
 
 struct CertsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "certs", abstract: "Make and look at the certificates that the members know each other by.",
+        commandName: "certs",
+        abstract: "Create and inspect the TLS certificates that members use to authenticate each other.",
         subcommands: [Authority.self, Node.self, Inspect.self])
 
     struct Authority: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Make the cluster's certificate authority.")
-        @Option(name: .long, help: "The cluster's id.") var cluster: String
-        @Option(name: .long, help: "Where ca.crt and ca.key are written.") var directory: String
-        @Flag(name: .long, help: "Replace what is there.") var force = false
+        static let configuration = CommandConfiguration(abstract: "Create the cluster's certificate authority (CA).")
+        @Option(name: .long, help: "Cluster ID.") var cluster: String
+        @Option(name: .long, help: "Directory in which to write ca.crt and ca.key.") var directory: String
+        @Flag(name: .long, help: "Overwrite existing files.") var force = false
 
         func run() throws {
             try CommandFailure.reporting {
@@ -24,12 +25,11 @@ struct CertsCommand: ParsableCommand {
     }
 
     struct Node: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Make a node's certificate.")
-        @Option(name: .long, help: "Where the authority is, and the certificate is written.") var directory: String
-        @Option(name: .long, help: "The node's id.") var id: UInt64
-        @Option(name: .long, help: "A DNS name or address of the node; may be given several times.") var name:
-            [String] = []
-        @Flag(name: .long, help: "Replace what is there.") var force = false
+        static let configuration = CommandConfiguration(abstract: "Create a node certificate.")
+        @Option(name: .long, help: "Directory that contains the CA and receives the certificate.") var directory: String
+        @Option(name: .long, help: "Node ID.") var id: UInt64
+        @Option(name: .long, help: "DNS name or IP address of the node. Can be repeated.") var name: [String] = []
+        @Flag(name: .long, help: "Overwrite existing files.") var force = false
 
         func run() throws {
             try CommandFailure.reporting {
@@ -42,8 +42,8 @@ struct CertsCommand: ParsableCommand {
     }
 
     struct Inspect: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Print the certificates of a folder.")
-        @Option(name: .long, help: "The folder.") var directory: String
+        static let configuration = CommandConfiguration(abstract: "Show the certificates in a directory.")
+        @Option(name: .long, help: "Certificate directory.") var directory: String
 
         func run() throws {
             try CommandFailure.reporting {

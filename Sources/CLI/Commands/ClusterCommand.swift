@@ -5,7 +5,7 @@ import Node
 
 struct ClusterCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "cluster", abstract: "Look at the cluster, and change who takes part.",
+        commandName: "cluster", abstract: "Show the cluster's status and change its membership.",
         subcommands: [
             Status.self, Add.self, Promote.self, Remove.self, Replace.self, TransferLeadership.self, Drain.self,
             SettingsCommand.self,
@@ -13,9 +13,9 @@ struct ClusterCommand: ParsableCommand {
 
     struct Status: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "The members, who leads, and what may fail.",
+            abstract: "Show the members, the leader and the failure tolerance.",
             discussion:
-                "Exit code 0 if all is well, 3 if a member or a service is missing, 4 without a quorum.")
+                "Exit code 0 if healthy, 3 if a member or a service is unavailable, 4 if there is no quorum.")
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -30,7 +30,7 @@ struct ClusterCommand: ParsableCommand {
             } catch {
                 // Nobody who would answer: that is what a cluster without a quorum looks like from here.
                 guard error.code == .failed || error.code == .timeout else { throw error }
-                throw CommandFailure(code: .noQuorum, message: "no node answers: \(error.message)")
+                throw CommandFailure(code: .noQuorum, message: "no node is reachable: \(error.message)")
             }
             let troubles = Self.troubles(try await client.request(.get, "/api/v1/health", patience: patience).body)
             switch options.output {

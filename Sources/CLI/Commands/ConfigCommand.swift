@@ -6,8 +6,8 @@ import TextEncoding
 
 /// Where a node's configuration comes from.
 struct ConfigurationOptions: ParsableArguments {
-    @Option(name: .long, help: "The YAML file.") var config: String?
-    @Option(name: .long, help: "Overrides a setting: key=value, such as log.level=debug.") var set: [String] = []
+    @Option(name: .long, help: "YAML configuration file.") var config: String?
+    @Option(name: .long, help: "Override a setting: key=value, such as log.level=debug.") var set: [String] = []
 
     func load() throws(CommandFailure) -> NodeConfiguration {
         var yaml: String?
@@ -32,7 +32,7 @@ struct ConfigCommand: ParsableCommand {
 
     struct Check: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Check the configuration and print the one in force, secrets masked.")
+            abstract: "Validate the configuration and print the effective settings, with secrets masked.")
         @OptionGroup var options: ConfigurationOptions
 
         func run() throws {
@@ -42,7 +42,7 @@ struct ConfigCommand: ParsableCommand {
 
     struct Settings: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "List every setting: its name in the file and in the environment, its default, its meaning.")
+            abstract: "List all settings with their environment variables, defaults and descriptions.")
 
         func run() {
             let rows = Setting.all.map { setting in
@@ -57,7 +57,7 @@ extension ConfigCommand {
     struct KnownProviders: ParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "providers",
-            abstract: "Print the providers that are known without being configured, as the file that came along.")
+            abstract: "Print the built-in provider catalogue.")
 
         func run() {
             Terminal.output(String(decoding: ProviderCatalogue.shippedFile, as: UTF8.self).trimmed)

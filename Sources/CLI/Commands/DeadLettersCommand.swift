@@ -6,13 +6,13 @@ import Node
 struct DeadLettersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dead-letters",
-        abstract: "Tasks that failed by deadline, poison or max_attempts, until somebody has looked.",
+        abstract: "Manage tasks that failed by deadline, poison or max_attempts.",
         subcommands: [List.self, Replay.self, Purge.self])
     static let path = "/api/v1/dead-letters"
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "The last one first.", discussion: "Exit code 3 if there is one.")
+            abstract: "List dead letters, newest first.", discussion: "Exit code 3 if there are any.")
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -27,14 +27,14 @@ struct DeadLettersCommand: ParsableCommand {
                     Terminal.table([["TASK", "REASON", "ATTEMPTS", "FAILED", "TITLE", "MESSAGE"]] + rows))
             }
             guard let total = body["total"]?.integerValue, total > 0 else { return }
-            throw CommandFailure(code: .degraded, message: "\(total) in all")
+            throw CommandFailure(code: .degraded, message: "\(total) in total")
         }
     }
 
     struct Replay: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Run a task again.")
+        static let configuration = CommandConfiguration(abstract: "Retry a task.")
         @OptionGroup var options: ClientOptions
-        @Argument(help: "The task's id.") var id: String
+        @Argument(help: "Task ID.") var id: String
 
         func run() async throws {
             let answer = try await options.client().request(
@@ -45,9 +45,9 @@ struct DeadLettersCommand: ParsableCommand {
 
     struct Purge: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Take a task off the list; the task itself stays readable.")
+            abstract: "Remove a task from the dead-letter list. The task stays readable.")
         @OptionGroup var options: ClientOptions
-        @Argument(help: "The task's id.") var id: String
+        @Argument(help: "Task ID.") var id: String
 
         func run() async throws {
             _ = try await options.client().request(.delete, "\(DeadLettersCommand.path)/\(id.percentEncoded)")

@@ -6,11 +6,12 @@ import Node
 
 struct DoctorCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "doctor", abstract: "Say what is unsafe or wrong on a node and in its cluster, and what to do.",
+        commandName: "doctor",
+        abstract: "Check a node and its cluster for unsafe settings and faults, and suggest fixes.",
         discussion: """
-            With --config it looks at the node's configuration, files and machine: run it there, as the node's user. \
-            With a cluster (--url, AMAS_URL or a login) it asks that one, which takes the role admin. Changes nothing. \
-            Exit code 3 if there is anything to do.
+            With --config, checks the node's configuration, files and host: run it on that host as the node's user. \
+            With a cluster (--url, AMAS_URL or a login), also queries the cluster, which requires the admin role. \
+            Changes nothing. Exit code 3 if there are findings.
             """)
     @OptionGroup var node: ConfigurationOptions
     @OptionGroup var options: ClientOptions
@@ -22,10 +23,11 @@ struct DoctorCommand: AsyncParsableCommand {
         }
         let urls = options.allURLs.isEmpty ? LoginFile.standard?.read()?.urls ?? [] : options.allURLs
         guard node.config != nil || !urls.isEmpty else {
-            throw CommandFailure(code: .usage, message: "name a node's file with --config, or a cluster with --url")
+            throw CommandFailure(
+                code: .usage, message: "specify a configuration file with --config, or a cluster with --url")
         }
         if urls.isEmpty {
-            Terminal.error("the cluster was not asked: name it with --url")
+            Terminal.error("the cluster was not checked: specify it with --url")
         } else {
             var clients: [ClusterClient] = []
             for url in urls {
@@ -41,7 +43,7 @@ struct DoctorCommand: AsyncParsableCommand {
                 Terminal.output("\(finding.subject): \(finding.problem)\n  → \(finding.advice)")
             }
         }
-        guard !findings.isEmpty else { return Terminal.error("nothing was found") }
+        guard !findings.isEmpty else { return Terminal.error("no problems found") }
         throw CommandFailure(code: .degraded, message: findings.count == 1 ? "1 finding" : "\(findings.count) findings")
     }
 }

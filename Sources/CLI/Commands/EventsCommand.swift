@@ -5,10 +5,10 @@ import Node
 
 struct EventsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "events", abstract: "Print what happens in the cluster from now on, one line an event.",
+        commandName: "events", abstract: "Print new cluster events, one per line.",
         discussion: """
-            It listens for --timeout seconds, or with --follow until it is ended. When its node dies it goes on at the \
-            next endpoint where it was. Events of one channel are in order.
+            Listens for --timeout seconds, or until interrupted with --follow. If the connected node fails, the \
+            command resumes at the next endpoint. Events are ordered within a channel.
             """)
 
     enum Channel: String, ExpressibleByArgument, CaseIterable {
@@ -24,8 +24,9 @@ struct EventsCommand: AsyncParsableCommand {
         }
     }
 
-    @Flag(name: .shortAndLong, help: "Go on until the command is ended.") var follow = false
-    @Option(help: "What to listen to; may be repeated (default: all that you may read).") var channel: [Channel] = []
+    @Flag(name: .shortAndLong, help: "Keep listening until interrupted.") var follow = false
+    @Option(help: "Channel to subscribe to. Can be repeated (default: all that you may read).") var channel: [Channel] =
+        []
     @OptionGroup var options: ClientOptions
 
     func run() async throws {

@@ -6,23 +6,30 @@ import RaftServer
 /// The one act by which a node gets a folder that founds a cluster. `serve` never makes one: an empty folder may be one that was wiped.
 struct InitCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "init", abstract: "Make the data folder of a new node; once, before its first start.",
+        commandName: "init", abstract: "Create a new node's data directory. Run once, before the first start.",
         discussion:
             """
-            Prints the folder and its incarnation. Changes nothing if the folder is a node's already. A member that has lost its \
-            folder is replaced: `amas cluster replace ID --incarnation …` with the new folder's. The node waits until a cluster takes \
-            it in; only the first nodes of a cluster that there never was are made with --new-cluster.
+            Prints the directory and its incarnation. Changes nothing if the directory already belongs to a node. If a \
+            member has lost its data directory, create a new one and run `amas cluster replace ID --incarnation …` \
+            with its incarnation. The node waits until a cluster adds it. Use --new-cluster only for the initial \
+            members of a new cluster.
             """
     )
     @OptionGroup var options: ConfigurationOptions
     @Flag(
-        help: "The nodes of `cluster.members` found a new cluster. Not for a lost folder: there would be two clusters.")
+        help:
+            """
+            Bootstrap a new cluster from `cluster.members`. Never use it after data loss: it would create a second \
+            cluster.
+            """
+    )
     var newCluster = false
 
     func run() throws {
         let node = try options.load()
         guard !newCluster || !node.joins else {
-            throw CommandFailure(code: .usage, message: "cluster.join is set: a node that joins founds no new cluster")
+            throw CommandFailure(
+                code: .usage, message: "cluster.join is set: a joining node cannot bootstrap a new cluster")
         }
         var server = node.raftServer()
         if !newCluster { server.bootstrap = .empty }

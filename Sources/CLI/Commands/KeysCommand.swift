@@ -4,18 +4,18 @@ import JSON
 
 struct KeysCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "keys", abstract: "API keys, for programs: yours, and for administrators those of others.",
+        commandName: "keys", abstract: "Manage API keys. Administrators can also manage other users' keys.",
         subcommands: [List.self, Create.self, Remove.self])
     static let path = "/api/v1/auth/api-keys"
 
     struct Owner: ParsableArguments {
-        @Option(name: .long, help: "Whose keys, for those who administer users (default: yours).") var user: String?
+        @Option(name: .long, help: "Owner of the keys, for user administrators (default: you).") var user: String?
 
         var path: String { user.map { "\(UsersCommand.path)/\($0.percentEncoded)/api-keys" } ?? KeysCommand.path }
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "What each may do, and when it was last used.")
+        static let configuration = CommandConfiguration(abstract: "List API keys with their scopes and last use.")
         @OptionGroup var owner: Owner
         @OptionGroup var options: ClientOptions
 
@@ -30,19 +30,19 @@ struct KeysCommand: ParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Make a key and print it. It is shown this once.",
+            abstract: "Create an API key and print it. It is shown only once.",
             discussion: """
-                Needs a login, and asks for the password again if that is an old one. A key can do no more than you; \
-                --scope cuts it down.
+                Requires a login, and prompts for the password if the login is not recent. A key has at most your \
+                permissions; --scope restricts it further.
                 """)
-        @Argument(help: "What it is for.") var title: String
-        @Option(name: .long, help: "What it may do, such as task:create; may be given several times (default: all).")
+        @Argument(help: "Title that describes the key's purpose.") var title: String
+        @Option(name: .long, help: "Permission to grant, such as task:create. Can be repeated (default: all of yours).")
         var scope: [String] = []
-        @Option(name: .long, help: "Days after which it ends (default: never).") var days: Int?
+        @Option(name: .long, help: "Days until the key expires (default: never).") var days: Int?
         @OptionGroup var options: ClientOptions
 
         func validate() throws {
-            if let days, !(1...3650).contains(days) { throw ValidationError("--days is from 1 to 3650") }
+            if let days, !(1...3650).contains(days) { throw ValidationError("--days must be from 1 to 3650") }
         }
 
         func run() async throws {
@@ -56,8 +56,8 @@ struct KeysCommand: ParsableCommand {
     }
 
     struct Remove: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "The key opens nothing any more, on any node.")
-        @Argument(help: "The key's id: the second part of amas_ID_…, as amas keys list shows it.") var id: String
+        static let configuration = CommandConfiguration(abstract: "Revoke an API key on all nodes.")
+        @Argument(help: "Key ID: the second part of amas_ID_…, as shown by amas keys list.") var id: String
         @OptionGroup var owner: Owner
         @OptionGroup var options: ClientOptions
 

@@ -6,24 +6,23 @@ import TextEncoding
 
 struct LoginCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "login", abstract: "Log in to a cluster; every other command then needs no key.",
+        commandName: "login", abstract: "Log in to a cluster, so that other commands need no API key.",
         discussion: """
-            Asks for the password. What the cluster gives is kept in amas/login.json under $XDG_CONFIG_HOME or \
-            ~/.config, which only you can read, and is sent to that cluster alone. AMAS_TOKEN and --token-file go \
-            before it.
+            Prompts for the password. The tokens are saved in amas/login.json under $XDG_CONFIG_HOME or ~/.config, \
+            readable only by you, and are sent only to that cluster. AMAS_TOKEN and --token-file take precedence.
             """)
-    @Argument(help: "Your name there.") var name: String
-    @Option(name: .long, help: "A file with the password, in place of the question; - is the standard input.")
+    @Argument(help: "User name.") var name: String
+    @Option(name: .long, help: "Read the password from this file instead of prompting; - for standard input.")
     var passwordFile: String?
     @OptionGroup var options: ClientOptions
 
     func run() async throws {
         guard let file = LoginFile.standard else {
-            throw CommandFailure(code: .usage, message: "there is no home to keep the login in: set HOME")
+            throw CommandFailure(code: .usage, message: "cannot save the login without a home directory: set HOME")
         }
         let urls = options.urlsOrLogin
         let client = try ClusterClient(urls: urls, credential: .anonymous, timeout: .seconds(options.timeout))
-        let password = try PasswordOptions.read(passwordFile) ?? SecretPrompt.ask("Password of \(name)")
+        let password = try PasswordOptions.read(passwordFile) ?? SecretPrompt.ask("Password for \(name)")
         let answer = try await client.request(
             .post, "/api/v1/auth/login",
             body: ["name": .string(name), "password": .string(password.reveal())])
@@ -35,13 +34,13 @@ struct LoginCommand: AsyncParsableCommand {
 
 struct LogoutCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "logout", abstract: "End the login of amas login, on every node at once.")
-    @Flag(name: .long, help: "End all your other logins as well.") var everywhere = false
-    @Option(name: .long, help: "Seconds to wait for an answer.") var timeout: Int = 30
+        commandName: "logout", abstract: "Revoke the saved login on all nodes.")
+    @Flag(name: .long, help: "Also revoke all your other logins.") var everywhere = false
+    @Option(name: .long, help: "Timeout in seconds.") var timeout: Int = 30
 
     func run() async throws {
         guard let file = LoginFile.standard, let login = file.read() else {
-            throw CommandFailure(code: .usage, message: "nobody is logged in")
+            throw CommandFailure(code: .usage, message: "not logged in")
         }
         let client = try ClusterClient(urls: login.urls, credential: .login(file), timeout: .seconds(timeout))
         do throws(CommandFailure) {
@@ -56,7 +55,7 @@ struct LogoutCommand: AsyncParsableCommand {
 
 /// Where the commands that set a password get it from.
 struct PasswordOptions: ParsableArguments {
-    @Option(name: .long, help: "A file with the password, in place of the question; - is the standard input.")
+    @Option(name: .long, help: "Read the password from this file instead of prompting; - for standard input.")
     var passwordFile: String?
 
     func ask(_ question: String) throws(CommandFailure) -> Secret {

@@ -6,15 +6,16 @@ import Node
 extension ClusterCommand {
     struct Add: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "A node joins the cluster.",
+            abstract: "Add a node to the cluster.",
             discussion: """
-                The node runs with `cluster.join: true` and an empty folder made by `amas init`. The command ends when \
-                it has caught up; it votes as soon as that leaves an odd number of voters.
+                Start the node with `cluster.join: true` and an empty data directory created by `amas init`. The \
+                command returns when the node has caught up. The node is promoted to voter as soon as that gives an \
+                odd number of voters.
                 """)
-        @Argument(help: "The node's id.", transform: MemberID.init) var member: MemberID
-        @Option(help: "Where the other members reach it, host:port.") var peer: String
-        @Option(help: "What people call it.") var name: String?
-        @Flag(help: "It serves and executes, and never votes.") var gateway = false
+        @Argument(help: "Node ID.", transform: MemberID.init) var member: MemberID
+        @Option(help: "Peer address at which the other members reach the node, as host:port.") var peer: String
+        @Option(help: "Display name of the node.") var name: String?
+        @Flag(help: "Add a gateway: it serves requests and runs tasks, but never votes.") var gateway = false
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -29,8 +30,8 @@ extension ClusterCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "A member leaves the cluster; its tasks go on elsewhere.")
-        @Argument(help: "The member's id.", transform: MemberID.init) var member: MemberID
+            abstract: "Remove a member from the cluster. Its tasks move to other nodes.")
+        @Argument(help: "Member ID.", transform: MemberID.init) var member: MemberID
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -40,17 +41,18 @@ extension ClusterCommand {
 
     struct Replace: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Another node takes a member's vote, or the member comes back with a new data folder.",
+            abstract: "Replace a voter with another node, or readmit it with a new data directory.",
             discussion: """
-                With --with and --peer, a new node votes instead of the member once it has caught up. With --incarnation, the \
-                member has lost its folder: start it with the one that `amas init` made, whose incarnation that has printed, \
-                while the command waits; it is refused before. The command ends when the member votes.
+                With --with and --peer, a new node replaces the member as voter once it has caught up. Use \
+                --incarnation when the member has lost its data directory: run `amas init`, pass the incarnation that \
+                it prints, and start the member while this command waits. The cluster rejects the member before that. \
+                The command returns when the member is a voter.
                 """)
-        @Argument(help: "The member's id.", transform: MemberID.init) var member: MemberID
-        @Option(help: "The new node's id.", transform: MemberID.init) var with: MemberID?
-        @Option(help: "Where the other members reach the new node, host:port.") var peer: String?
-        @Option(help: "What people call the new node.") var name: String?
-        @Option(help: "That of the member's new folder.") var incarnation: String?
+        @Argument(help: "Member ID.", transform: MemberID.init) var member: MemberID
+        @Option(help: "ID of the new node.", transform: MemberID.init) var with: MemberID?
+        @Option(help: "Peer address of the new node, as host:port.") var peer: String?
+        @Option(help: "Display name of the new node.") var name: String?
+        @Option(help: "Incarnation of the member's new data directory.") var incarnation: String?
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -69,16 +71,21 @@ extension ClusterCommand {
 
         private var usage: CommandFailure {
             CommandFailure(
-                code: .usage, message: "give --with and --peer for a new node, or --incarnation for a new folder")
+                code: .usage,
+                message: "specify --with and --peer for a new node, or --incarnation for a new data directory")
         }
     }
 
     struct Promote: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Wait until a joining member votes.",
+            abstract: "Wait until a joining member is promoted to voter.",
             discussion:
-                "Nobody has to ask for it: a member that has caught up votes as soon as that leaves an odd number.")
-        @Argument(help: "The member's id.", transform: MemberID.init) var member: MemberID
+                """
+                Promotion is automatic: a member that has caught up becomes a voter as soon as that gives an odd \
+                number of voters.
+                """
+        )
+        @Argument(help: "Member ID.", transform: MemberID.init) var member: MemberID
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -87,9 +94,10 @@ extension ClusterCommand {
     }
 
     struct Drain: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "A member gets no new tasks; what it runs goes on.")
-        @Argument(help: "The member's id.", transform: MemberID.init) var member: MemberID
-        @Flag(help: "Take it back.") var off = false
+        static let configuration = CommandConfiguration(
+            abstract: "Drain a member: it gets no new tasks, and its running tasks continue.")
+        @Argument(help: "Member ID.", transform: MemberID.init) var member: MemberID
+        @Flag(help: "Undo the drain.") var off = false
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -98,8 +106,8 @@ extension ClusterCommand {
     }
 
     struct TransferLeadership: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Another voter leads.")
-        @Argument(help: "The voter's id; without one, the voter with the most of the log.", transform: MemberID.init)
+        static let configuration = CommandConfiguration(abstract: "Transfer leadership to another voter.")
+        @Argument(help: "ID of the target voter (default: the most up-to-date voter).", transform: MemberID.init)
         var member: MemberID?
         @OptionGroup var options: ClientOptions
 
@@ -110,7 +118,9 @@ extension ClusterCommand {
             ).body
             if options.output == .json { TaskPrinting.printJSON(answer) }
             guard let leader = answer["leader"]?.stringValue else {
-                throw CommandFailure(code: .timeout, message: "leadership was given up, and nobody was elected in time")
+                throw CommandFailure(
+                    code: .timeout, message: "the leader stepped down, but no new leader was elected before the timeout"
+                )
             }
             if options.output == .table { Terminal.output("leader \(leader)") }
         }
@@ -140,15 +150,18 @@ struct MemberRequest {
         if options.output == .table {
             let now = answer["tolerance_before"]?.integerValue ?? 0
             Terminal.output(
-                "voters \(TaskPrinting.plain(answer["voters"]))  tolerates \(now) failure\(now == 1 ? "" : "s") now, "
-                    + "\(TaskPrinting.plain(answer["tolerance"])) when this is done")
+                """
+                voters \(TaskPrinting.plain(answer["voters"]))  tolerates \(now) failure\(now == 1 ? "" : "s") \
+                now, \(TaskPrinting.plain(answer["tolerance"])) after the change
+                """
+            )
         }
         var progress = Progress(isDone: answer["done"] == .bool(true), waitsFor: answer["waits_for"]?.stringValue)
         var told = ""
         while !progress.isDone {
             guard ContinuousClock.now < end else {
                 let reason = progress.waitsFor.map { ": \($0)" } ?? ""
-                throw CommandFailure(code: .timeout, message: "accepted, and still under way\(reason)")
+                throw CommandFailure(code: .timeout, message: "accepted, and still in progress\(reason)")
             }
             // Somebody may have to start a node for it to go on. That it lacks less than before is no news.
             if let reason = progress.waitsFor, told != reason.filter({ !$0.isNumber }) {

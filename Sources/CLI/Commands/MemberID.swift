@@ -10,7 +10,7 @@ struct MemberID: CustomStringConvertible {
 
     init(_ argument: String) throws {
         guard let number = Int(argument), Self.range.contains(number) else {
-            throw ValidationError("an id is from \(Self.range.lowerBound) to \(Self.range.upperBound)")
+            throw ValidationError("an ID must be from \(Self.range.lowerBound) to \(Self.range.upperBound)")
         }
         self.number = Int64(number)
     }

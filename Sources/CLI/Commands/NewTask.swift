@@ -4,33 +4,33 @@ import TextEncoding
 
 /// A new task as options describe it.
 struct NewTask: ParsableArguments {
-    @Option(name: .long, help: "What kind of task it is, such as code_analysis.")
+    @Option(name: .long, help: "Task type, such as code_analysis.")
     var type: String?
-    @Option(name: .long, help: "A title (default: the type and the target).")
+    @Option(name: .long, help: "Task title (default: the type and the target).")
     var title: String?
-    @Option(name: .long, help: "More about it, for people and models.")
+    @Option(name: .long, help: "Task description, for people and models.")
     var description: String?
-    @Option(name: .long, help: "What it is about, such as a folder inside the workspace.")
+    @Option(name: .long, help: "Target of the task, such as a directory in the workspace.")
     var target: String?
-    @Option(name: .long, help: "A parameter as name=value; may be given several times. JSON needs no further quotes.")
+    @Option(name: .long, help: "Parameter as name=value. Can be repeated. JSON values need no extra quoting.")
     var parameter: [String] = []
-    @Option(name: .long, help: "An agent to do it; may be given several times (default: AMAS chooses).")
+    @Option(name: .long, help: "Agent to run. Can be repeated (default: selected automatically).")
     var agent: [String] = []
-    @Flag(name: .long, help: "The agents work one after the other, each knowing what those before it have found.")
+    @Flag(name: .long, help: "Run the agents sequentially; each receives the results of the earlier ones.")
     var sequential = false
     @Option(
         name: [.customLong("depends-on"), .customLong("after")],
-        help: "A task that must be completed first; may be given several times.")
+        help: "ID of a task that must complete first. Can be repeated.")
     var dependencies: [String] = []
-    @Option(name: .long, help: "1 (most urgent) to 10.")
+    @Option(name: .long, help: "Priority, from 1 (most urgent) to 10.")
     var priority: Int?
-    @Option(name: .long, help: "Seconds after which it fails if it has not ended.")
+    @Option(name: .long, help: "Deadline in seconds; the task fails if it has not finished by then.")
     var deadline: Double?
-    @Option(name: .long, help: "How often it may be begun.")
+    @Option(name: .long, help: "Maximum number of attempts.")
     var maxAttempts: Int?
-    @Option(name: .customLong("budget-usd"), help: "What its models may cost, in dollars.")
+    @Option(name: .customLong("budget-usd"), help: "Budget for model calls, in US dollars.")
     var budget: Double?
-    @Flag(name: .long, help: "Only accept it: amas task execute runs it.")
+    @Flag(name: .long, help: "Create the task without starting it; amas task execute starts it.")
     var hold = false
 
     /// What was given, as members of the body of `POST /api/v1/tasks`; a title always goes with a type.
@@ -57,7 +57,7 @@ struct NewTask: ParsableArguments {
         var result: [String: JSONValue] = [:]
         for pair in pairs {
             guard let equals = pair.firstIndex(of: "=") else {
-                throw ValidationError("--parameter is name=value, not \(pair)")
+                throw ValidationError("--parameter must be name=value, not \(pair)")
             }
             result[String(pair[..<equals])] = Self.value(String(pair[pair.index(after: equals)...]))
         }

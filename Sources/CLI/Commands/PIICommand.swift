@@ -5,16 +5,16 @@ import Node
 
 struct PIICommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "pii", abstract: "Look for personal data and credentials in texts, and take them out.",
+        commandName: "pii", abstract: "Find and redact personal data and credentials in text.",
         discussion: """
-            What is found is what nodes keep out of logs and prompts: email addresses, telephone numbers, cards, \
-            bank accounts, credentials and others. Addresses of private networks are nobody's, and are left alone.
+            Uses the detectors that nodes apply to logs and prompts: email addresses, phone numbers, payment cards, \
+            bank accounts, credentials and more. Private network addresses are not treated as personal data.
             """, subcommands: [Scan.self, Redact.self])
 
     struct Scan: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print each finding with its file and line, masked; exit code 1 if there is any.")
-        @Argument(help: "Files of any size; - is the standard input.") var files: [String] = ["-"]
+            abstract: "Print each finding, masked, with its file and line. Exit code 1 if there are any.")
+        @Argument(help: "Files of any size; - for standard input.") var files: [String] = ["-"]
 
         func run() throws {
             var count = 0
@@ -50,16 +50,14 @@ struct PIICommand: ParsableCommand {
 
     struct Redact: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print a text with a word such as <EMAIL> in the place of each finding.",
-            discussion: """
-                Lines are printed as they come: kubectl logs -f POD | amas pii redact
-                """)
-        @Argument(help: "A file of any size; - is the standard input.") var file = "-"
+            abstract: "Print text with each finding replaced by a placeholder such as <EMAIL>.",
+            discussion: "Output is streamed line by line: kubectl logs -f POD | amas pii redact")
+        @Argument(help: "File of any size; - for standard input.") var file = "-"
 
         func run() throws {
             try PIIStream.read(file) { part in
                 guard Terminal.write(Redactor.strict.redact(part), to: STDOUT_FILENO) else {
-                    throw CommandFailure(code: .failed, message: "the output takes no more")
+                    throw CommandFailure(code: .failed, message: "cannot write to standard output")
                 }
             }
         }

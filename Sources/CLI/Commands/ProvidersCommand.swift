@@ -4,12 +4,12 @@ import JSON
 
 struct ProvidersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "providers", abstract: "Look at the providers of models, and choose who is asked.",
+        commandName: "providers", abstract: "List, enable and disable model providers.",
         subcommands: [List.self, Enable.self, Disable.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "All providers, in the order in which they are asked.")
+            abstract: "List the providers in routing order.")
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -33,14 +33,14 @@ struct ProvidersCommand: ParsableCommand {
     }
 
     struct Enable: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "A disabled provider is asked again.")
+        static let configuration = CommandConfiguration(abstract: "Enable a disabled provider.")
         @OptionGroup var change: ProviderRequest
         func run() async throws { try await change.run("enable") }
     }
 
     struct Disable: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "A provider is asked by nobody until it is enabled.")
+            abstract: "Disable a provider on all nodes until it is enabled again.")
         @OptionGroup var change: ProviderRequest
         func run() async throws { try await change.run("disable") }
     }
@@ -50,8 +50,8 @@ struct ProvidersCommand: ParsableCommand {
 struct ProviderRequest: ParsableArguments {
     static let path = "/api/v1/agents/ai-providers"
 
-    @Argument(help: "The provider's id.") var id: String
-    @Option(help: "Why; others see it.") var reason: String?
+    @Argument(help: "Provider ID.") var id: String
+    @Option(help: "Reason, visible to other users.") var reason: String?
     @OptionGroup var options: ClientOptions
 
     func run(_ action: String) async throws {

@@ -8,15 +8,15 @@ import RaftServer
 struct RecoverQuorumCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "recover-quorum",
-        abstract: "Make a stopped node the only voter, when a majority of the voters is lost for good.",
+        abstract: "Make a stopped node the only voter, after a majority of the voters is permanently lost.",
         discussion: """
-            Everything that only the lost voters had is lost with them, accepted tasks among it. Run it on the survivor whose log \
-            has the highest term, then the highest index: without --confirm it prints both, and leaves the log as it is. The former members \
-            must never run again with the folders that they have. Afterwards start the node, and bring others in with empty folders: \
-            `amas init`, `amas cluster add`.
+            All data that only the lost voters had is lost, including accepted tasks. Run this command on the survivor \
+            whose log has the highest term, then the highest index: without --confirm it prints both and changes \
+            nothing in the log. Never start the former members with their old data directories. Afterwards start the \
+            node, and add other nodes with empty data directories (`amas init`, `amas cluster add`).
             """)
     @OptionGroup var options: ConfigurationOptions
-    @Flag(help: "Do it.") var confirm = false
+    @Flag(help: "Perform the recovery.") var confirm = false
 
     func run() throws {
         let server = try options.load().raftServer()
@@ -31,8 +31,14 @@ struct RecoverQuorumCommand: ParsableCommand {
             "log     term \(report.last.term) index \(report.last.index)\nothers  \(others.isEmpty ? "none" : others)")
         Terminal.error(
             confirm
-                ? "node \(server.node) is the only voter now: start it, and never again the others with the folders that they have"
-                : "the log is as it was; --confirm makes node \(server.node) the only voter, and loses what only the others have"
+                ? """
+                node \(server.node) is now the only voter: start it, and never start the other members with their old \
+                data directories
+                """
+                : """
+                the log is unchanged; --confirm makes node \(server.node) the only voter and discards the entries that \
+                only the others have
+                """
         )
     }
 }

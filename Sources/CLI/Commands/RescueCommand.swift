@@ -7,21 +7,21 @@ import RaftServer
 struct RescueCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "rescue",
-        abstract: "Get a node out of rescue mode: an entry of the log has crashed it three times.",
+        abstract: "Recover a node from rescue mode, entered after a log entry crashed it three times.",
         discussion: """
-            Such a node answers /livez and /api/v1/health, which names the entry, and takes no part in the cluster. Upgrade it and \
-            `retry`, or `skip` the entry: it then has no effect, as if it had been refused. What is decided takes effect when the node \
-            starts again.
+            A node in rescue mode serves /livez and /api/v1/health, which reports the entry, and does not take part in \
+            the cluster. Either upgrade the node and `retry`, or `skip` the entry, which then has no effect, as if it \
+            had been rejected. The choice takes effect at the next start.
 
-            Skip the entry on every node that names it, or on none. While fewer than a majority of the voters have gone past it \
-            nothing is committed; a node that alone skips what the others could apply is found out by the hash of its state, and \
-            comes back with a new data folder.
+            Skip the entry on every node that reports it, or on none. Nothing is committed until a majority of the \
+            voters has passed the entry. A node that skips an entry which the others applied gets a state hash \
+            mismatch and rejoins with a new data directory.
             """,
         subcommands: [Skip.self, Retry.self])
 
     struct Skip: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Pass over the entry.")
-        @Argument(help: "The entry's index, as the node names it.") var index: UInt64
+        static let configuration = CommandConfiguration(abstract: "Skip the log entry.")
+        @Argument(help: "Index of the entry, as reported by the node.") var index: UInt64
         @OptionGroup var options: ConfigurationOptions
 
         func run() throws {
@@ -30,18 +30,22 @@ struct RescueCommand: ParsableCommand {
                 try Rescue.skip(LogIndex(index), folder: node.dataFolder)
             }
             Terminal.output(
-                "\(node.name) passes over entry \(index) when it starts again; do the same on every node that names it")
+                """
+                \(node.name) will skip entry \(index) at its next start; do the same on every node that reports this \
+                entry
+                """
+            )
         }
     }
 
     struct Retry: ParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Try to apply the entry again, as after an upgrade.")
+        static let configuration = CommandConfiguration(abstract: "Retry the log entry, for example after an upgrade.")
         @OptionGroup var options: ConfigurationOptions
 
         func run() throws {
             let node = try options.load()
             try RescueCommand.attempt { () throws(ServerStartError) in try Rescue.retry(folder: node.dataFolder) }
-            Terminal.output("\(node.name) tries again when it starts")
+            Terminal.output("\(node.name) will retry the entry at its next start")
         }
     }
 

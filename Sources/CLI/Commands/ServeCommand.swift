@@ -5,23 +5,27 @@ struct ServeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "serve", abstract: "Run one node.",
         discussion:
-            "Ends cleanly on SIGTERM: hands over leadership, lets running work go on elsewhere, closes its clients.")
+            """
+            On SIGTERM the node shuts down gracefully: it transfers leadership, moves running work to other nodes and \
+            closes client connections.
+            """
+    )
     @OptionGroup var options: ConfigurationOptions
-    @Option(name: .long, help: "Write and accept only what this machine version did: cluster.compat_version.")
+    @Option(name: .long, help: "Highest state machine version this node uses. Same as cluster.compat_version.")
     var compatVersion: UInt32?
     @Option(
         help: ArgumentHelp(
-            "Where the cluster's members are administered; several are separated by commas.",
+            "URLs of the cluster's admin API to enrol with, separated by commas.",
             discussion: """
-                A voter without a data folder waits until that cluster has a quorum, and has itself replaced. It never founds \
-                a cluster: for that, run `amas init --new-cluster` while it waits.
+                A voter without a data directory waits until that cluster has a quorum, then requests its own \
+                replacement. It never bootstraps a cluster: to do that, run `amas init --new-cluster` while it waits.
                 """, valueName: "url"))
     var enrol: String?
-    @Flag(help: "With --enrol: empty the data folder and join as a gateway at every start; leave at the end.")
+    @Flag(help: "With --enrol: empty the data directory and join as a gateway at every start; leave at shutdown.")
     var gateway = false
 
     func validate() throws {
-        guard enrol != nil || !gateway else { throw ValidationError("--gateway needs --enrol") }
+        guard enrol != nil || !gateway else { throw ValidationError("--gateway requires --enrol") }
     }
 
     func run() async throws {

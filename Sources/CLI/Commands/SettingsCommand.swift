@@ -6,13 +6,13 @@ import Node
 extension ClusterCommand {
     struct SettingsCommand: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            commandName: "settings", abstract: "Show the settings that all nodes share, or change some.",
+            commandName: "settings", abstract: "Show or change the cluster-wide settings.",
             discussion: """
-                `amas cluster settings tasks_per_user=20 type_limits.research=4` lets a user run twenty tasks at once, and all \
-                users together four of type research; 0 lifts such a limit, and `default` brings back what was. They hold as soon \
-                as the command ends, on every node.
+                `amas cluster settings tasks_per_user=20 type_limits.research=4` limits each user to 20 concurrent \
+                tasks, and the cluster to 4 concurrent research tasks. 0 removes such a limit, and `default` restores \
+                a setting's default. Changes are in effect on all nodes when the command returns.
                 """)
-        @Argument(help: "NAME=VALUE; none to show them.") var changes: [String] = []
+        @Argument(help: "NAME=VALUE pairs. Omit them to show the settings.") var changes: [String] = []
         @OptionGroup var options: ClientOptions
 
         func run() async throws {

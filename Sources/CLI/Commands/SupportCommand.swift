@@ -6,20 +6,20 @@ import Telemetry
 
 struct SupportCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "support", abstract: "Gather what somebody else needs to find a fault.", subcommands: [Bundle.self]
+        commandName: "support", abstract: "Collect diagnostics for support.", subcommands: [Bundle.self]
     )
 
     struct Bundle: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Write each node's view, health and metrics into one archive, redacted.",
+            abstract: "Write each node's cluster view, health and metrics to a redacted archive.",
             discussion: """
-                It asks each node (--url or AMAS_NODES) by itself, so it works without a quorum; after five minutes \
-                of that, only with the nodes' own key. With --config it adds that \
-                node's settings and what amas doctor finds there. It holds no tasks and no results. What could not be had \
-                is listed in missing.txt, and makes the exit code 3.
+                Queries each node (--url or AMAS_NODES) directly, so it works without a quorum; after five minutes \
+                without one, only the operator key (http.api_key_file) is accepted. With --config, adds that node's \
+                settings and amas doctor findings. The archive contains no tasks or results. Anything that could not \
+                be collected is listed in missing.txt, and the exit code is then 3.
                 """)
-        @Option(help: "The archive to make; it must not exist.") var file = "amas-support.tar.gz"
-        @Option(help: "A node's log, of which the last 8 MiB are added; may be repeated.") var log: [String] = []
+        @Option(help: "Archive to create; it must not exist.") var file = "amas-support.tar.gz"
+        @Option(help: "Node log file whose last 8 MiB are added. Can be repeated.") var log: [String] = []
         @OptionGroup var node: ConfigurationOptions
         @OptionGroup var options: ClientOptions
 
@@ -59,7 +59,8 @@ struct SupportCommand: ParsableCommand {
             try CommandFailure.reporting { try DurableFile.write(archive, to: file, mode: 0o600, force: false) }
             Terminal.output(file)
             guard missing.isEmpty else {
-                throw CommandFailure(code: .degraded, message: (["it lacks:"] + missing).joined(separator: "\n  "))
+                throw CommandFailure(
+                    code: .degraded, message: (["missing from the archive:"] + missing).joined(separator: "\n  "))
             }
         }
 

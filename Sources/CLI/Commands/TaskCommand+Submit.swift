@@ -7,30 +7,31 @@ import Node
 extension TaskCommand {
     struct Submit: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Submit a task.", discussion: "Either the options say what it is, or a file does: never both.")
+            abstract: "Submit a task.", discussion: "Describe the task either with options or with --file, not both.")
 
         @OptionGroup var task: NewTask
         @Option(
             help: ArgumentHelp(
-                "The whole task as POST /api/v1/tasks takes it, with its plan if it has one; - is the standard input.",
+                "JSON body for POST /api/v1/tasks, with an optional plan; - for standard input.",
                 valueName: "json"))
         var file: String?
-        @Option(name: .long, help: "Makes repeating the command harmless (default: a random key).")
+        @Option(name: .long, help: "Idempotency key that makes it safe to repeat the command (default: a random key).")
         var idempotencyKey: String?
-        @Flag(name: .long, help: "Wait for the end and print the report.")
+        @Flag(name: .long, help: "Wait until the task finishes, then print the report.")
         var wait = false
         @OptionGroup var options: ClientOptions
 
         func validate() throws {
             let members = try task.members().keys.sorted()
             if file != nil, !members.isEmpty {
-                throw ValidationError("--file has the whole task: write \(members.joined(separator: ", ")) there")
+                throw ValidationError(
+                    "--file describes the whole task: set \(members.joined(separator: ", ")) in the file")
             }
             if file == nil, task.type == nil {
-                throw ValidationError("say what kind of task it is with --type, or all about it with --file")
+                throw ValidationError("specify the task type with --type, or the whole task with --file")
             }
             if wait, task.hold {
-                throw ValidationError("a task that is held does not end: leave away --hold or --wait")
+                throw ValidationError("--hold and --wait cannot be combined: a held task does not finish")
             }
         }
 
@@ -45,7 +46,7 @@ extension TaskCommand {
             } catch {
                 guard error.code == .noQuorum || error.code == .timeout else { throw error }
                 throw CommandFailure(
-                    code: error.code, message: "\(error.message); its key was: --idempotency-key \(key)")
+                    code: error.code, message: "\(error.message); to retry safely, pass --idempotency-key \(key)")
             }
             guard wait, let id = created["task_id"]?.stringValue else {
                 return TaskPrinting.print(created, options.output)

@@ -13,9 +13,9 @@ struct TaskCommand: ParsableCommand {
 
     struct Execute: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Run a task that was submitted with --hold, or once more one that has ended.")
+            abstract: "Start a task that was submitted with --hold, or rerun a finished task.")
         @OptionGroup var options: ClientOptions
-        @Argument(help: "The task's id.") var id: String
+        @Argument(help: "Task ID.") var id: String
 
         func run() async throws {
             let answer = try await options.client().request(
@@ -28,10 +28,10 @@ struct TaskCommand: ParsableCommand {
     struct Get: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Print a task with its result.")
         @OptionGroup var options: ClientOptions
-        @Argument(help: "The task's id.") var id: String
+        @Argument(help: "Task ID.") var id: String
         @Option(
             help: ArgumentHelp(
-                "Write the documents that its agents have made into this folder, and over none that is there.",
+                "Write the task's artifacts to this directory. Existing files are not overwritten.",
                 valueName: "dir"))
         var artifacts: String?
 
@@ -51,14 +51,14 @@ struct TaskCommand: ParsableCommand {
 
     struct Watch: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Follow a task to its end, then print it.",
+            abstract: "Follow a task until it finishes, then print it.",
             discussion: """
-                Events are noted on the standard error as they come, each once, from whichever endpoint lives; --timeout bounds the \
-                whole. With -o json each event is one line on the standard output, and the task is the last line. \
-                Exit code 1 if the task failed or was cancelled, 5 if it has not ended in time.
+                Events are printed to standard error as they arrive, each once, with failover between endpoints. \
+                --timeout limits the total wait. With -o json, each event is one line on standard output, and the task \
+                is the last line. Exit code 1 if the task failed or was cancelled, 5 on timeout.
                 """)
         @OptionGroup var options: ClientOptions
-        @Argument(help: "The task's id.") var id: String
+        @Argument(help: "Task ID.") var id: String
 
         func run() async throws {
             let following = TaskFollowing(
@@ -72,10 +72,10 @@ struct TaskCommand: ParsableCommand {
     struct Explain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract:
-                "Print what happened to a task: where it ran, what its tools did, whom it asked, and what people decided."
+                "Print a task's timeline: nodes, tool runs, provider calls and approval decisions."
         )
         @OptionGroup var options: ClientOptions
-        @Argument(help: "The task's id.") var id: String
+        @Argument(help: "Task ID.") var id: String
 
         func run() async throws {
             let client = try options.client()
@@ -91,27 +91,29 @@ struct TaskCommand: ParsableCommand {
                     events: events?["events"]?.arrayValue ?? []
                 ).text)
             guard events?["partial"] != .bool(false) else { return }
-            Terminal.error("what people have decided may be missing: not all events of the task can be had")
+            Terminal.error("approval decisions may be missing: some of the task's events are unavailable")
         }
     }
 
     struct Approve: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Let a step begin that waits for a person.")
+        static let configuration = CommandConfiguration(
+            abstract: "Approve a step that is awaiting approval, so that it can start.")
         @OptionGroup var decision: Decision
         func run() async throws { try await decision.send("approve") }
     }
 
     struct Reject: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Have a step fail that waits for a person.")
+        static let configuration = CommandConfiguration(
+            abstract: "Reject a step that is awaiting approval, so that it fails.")
         @OptionGroup var decision: Decision
         func run() async throws { try await decision.send("reject") }
     }
 
     /// What a person says about one step.
     struct Decision: ParsableArguments {
-        @Argument(help: "The task's id.") var id: String
-        @Option(help: "The step's id; not needed where only one waits.") var step: String?
-        @Option(help: "Why; others see it.") var reason: String?
+        @Argument(help: "Task ID.") var id: String
+        @Option(help: "Step ID. Optional if only one step is awaiting approval.") var step: String?
+        @Option(help: "Reason, visible to other users.") var reason: String?
         @OptionGroup var options: ClientOptions
 
         func send(_ word: String) async throws {
@@ -125,16 +127,15 @@ struct TaskCommand: ParsableCommand {
     }
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List tasks, the newest first.")
+        static let configuration = CommandConfiguration(abstract: "List tasks, newest first.")
         @OptionGroup var options: ClientOptions
         @Option(name: .long, help: "Only tasks with this status.") var status: String?
         @Option(name: .long, help: "Only tasks of this type.") var type: String?
-        @Option(name: .long, help: "At most so many (1 to 1000).") var limit: Int = 20
-        @Option(name: .long, help: "Goes on where the page ended that gave this as its next_cursor.") var cursor:
-            String?
+        @Option(name: .long, help: "Maximum number of tasks (1 to 1000).") var limit: Int = 20
+        @Option(name: .long, help: "Continue from the next_cursor of an earlier page.") var cursor: String?
 
         func validate() throws {
-            guard (1...1000).contains(limit) else { throw ValidationError("--limit is from 1 to 1000") }
+            guard (1...1000).contains(limit) else { throw ValidationError("--limit must be from 1 to 1000") }
         }
 
         func run() async throws {
@@ -148,9 +149,9 @@ struct TaskCommand: ParsableCommand {
     }
 
     struct Cancel: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Ask for the end of a task.")
+        static let configuration = CommandConfiguration(abstract: "Cancel a task.")
         @OptionGroup var options: ClientOptions
-        @Argument(help: "The task's id.") var id: String
+        @Argument(help: "Task ID.") var id: String
 
         func run() async throws {
             let answer = try await options.client().request(

@@ -6,18 +6,18 @@ struct TopCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "top", abstract: "Watch members, commit latency, tasks, breakers, sockets and the error budget.",
         discussion: """
-            It asks each node (--url or AMAS_NODES) by itself, so it works without a quorum; after five minutes \
-            of that, only with the nodes' own key. Rates and latencies are those \
-            of the last interval. Ctrl-C ends it; where the output is no terminal it prints once.
+            Queries each node (--url or AMAS_NODES) directly, so it works without a quorum; after five minutes without \
+            one, only the operator key (http.api_key_file) is accepted. Rates and latencies cover the last interval. \
+            Press Ctrl-C to quit. If the output is not a terminal, it prints once.
             """)
-    @Option(help: "Seconds between two views.") var interval = 2
-    @Flag(help: "Print one view, and end.") var once = false
+    @Option(help: "Refresh interval in seconds.") var interval = 2
+    @Flag(help: "Print once and exit.") var once = false
     @OptionGroup var options: ClientOptions
 
     func validate() throws {
-        guard (1...3600).contains(interval) else { throw ValidationError("--interval is from 1 to 3600 seconds") }
+        guard (1...3600).contains(interval) else { throw ValidationError("--interval must be from 1 to 3600 seconds") }
         guard options.output == .table else {
-            throw ValidationError("top is for people; programs read /metrics, or amas cluster status -o json")
+            throw ValidationError("top has no JSON output; use /metrics or amas cluster status -o json")
         }
     }
 

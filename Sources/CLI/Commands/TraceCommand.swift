@@ -6,26 +6,27 @@ import Telemetry
 
 struct TraceCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "trace", abstract: "Show where a request or a task spent its time, over all nodes.",
+        commandName: "trace", abstract: "Show the trace of a request or task across all nodes.",
         discussion: """
-            Each node keeps its last spans in memory, so name them all (--url or AMAS_NODES). Older traces are in your \
-            collector. With -o json the spans are printed as OTLP/JSON.
+            Each node keeps its recent spans in memory, so specify all nodes (--url or AMAS_NODES). Older traces are \
+            in your collector. With -o json, spans are printed as OTLP/JSON.
             """)
-    @Argument(help: "A task's id, a trace's id from a log line or an exemplar, or a traceparent.") var id: String
+    @Argument(help: "Task ID, trace ID (from a log line or an exemplar) or traceparent.") var id: String
     @OptionGroup var options: ClientOptions
 
     func run() async throws {
         let replies = try await options.nodes().get("/api/v1/system/traces/\(traceID())")
         let resources = try replies.answers().flatMap { $0.body["resourceSpans"]?.arrayValue ?? [] }
         for case (let url, .failure(let failure)) in replies {
-            Terminal.error("the spans of \(url) are missing: \(failure.message)")
+            Terminal.error("cannot get spans from \(url): \(failure.message)")
         }
         let tree = SpanTree(resources)
-        Terminal.error("nodes asked: \(tree.nodes.sorted().joined(separator: ", "))")
+        Terminal.error("nodes queried: \(tree.nodes.sorted().joined(separator: ", "))")
         guard !tree.isEmpty else {
             throw CommandFailure(
                 code: .failed,
-                message: "no node that was asked has spans of it: it was not sampled (traces.per_second), or is too old"
+                message:
+                    "no queried node has spans of this trace: it was not sampled (traces.per_second), or is too old"
             )
         }
         switch options.output {

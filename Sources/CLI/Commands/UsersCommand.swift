@@ -5,17 +5,17 @@ import Node
 
 struct UsersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "users", abstract: "Look at who can log in, and change it.",
+        commandName: "users", abstract: "Manage users.",
         discussion: """
-            Roles: viewer reads; user also makes tasks and runs its own; analyst runs everybody's; manager also makes \
-            agents and approves steps; admin does everything; cluster_admin looks after the nodes only. A user may \
-            have several.
+            Roles: viewer can read; user can also create tasks and run its own; analyst can run all users' tasks; \
+            manager can also create agents and approve steps; admin can do everything; cluster_admin can only \
+            administer the nodes. A user can have several roles.
             """,
         subcommands: [List.self, Create.self, Change.self, Remove.self])
     static let path = "/api/v1/users"
 
     struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Everybody who can log in.")
+        static let configuration = CommandConfiguration(abstract: "List users.")
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -31,40 +31,41 @@ struct UsersCommand: ParsableCommand {
                 return cells.map { TaskPrinting.plain($0) }
             }
             Terminal.output(
-                Terminal.table([["NAME", "ROLES", "STATE", "OPENED BY", "CALLED", "EMAIL", "CHANGED"]] + rows))
+                Terminal.table(
+                    [["NAME", "ROLES", "STATE", "LOGIN METHODS", "DISPLAY NAME", "EMAIL", "CHANGED"]] + rows))
         }
     }
 
     struct Create: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Make a user; asks for the password.")
-        @Argument(help: "The name: a-z, 0-9 and ._+@-, as in ann@example.org.") var name: String
+        static let configuration = CommandConfiguration(abstract: "Create a user. Prompts for the password.")
+        @Argument(help: "User name: a-z, 0-9 and ._+@-, such as ann@example.org.") var name: String
         @OptionGroup var fields: UserFields
-        @Flag(name: .long, help: "Without a password: an identity provider vouches for the user.")
+        @Flag(name: .long, help: "Create the user without a password, for login through an identity provider.")
         var noPassword = false
         @OptionGroup var password: PasswordOptions
         @OptionGroup var options: ClientOptions
 
         func validate() throws {
-            if fields.role.isEmpty { throw ValidationError("--role is needed: what may the user do?") }
+            if fields.role.isEmpty { throw ValidationError("--role is required") }
         }
 
         func run() async throws {
             var body = fields.body
             body["name"] = .string(name)
-            if !noPassword { body["password"] = .string(try password.ask("Password of \(name)").reveal()) }
+            if !noPassword { body["password"] = .string(try password.ask("Password for \(name)").reveal()) }
             let user = try await options.client().request(.post, UsersCommand.path, body: JSONValue(members: body)).body
-            UsersCommand.print(user, "made", options.output)
+            UsersCommand.print(user, "created", options.output)
         }
     }
 
     struct Change: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Change what is named; what it takes away is gone at once, on every node.")
-        @Argument(help: "The user's name.") var name: String
+            abstract: "Update the given fields of a user. Removed permissions take effect at once on all nodes.")
+        @Argument(help: "User name.") var name: String
         @OptionGroup var fields: UserFields
-        @Flag(name: .long, help: "Ask for a new password; all logins end.") var password = false
+        @Flag(name: .long, help: "Prompt for a new password, and revoke all the user's logins.") var password = false
         @OptionGroup var source: PasswordOptions
-        @Flag(inversion: .prefixedEnableDisable, help: "Whether the user can log in and its keys open anything.")
+        @Flag(inversion: .prefixedEnableDisable, help: "Enable or disable the user's logins and API keys.")
         var login: Bool?
         @OptionGroup var options: ClientOptions
 
@@ -81,18 +82,18 @@ struct UsersCommand: ParsableCommand {
         private func changes() throws -> [String: JSONValue] {
             var body = fields.body
             if password || source.passwordFile != nil {
-                body["password"] = .string(try source.ask("New password of \(name)").reveal())
+                body["password"] = .string(try source.ask("New password for \(name)").reveal())
             }
             if let login { body["disabled"] = .bool(!login) }
-            guard !body.isEmpty else { throw CommandFailure(code: .usage, message: "say what shall change") }
+            guard !body.isEmpty else { throw CommandFailure(code: .usage, message: "specify at least one change") }
             return body
         }
     }
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Remove a user for good, with all keys. What it made stays.")
-        @Argument(help: "The user's name; nobody gets it again.") var name: String
+            abstract: "Delete a user and all the user's API keys. Resources that the user created are kept.")
+        @Argument(help: "User name. It cannot be reused.") var name: String
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
@@ -108,10 +109,10 @@ struct UsersCommand: ParsableCommand {
 
 /// What can be said of a user.
 struct UserFields: ParsableArguments {
-    @Option(name: .long, help: "A role; several may be given, and take the place of those that the user has.")
+    @Option(name: .long, help: "Role. Can be repeated; replaces the user's current roles.")
     var role: [String] = []
-    @Option(name: .long, help: "What people call the user.") var displayName: String?
-    @Option(name: .long, help: "The address.") var email: String?
+    @Option(name: .long, help: "Display name.") var displayName: String?
+    @Option(name: .long, help: "Email address.") var email: String?
 
     var body: [String: JSONValue] {
         var body: [String: JSONValue] = [:]

@@ -31,13 +31,13 @@ struct ClusterCheckup: Sendable {
         if cluster["has_quorum"] != .bool(true) {
             findings.append(
                 Finding(
-                    subject: "cluster", problem: "there is no quorum: nothing can be written",
-                    advice: "start the members that are down; amas cluster status names them"))
+                    subject: "cluster", problem: "no quorum: the cluster cannot accept writes",
+                    advice: "start the members that are down; amas cluster status lists them"))
         } else if cluster["failure_tolerance"]?.integerValue ?? 0 == 0 {
             findings.append(
                 Finding(
-                    subject: "cluster", problem: "no member may fail",
-                    advice: "bring back those that are down, or add members: amas cluster add"))
+                    subject: "cluster", problem: "failure tolerance is 0: losing one voter stops the cluster",
+                    advice: "restart the members that are down, or add members: amas cluster add"))
         }
         return findings
             + (cluster["alarms"]?.arrayValue ?? []).map { alarm in
@@ -63,8 +63,8 @@ struct ClusterCheckup: Sendable {
         guard !hasAdministrator else { return [] }
         return [
             Finding(
-                subject: "users", problem: "only the nodes' own key can administer the cluster",
-                advice: "amas users create NAME --role admin, and keep the key for emergencies")
+                subject: "users", problem: "no enabled admin user: only the operator key can administer the cluster",
+                advice: "run amas users create NAME --role admin, and keep the operator key for emergencies")
         ]
     }
 
@@ -79,8 +79,8 @@ struct ClusterCheckup: Sendable {
         guard abs(offset) > clockTolerance + way else { return nil }
         return Finding(
             subject: "clock of \(TaskPrinting.plain(health["node"]))",
-            problem: "it is \(Int(abs(offset).rounded())) s \(offset > 0 ? "ahead of" : "behind") this machine's",
-            advice: "have both follow a time server (chrony, systemd-timesyncd)")
+            problem: "it is \(Int(abs(offset).rounded())) s \(offset > 0 ? "ahead of" : "behind") this machine's clock",
+            advice: "synchronize both clocks with NTP (chrony, systemd-timesyncd)")
     }
 
     private static func date(_ text: String) -> Date? {

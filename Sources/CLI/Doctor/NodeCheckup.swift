@@ -29,14 +29,14 @@ struct NodeCheckup {
         let exposed = (configuration.secretFiles + settings + [configuration.dataFolder]).filter(Self.isOpenToOthers)
             .map { path in
                 Finding(
-                    subject: path, problem: "others on this machine can read it",
-                    advice: "chmod go-rwx '\(path)'; if somebody may have read it, replace what it holds")
+                    subject: path, problem: "readable by other users on this machine",
+                    advice: "chmod go-rwx '\(path)'; if it may have leaked, rotate the secrets in it")
             }
         let first = "\(configuration.dataFolder)/\(FirstAdministrator.fileName)"
         guard access(first, F_OK) == 0 else { return exposed }
         return exposed + [
             Finding(
-                subject: first, problem: "the password that the first user was given still lies there",
+                subject: first, problem: "the initial admin password is still stored in this file",
                 advice: "amas users change admin --password, then remove the file")
         ]
     }
@@ -54,8 +54,8 @@ struct NodeCheckup {
         guard bytes < Self.shortestKeyBytes else { return [] }
         return [
             Finding(
-                subject: "http.api_key_file", problem: "the key has \(bytes) bytes: it can be guessed",
-                advice: "write a random one of at least \(Self.shortestKeyBytes), the same on every node")
+                subject: "http.api_key_file", problem: "the API key is only \(bytes) bytes long and can be guessed",
+                advice: "use a random key of at least \(Self.shortestKeyBytes) bytes, the same on every node")
         ]
     }
 
@@ -70,15 +70,17 @@ struct NodeCheckup {
             guard let address, configuration.http.tls == nil, !Self.isLoopback(address) else { continue }
             findings.append(
                 Finding(
-                    subject: key, problem: "\(address) is open to others without TLS: keys can be read on their way",
+                    subject: key,
+                    problem: "\(address) accepts remote connections without TLS: credentials can be intercepted",
                     advice: "set http.tls.certificate and http.tls.key, or listen on 127.0.0.1 behind a proxy with TLS")
             )
         }
         if configuration.peerTLS == nil, !Self.isLoopback(configuration.peerListen) {
             findings.append(
                 Finding(
-                    subject: "cluster.insecure", problem: "whoever reaches \(configuration.peerListen) can be a member",
-                    advice: "make certificates with amas certs, and take the setting out"))
+                    subject: "cluster.insecure",
+                    problem: "any host that reaches \(configuration.peerListen) can act as a member",
+                    advice: "create certificates with amas certs, and remove the setting"))
         }
         return findings
     }
@@ -95,13 +97,14 @@ struct NodeCheckup {
                 Finding(
                     subject: "egress.allow_private",
                     problem: "tasks can reach \(configuration.allowPrivateRanges.joined(separator: ", "))",
-                    advice: "take out what no task needs, or name the hosts in egress.allow_hosts"))
+                    advice: "remove the ranges that no task needs, or list the hosts in egress.allow_hosts"))
         }
         if configuration.allowsHTTP {
             findings.append(
                 Finding(
-                    subject: "egress.allow_http", problem: "what tasks ask for can be read and changed on its way",
-                    advice: "take the setting out unless inner services need it"))
+                    subject: "egress.allow_http",
+                    problem: "plain HTTP requests of tasks can be intercepted and modified",
+                    advice: "remove the setting unless internal services need it"))
         }
         return findings
     }
@@ -113,7 +116,8 @@ struct NodeCheckup {
         guard days < CertificateReport.warningDays else { return [] }
         return [
             Finding(
-                subject: path, problem: end <= now ? "the certificate has expired" : "it expires in \(days) days",
+                subject: path,
+                problem: end <= now ? "the certificate has expired" : "the certificate expires in \(days) days",
                 advice: "amas certs node --force, then send the node SIGHUP")
         ]
     }
@@ -126,10 +130,10 @@ struct NodeCheckup {
             Finding(
                 subject: "postgres.url",
                 problem: """
-                    without PostgreSQL tasks never leave the memory, so new ones are refused once it holds its limit, \
-                    and the audit chain loses its oldest records
+                    without PostgreSQL, tasks stay in memory, new tasks are rejected at the admission limit, and the \
+                    audit chain loses its oldest records
                     """,
-                advice: "set it, the same on every node")
+                advice: "set it to the same database on every node")
         ]
     }
 
@@ -141,21 +145,22 @@ struct NodeCheckup {
             if free < Self.leastFreeBytes {
                 findings.append(
                     Finding(
-                        subject: configuration.dataFolder, problem: "its disk has \(free >> 20) MiB left",
-                        advice: "make room: a node without any takes no tasks"))
+                        subject: configuration.dataFolder, problem: "only \(free >> 20) MiB of disk space is free",
+                        advice: "free up space: a node with a full disk accepts no tasks"))
             }
         }
         if let memory = Self.memoryBytes, memory < Self.leastMemoryBytes {
             findings.append(
                 Finding(
-                    subject: "memory", problem: "there are \(memory >> 20) MiB",
+                    subject: "memory", problem: "the memory limit is \(memory >> 20) MiB",
                     advice: "give the node \(Self.leastMemoryBytes >> 20) MiB, or lower executor.tool_threads"))
         }
         var files = rlimit()
         if getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &files) == 0, files.rlim_max < Self.leastOpenFiles {
             findings.append(
                 Finding(
-                    subject: "open files", problem: "a process may have \(files.rlim_max), and each client takes one",
+                    subject: "open files",
+                    problem: "the limit is \(files.rlim_max) file descriptors, and each client uses one",
                     advice: "raise the hard limit (ulimit -Hn, LimitNOFILE)"))
         }
         return findings

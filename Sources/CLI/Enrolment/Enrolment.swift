@@ -24,10 +24,11 @@ struct Enrolment {
 
     init(_ configuration: NodeConfiguration, at urls: [String], asGateway isGateway: Bool) throws(CommandFailure) {
         guard let member = configuration.members.first(where: { $0.id == configuration.node }) else {
-            throw CommandFailure(code: .usage, message: "--enrol: cluster.members must name this node and its address")
+            throw CommandFailure(code: .usage, message: "--enrol: cluster.members must list this node and its address")
         }
         guard configuration.joins || !isGateway else {
-            throw CommandFailure(code: .usage, message: "--gateway needs cluster.join: a gateway founds no cluster")
+            throw CommandFailure(
+                code: .usage, message: "--gateway requires cluster.join: a gateway cannot bootstrap a cluster")
         }
         (self.urls, self.isGateway, self.member, self.configuration) = (urls, isGateway, member, configuration)
         folder = EnrolmentFolder(configuration)
@@ -44,7 +45,7 @@ struct Enrolment {
             let obstacle = try await isVoterWithFolder ? nil : obstacle(to: enrol)
             if let obstacle, obstacle != told {
                 told = obstacle
-                Terminal.error("waits to be taken in: \(obstacle)")
+                Terminal.error("waiting to join the cluster: \(obstacle)")
             }
             // Also at the end: `amas init` may still hold the folder, and other members hear of it a moment later.
             try? await Task.sleep(for: Self.pause)
@@ -61,7 +62,7 @@ struct Enrolment {
     private func enrol(_ client: ClusterClient) async throws(CommandFailure) {
         let role = try await role(client)
         guard isGateway ? [nil, "gateway"].contains(role) : ["voter", "joining"].contains(role) else {
-            throw Self.obstacle("member \(member.id) is no \(isGateway ? "gateway" : "voter") of this cluster")
+            throw Self.obstacle("member \(member.id) is not a \(isGateway ? "gateway" : "voter") of this cluster")
         }
         // A gateway has promised nothing, and its last run may have left the cluster: that folder is never taken again.
         if isGateway, try folder.isEnrolled { try folder.discard() }
@@ -76,7 +77,7 @@ struct Enrolment {
         }
         _ = try await client.request(.post, "\(path)/replace", body: ["incarnation": .string("\(incarnation)")])
         // The others refuse the new folder as long as the lost one has a vote.
-        if role == "voter" { throw Self.obstacle("the vote of the lost folder is being withdrawn") }
+        if role == "voter" { throw Self.obstacle("the vote of the lost data directory is being withdrawn") }
         try folder.confirm()
     }
 
@@ -91,7 +92,8 @@ struct Enrolment {
         }
         guard isDone else {
             throw CommandFailure(
-                code: .degraded, message: "still a member; unless it comes back: amas cluster remove \(member.id)")
+                code: .degraded,
+                message: "this node is still a member; unless it will restart, run amas cluster remove \(member.id)")
         }
     }
 
@@ -116,11 +118,11 @@ struct Enrolment {
         let cluster = try await client.request(.get, "/api/v1/cluster") { $0.body["has_quorum"] == .bool(true) }.body
         guard cluster["has_quorum"] == .bool(true) else { throw Self.obstacle("the cluster has no quorum") }
         guard cluster["cluster_id"] == .string(configuration.clusterID) else {
-            throw Self.obstacle("the cluster that answers is not \(configuration.clusterID)")
+            throw Self.obstacle("the cluster at this URL is not \(configuration.clusterID)")
         }
         // This node may be the founder that is missing: a folder made to join would keep it out for good.
         guard cluster["machine_version"]?.integerValue ?? 0 >= ClusterState.membersSince else {
-            throw Self.obstacle("not all founders of the cluster have come: amas init --new-cluster")
+            throw Self.obstacle("not all bootstrap members have started: amas init --new-cluster")
         }
         let own = cluster["members"]?.arrayValue?.first { $0["member_id"] == .integer(Int64(member.id.rawValue)) }
         return own?["role"]?.stringValue

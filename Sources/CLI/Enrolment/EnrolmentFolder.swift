@@ -29,7 +29,9 @@ struct EnrolmentFolder {
     /// Makes a folder that can only join, unless an earlier attempt has. Durable on return.
     func prepare() throws(CommandFailure) -> Incarnation {
         if let identity = try identity() {
-            guard isPending(identity) else { throw CommandFailure(code: .failed, message: "\(path) is not new") }
+            guard isPending(identity) else {
+                throw CommandFailure(code: .failed, message: "\(path) is not a new data directory")
+            }
             return Incarnation(identity.incarnation)
         }
         var server = configuration.raftServer()
@@ -73,7 +75,8 @@ struct EnrolmentFolder {
         guard let found else { return nil }
         guard found.clusterID == configuration.clusterID, found.nodeID == configuration.node.rawValue else {
             throw CommandFailure(
-                code: .failed, message: "\(path) is the folder of node \(found.nodeID) of cluster \(found.clusterID)")
+                code: .failed,
+                message: "\(path) is the data directory of node \(found.nodeID) of cluster \(found.clusterID)")
         }
         return found.boot > 0 ? found : nil
     }

@@ -69,7 +69,7 @@ struct AuditCommandTests {
     static let files: [(String, Int32, String)] = [
         (line + "\n", 3, "no checkpoint"), (line, 3, "no checkpoint"),
         (line.replacing("\"number\":1", with: "\"number\":2"), 1, "record 1 is missing"),
-        (line + "\n" + line, 1, "did not write record 1 at this position"), ("{}", 1, "is no record"),
+        (line + "\n" + line, 1, "did not write record 1 at this position"), ("{}", 1, "is not a valid record"),
     ]
 
     @Test("a file is checked without the cluster", arguments: files)

@@ -48,7 +48,7 @@ struct CommandTests {
     @Test("without a node that answers the status says: no quorum")
     func nobody() async throws {
         let unreachable = try await Binary.run("cluster", "status", "--url", "http://127.0.0.1:1")
-        #expect(unreachable.code == 4 && unreachable.error.contains("no node answers"))
+        #expect(unreachable.code == 4 && unreachable.error.contains("no node is reachable"))
         // A balancer's own answer, when nobody stands behind it.
         #expect(try await run(["cluster", "status"], status: 503, "<html>").code == 4)
     }
@@ -114,7 +114,7 @@ struct CommandTests {
         let done = try await run(command, status: 200, #"{"leader":"node2"}"#)
         #expect(done.code == 0 && done.output.contains("node2") && done.error.isEmpty)
         let open = try await run(command, status: 200, #"{"leader":null}"#)
-        #expect(open.code == 5 && open.error.contains("nobody was elected in time"))
+        #expect(open.code == 5 && open.error.contains("no new leader was elected before the timeout"))
     }
 
     /// Runs a change of member 4 against a cluster that has taken it and then shows the member so.
@@ -138,10 +138,10 @@ struct CommandTests {
         let add = ["add", "4", "--peer", "127.0.0.1:1"]
         let waits = "node4 has caught up, and votes when another has"
         let done = try await change(add, role: "joining", changing: false, waitsFor: waits)
-        #expect(done.code == 0 && done.output.contains("voters 3  tolerates 1 failure now, 1 when this is done\n"))
+        #expect(done.code == 0 && done.output.contains("voters 3  tolerates 1 failure now, 1 after the change\n"))
         #expect(done.output.contains("done: \(waits)"))
         let lost = try await change(add, role: "joining", changing: true, waitsFor: "node4 is not reached")
-        #expect(lost.code == 5 && lost.error.contains("still under way: node4 is not reached"))
+        #expect(lost.code == 5 && lost.error.contains("still in progress: node4 is not reached"))
         #expect(!lost.output.contains("done:"))
     }
 
@@ -151,7 +151,7 @@ struct CommandTests {
     func voting(command: [String]) async throws {
         let waits = "node4 has caught up, and votes when another has"
         let joining = try await change(command, role: "joining", changing: false, waitsFor: waits)
-        #expect(joining.code == 5 && joining.error.contains("still under way: \(waits)"))
+        #expect(joining.code == 5 && joining.error.contains("still in progress: \(waits)"))
         #expect(try await change(command, role: "voter", changing: false, waitsFor: "").code == 0)
     }
 
@@ -207,12 +207,12 @@ struct CommandTests {
         }
         defer { server.stop() }
         let outcome = try await Binary.run("task", "get", "t1", "--url", server.url(""))
-        #expect(outcome.output.contains("step look has ended:\n\nTwo faults.\n"))
+        #expect(outcome.output.contains("step look finished:\n\nTwo faults.\n"))
         #expect(
             outcome.output.hasSuffix(
                 """
-                step publish is to run integration_agent with {"target":"https://a.example"}
-                step publish waits for a person: amas task approve t1, or reject
+                step publish will run integration_agent with {"target":"https://a.example"}
+                step publish is awaiting approval: amas task approve t1, or reject
 
                 """))
     }

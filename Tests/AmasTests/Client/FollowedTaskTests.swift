@@ -47,7 +47,7 @@ struct FollowedTaskTests {
         let outcome = try await watch(
             ["executing"], strong: ["executing"], awaited: ["publish"], timeout: 4)
         #expect(outcome.code == 5)
-        let sentence = "step publish waits for a person: amas task approve t1, or reject"
+        let sentence = "step publish is awaiting approval: amas task approve t1, or reject"
         #expect(outcome.error == "\(sentence)\nerror: \(sentence)\n")
     }
 }

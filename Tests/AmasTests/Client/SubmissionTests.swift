@@ -65,7 +65,7 @@ struct SubmissionTests {
         #expect(outcome.code == 0 && requests == ["/api/v1/tasks \(text)"], "\(outcome.error)")
         let both = try await sent(["submit", "--file", path, "--priority", "1", "--description", "d"])
         #expect(both.outcome.code == 2 && both.requests.isEmpty)
-        #expect(both.outcome.error.contains("--file has the whole task: write description, priority there"))
+        #expect(both.outcome.error.contains("--file describes the whole task: set description, priority in the file"))
     }
 
     @Test("a held task is run by its id")

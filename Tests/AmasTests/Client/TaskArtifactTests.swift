@@ -33,7 +33,7 @@ struct TaskArtifactTests {
         #expect(first.error == "wrote \(folder)/openapi.yaml\nwrote \(folder)/document..-..-secret\n")
         #expect(try String(contentsOfFile: folder + "/openapi.yaml", encoding: .utf8) == "of openapi.yaml")
         let again = try await get()
-        #expect(again.code == 1 && again.error.contains("\(folder)/openapi.yaml exists already"))
+        #expect(again.code == 1 && again.error.contains("\(folder)/openapi.yaml already exists"))
     }
 
     @Test("has names that are files of one folder, each once")

@@ -45,7 +45,7 @@ struct TaskTimelineTests {
             ])
         #expect(
             lines == [
-                "t1  t", "1  created by ann", "3  publish: waits for a person", "open an issue",
+                "t1  t", "1  created by ann", "3  publish: awaiting approval", "open an issue",
                 "5  publish: approved by bob", "looks right", "6  publish, attempt 1: integration_agent",
                 "7  tell: rejected by eve", "no",
             ])
@@ -86,7 +86,7 @@ struct TaskTimelineTests {
         #expect(
             lines(["task_id": "t1", "created_at": "1"], [run]).suffix(4) == [
                 "5  look, attempt 2: a on node2, assigned by log entry 71", "6  look, attempt 2: completed after 1 s",
-                "asked groq: timeout, 900 ms: slow", "asked openai: completed, 40 ms, 10 + 5 tokens, $0.25",
+                "called groq: timeout, 900 ms: slow", "called openai: completed, 40 ms, 10 + 5 tokens, $0.25",
             ])
     }
 

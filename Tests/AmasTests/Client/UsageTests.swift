@@ -67,14 +67,14 @@ struct UsageTests {
         let arguments = command.map { $0 == "ID" ? id : $0 }
         let outcome = try await Binary.run(["cluster"] + arguments + ["--url", "http://127.0.0.1:1"])
         #expect(outcome.code == 2, "\(outcome.error)")
-        #expect(outcome.error.contains("'\(id)'") && outcome.error.contains("an id is from 1 to 1000000"))
+        #expect(outcome.error.contains("'\(id)'") && outcome.error.contains("an ID must be from 1 to 1000000"))
     }
 
     @Test("a URL without a scheme is told what to add")
     func scheme() async throws {
         let outcome = try await Binary.run("task", "list", "--url", "localhost:8080")
         #expect(outcome.code == 2)
-        #expect(outcome.error == "error: localhost:8080 has no scheme: write http://localhost:8080\n")
+        #expect(outcome.error == "error: localhost:8080 has no scheme: use http://localhost:8080\n")
     }
 
     @Test("each shell gets its completion", arguments: ["bash", "zsh", "fish"])

@@ -18,7 +18,7 @@ struct BackupCommandTests {
         try #require(made.code == 0, "\(made)")
         #expect(try FileManager.default.attributesOfItem(atPath: file)[.posixPermissions] as? Int == 0o600)
         #expect(try await Binary.run("backup", "verify", file).output == made.output)
-        #expect(try await nodes.client("backup", "create", file).error.contains("exists already"))
+        #expect(try await nodes.client("backup", "create", file).error.contains("already exists"))
         #expect(try await Binary.run("backup", "create", nodes.folder, "--url", nodes.url(1)).code == 6)
 
         let restore = ["backup", "restore", file, "--config", nodes.file(2)]
