@@ -36,7 +36,7 @@ def check_secrets_stay():
 def check_beside_database(tasks):
     later = image.submit(image.TASKS[-1])
     stack.eventually("PostgreSQL has all tasks", lambda: not stack.cluster()["tasks"]["unpersisted"])
-    refuses("a backup is not restored over running nodes", "still there", *RESTORE)
+    refuses("a backup is not restored over running nodes", "still exist", *RESTORE)
     run("docker-compose", "down", "--timeout", "0")
     refuses("nor over their volumes", "node1 is not lost", *RESTORE)
     run("podman", "volume", "rm", *(name for name in run("podman", "volume", "ls", "-q").split() if "_node" in name))

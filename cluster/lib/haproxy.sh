@@ -22,7 +22,7 @@ write_haproxy_configuration() {
   # Submissions beyond so many at once are refused here, where that costs least: nodes would work through thousands whose clients
   # have long given up, and answer their checks behind them (chaos/drills/overload.yaml).
   local submissions=256
-  local shed='{"type":"/problems/overloaded","title":"The cluster has no room for this now","status":503,"detail":"too many submissions are under way; nothing was accepted"}'
+  local shed='{"type":"/problems/overloaded","title":"The cluster is overloaded","status":503,"detail":"too many submissions are under way; the request was not applied"}'
   # A connection takes two descriptors; HAProxy refuses to start with more than it may open.
   connections=$(ulimit -Hn)
   [ "$connections" != unlimited ] && [ "$connections" -lt 40200 ] || connections=40200
@@ -35,7 +35,7 @@ write_haproxy_configuration() {
   done
   # When no node has answered in time, in the words of a node.
   printf '%s\r\n' 'HTTP/1.1 503 Service Unavailable' 'Content-Type: application/problem+json' 'Retry-After: 1' 'Connection: close' '' \
-    '{"type":"/problems/outcome_unknown","title":"It is not known whether the request took effect","status":503}' >"$data/silence.http"
+    '{"type":"/problems/outcome_unknown","title":"The outcome of the request is unknown","status":503}' >"$data/silence.http"
   cat >"$data/haproxy.cfg" <<CONFIG
 global
   maxconn $connections

@@ -24,7 +24,7 @@ require_backup() {
 # Whether a stopped node has no data. Sets `said` to what it says of that. usage: is_empty AMAS_COMMAND...
 is_empty() {
   said=$("$@" recover-quorum --config /etc/amas/amas.yaml 2>&1 </dev/null) || true
-  [[ $said = *"data folder "*" is empty"* ]]
+  [[ $said = *"data directory "*" is empty"* ]]
 }
 
 # A log that is left would go on beside the new one. usage: require_empty_folder NODE ADVICE AMAS_COMMAND...

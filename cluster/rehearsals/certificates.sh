@@ -67,7 +67,7 @@ start_load
 step "an invalid certificate is rejected and the previous one stays in use"
 echo broken >"$data/certs/node-1.crt"
 kill -HUP "$(pid_of node1)"
-eventually "node1 logs the failed reload" grep "certificates not reloaded" "$data/nodes/node1/log"
+eventually "node1 logs the failed reload" grep "cannot reload the peer certificates" "$data/nodes/node1/log"
 for offset in 1 21; do eventually "node1 presents the previous certificate" shows $((port + offset)) "$work/old/node-1.crt"; done
 
 step "renewing the nodes' certificates"

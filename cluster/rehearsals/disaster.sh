@@ -44,7 +44,7 @@ stop_load
 unseal state >"$work/plain"
 amas backup verify "$work/plain" -o json | jq -e '.payloads > 0' >/dev/null || fail "the backup has no payload"
 truncate -s -1 "$work/plain"
-refuses "ends too early" amas backup verify "$work/plain"
+refuses "is truncated" amas backup verify "$work/plain"
 
 step "deleting all nodes, the database, the certificates and the API key"
 destroy_cluster
@@ -53,7 +53,7 @@ prepare_cluster "$current" "$cluster_id"
 rm -r "$data"/nodes/*/data
 
 step "restoring"
-refuses "first restore a dump" restore
+refuses "restore a dump started after the backup" restore
 restore --allow-missing-history --set "cluster.data_folder=$work/without-history" >/dev/null 2>&1
 unseal postgres | "$(postgres_programs)/pg_restore" --single-transaction --dbname "$AMAS_PG"
 says "^undone .* user.delete .*leaver" restore >/dev/null || fail "the restore did not report that a deleted user exists again"

@@ -64,7 +64,7 @@ eventually "PostgreSQL has more of the chain" says 5 sql "SELECT number FROM aud
 sql "DELETE FROM audit_logs WHERE number IN (2, 3)"
 refuses "--after 4" amas audit verify
 amas audit verify --after 4 >/dev/null
-refuses "not been given" amas audit verify --after 99999
+refuses "not been written to PostgreSQL" amas audit verify --after 99999
 amas audit export --after 4 >"$work/export" 2>"$work/places"
 mapfile -t places < <(grep -oE '[0-9]+:[0-9a-f]{64}' "$work/places")
 amas audit verify --file "$work/export" --after "${places[0]}" --head "${places[1]}" >/dev/null

@@ -93,7 +93,7 @@ class Cluster:
         passed(what)
 
     def expect_waiting(self, pods):
-        until("the pods wait", lambda: all("waits to be taken in" in pod.log.read_text() for pod in pods))
+        until("the pods wait", lambda: all("waiting to join the cluster" in pod.log.read_text() for pod in pods))
         require(not any(list(pod.claims.glob("data/*")) for pod in pods), "a voter created a data directory without a cluster")
 
 
