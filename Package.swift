@@ -293,7 +293,8 @@ let package = Package(
         tests(
             of: "Orchestration",
             with: [
-                "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "Postgres",
+                "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "CodeAgents", "Egress",
+                "Postgres",
                 "Providers", "Raft", "RaftServer", "Storage",
                 "Telemetry",
                 "DiskFaults", "LoopbackServer", "TestSupport", "WriteAheadLog", logging, protobuf,

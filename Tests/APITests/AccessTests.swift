@@ -1,5 +1,6 @@
 import Access
 import HTTPTypes
+import JSON
 import LoopbackClient
 import Testing
 

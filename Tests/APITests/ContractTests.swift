@@ -1,4 +1,5 @@
 import ClusterState
+import JSON
 import LoopbackClient
 import Raft
 import Testing

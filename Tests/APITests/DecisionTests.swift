@@ -1,6 +1,7 @@
 import ClusterState
-import SwiftProtobuf
+import JSON
 import LoopbackClient
+import SwiftProtobuf
 import Testing
 
 @testable import API

@@ -1,10 +1,11 @@
 import Access
 import ClusterState
 import Egress
+import JSON
 import LoopbackClient
 import LoopbackServer
-import Testing
 import TestSupport
+import Testing
 
 @testable import API
 

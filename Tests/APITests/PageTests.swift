@@ -2,6 +2,7 @@ import Access
 import ClusterState
 import FoundationEssentials
 import HTTPTypes
+import JSON
 import LoopbackClient
 import Synchronization
 import Testing

@@ -1,4 +1,5 @@
 import ClusterState
+import JSON
 import Orchestration
 import Raft
 import SwiftProtobuf

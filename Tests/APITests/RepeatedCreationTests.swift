@@ -1,7 +1,10 @@
 import Access
+import ClusterState
 import HTTPTypes
+import JSON
 import LoopbackClient
 import Testing
+import TextEncoding
 
 @testable import API
 
@@ -30,6 +33,21 @@ struct RepeatedCreationTests {
 
     private func expectConflict(_ reply: HTTPReply) {
         #expect(reply.status == 422 && reply.problem == "idempotency_conflict", "\(reply.text)")
+    }
+
+    /// A node of another release must find the same digest under the key, or a retry through it would get 422.
+    @Test("the stored digest is the SHA-256 of the body's own bytes")
+    func digest() async throws {
+        let body = #"{ "title":"\u00e9\/é","task_type":"code_analysis","parameters":{"code":"x"},"priority":1e0 }"#
+        try await TestNode.run { node async throws in
+            #expect(try await node.request("POST", "/api/v1/tasks", Self.headers, body: body).status == 201)
+            let stored = node.cluster.proposals.compactMap { command -> [UInt8]? in
+                guard case .submitTask(let submit) = command else { return nil }
+                return Array(submit.idempotency.bodyDigest)
+            }
+            #expect(
+                stored.map(Hexadecimal.text) == ["1c6e7a0ff214f26a88e11b6f0287f6d97f3ee297ed8abb0e8b51c047d5903a94"])
+        }
     }
 
     @Test("a user is made once; only the very body is the same request, its password included")

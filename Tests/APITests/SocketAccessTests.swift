@@ -1,4 +1,5 @@
 import Access
+import JSON
 import LoopbackClient
 import Synchronization
 import Telemetry

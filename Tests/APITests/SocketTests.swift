@@ -1,5 +1,6 @@
 import Access
 import ClusterState
+import JSON
 import LoopbackClient
 import SwiftProtobuf
 import Synchronization

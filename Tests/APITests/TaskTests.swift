@@ -1,11 +1,12 @@
 import ClusterState
+import JSON
 import LoopbackClient
 import RaftServer
 import Storage
 import Synchronization
 import Telemetry
-import Testing
 import TestSupport
+import Testing
 
 @testable import API
 

@@ -1,6 +1,8 @@
+import JSON
 import PlantedFaults
 import Testing
 
+@testable import AgentRuntime
 @testable import AnalysisKit
 @testable import WebAgents
 

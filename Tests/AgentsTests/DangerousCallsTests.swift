@@ -1,6 +1,8 @@
 import PlantedFaults
 import Testing
 
+@testable import AgentRuntime
+@testable import AnalysisKit
 @testable import CodeAgents
 
 @Suite("Dangerous constructs")

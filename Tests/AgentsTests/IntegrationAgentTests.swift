@@ -118,7 +118,7 @@ struct IntegrationAgentTests {
         limits.web.webhookSecretBytes = RecordedFaults.secret.utf8.count
         #expect(try await run(SignatureTool(), arguments, in: folder, limits: limits).findings.isEmpty)
         let bounded: [WritableKeyPath<Limits, Int>] = [
-            \.webhookBytes, \.webhookHeaders, \.webhookSecretBytes,
+            \.web.webhookBytes, \.web.webhookHeaders, \.web.webhookSecretBytes,
         ]
         for limit in bounded {
             var lower = limits

@@ -1,4 +1,5 @@
 import Egress
+import JSON
 import Logging
 import LoopbackServer
 import PlantedFaults

@@ -3,6 +3,7 @@ import LoopbackServer
 import PlantedFaults
 import Testing
 
+@testable import AgentRuntime
 @testable import AnalysisKit
 @testable import SecurityAgents
 

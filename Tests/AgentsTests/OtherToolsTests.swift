@@ -2,6 +2,7 @@ import PlantedFaults
 import TestSupport
 import Testing
 
+@testable import AgentRuntime
 @testable import AnalysisKit
 @testable import CodeAgents
 

@@ -18,7 +18,8 @@ struct PlatformMappingTests {
             "object": .string(object ?? PlatformObjects.all[from] ?? ""),
         ]
         arguments["destination"] = destination.map { .string($0) }
-        let evidence = try await run(MappingTool(), .object(arguments), in: try TemporaryFolder(), limits: limits)
+        let evidence = try await run(
+            MappingTool(), JSONValue(members: arguments), in: try TemporaryFolder(), limits: limits)
         let text = try #require(evidence.artifacts.first?.content)
         return (evidence, try AgentJSON.decode(JSONValue.self, from: text.utf8))
     }

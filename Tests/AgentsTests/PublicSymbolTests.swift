@@ -2,6 +2,7 @@ import PlantedFaults
 import TestSupport
 import Testing
 
+@testable import AnalysisKit
 @testable import CodeAgents
 
 @Suite("Public symbols")

@@ -1,6 +1,7 @@
 import Testing
 
 @testable import AgentRuntime
+@testable import AnalysisKit
 @testable import CodeAgents
 
 @Suite("Redacted results")

@@ -3,6 +3,7 @@ import TestSupport
 import Testing
 
 @testable import AgentRuntime
+@testable import AnalysisKit
 @testable import CodeAgents
 
 @Suite("Secrets")

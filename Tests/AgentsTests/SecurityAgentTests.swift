@@ -4,6 +4,7 @@ import PlantedFaults
 import Testing
 
 @testable import AgentRuntime
+@testable import AnalysisKit
 @testable import SecurityAgents
 
 @Suite("Security review")

@@ -185,7 +185,7 @@ struct ToolWorkersTests {
             #expect(throws: MalformedMessage.self) { try [ToolOutcome](unpacking: &half) }
         }
 
-        let arguments: JSONValue = ["a": [1, 1.5, "x", true, nil], "b": [:]]
+        let arguments: JSONValue = ["a": [1, 1.5, "x", true, .null], "b": [:]]
         var packed: [UInt8] = []
         arguments.pack(into: &packed)
         var reader = PackedReader(packed)

@@ -1,7 +1,8 @@
-import JSON
 import TestSupport
 import Testing
 import TextEncoding
+
+@testable import JSON
 
 @Suite("JSON")
 struct JSONTests {
@@ -177,4 +178,9 @@ extension JSONWriter {
             }
         }
     }
+}
+
+extension JSONNode {
+    fileprivate var integer: Int64? { if case .integer(let number) = value { number } else { nil } }
+    fileprivate var array: [JSONNode]? { if case .array(let elements) = value { elements } else { nil } }
 }

@@ -1,5 +1,6 @@
 import AgentRuntime
 import ClusterState
+import CodeAgents
 import Egress
 import Foundation
 import LoopbackServer
@@ -120,7 +121,7 @@ struct CancellationTests {
     @Test("the child process of a cancelled step is ended")
     func childProcess() async throws {
         var options = Nodes.Options()
-        options.agentLimits.gitTime = .seconds(600)
+        options.agentLimits.code.gitTime = .seconds(600)
         try await Nodes.run(1, options: options) { nodes in
             let folder = try nodes.makeEndlessHistory()
             let key = try await nodes.submit(.analysis(of: "endless"))

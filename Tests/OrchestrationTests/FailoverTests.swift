@@ -1,4 +1,5 @@
 import ClusterState
+import CodeAgents
 import Foundation
 import Raft
 import RaftServer
@@ -179,7 +180,7 @@ struct FailoverTests {
     @Test("a node that is cut off ends its child processes of its own accord")
     func fencedChild() async throws {
         var options = Nodes.Options()
-        options.agentLimits.gitTime = .seconds(600)
+        options.agentLimits.code.gitTime = .seconds(600)
         try await Nodes.run(3, options: options) { nodes in
             let folder = try nodes.makeEndlessHistory()
             let victim = try await nodes.follower()

@@ -1,4 +1,5 @@
 import AgentRuntime
+import AnalysisKit
 import ClusterState
 import Foundation
 import JSON

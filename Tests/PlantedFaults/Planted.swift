@@ -2,7 +2,7 @@
 //
 // The tests of `Agents` give them to the agents directly; those of the whole program by way of its API. For tests only.
 
-import AnalysisKit
+public import AnalysisKit
 
 /// A place and a rule: how planted faults are named.
 public struct Planted: Hashable, Sendable, CustomStringConvertible {

@@ -1,4 +1,5 @@
 import Foundation
+import JSON
 import LoopbackClient
 import Synchronization
 import Testing

@@ -1,4 +1,5 @@
 import Foundation
+import JSON
 import Testing
 
 /// Disks that have not kept what they were given.

@@ -1,5 +1,6 @@
 import ClusterState
 import Foundation
+import JSON
 import LoopbackClient
 import Testing
 

@@ -7,7 +7,7 @@ import Glibc
 /// The child gets exactly the given environment, no input, no descriptor but its output, and a process group of its
 /// own, which is killed whole when a bound is reached or the work is interrupted.
 public enum ChildProcess {
-    public struct Output {
+    public struct Output: Sendable {
         public var bytes: [UInt8]
         /// The exit status, or nil where the child was killed for having written enough.
         public var status: Int32?

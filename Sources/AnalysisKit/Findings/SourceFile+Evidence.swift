@@ -3,7 +3,7 @@ extension SourceFile {
     private static let maskingMargin = 4_096
 
     /// The line that holds a byte, without its indentation, secrets masked, cut to `limit` bytes around that byte.
-    func evidence(at offset: Int, limit: Int) -> String {
+    public func evidence(at offset: Int, limit: Int) -> String {
         guard !bytes.isEmpty else { return "" }
         let line = lineBytes(line(at: offset))
         var shown = line.drop { Ascii.isSpace($0) }

@@ -94,7 +94,7 @@ struct ClientOptions: ParsableArguments {
 }
 
 extension ClientOptions {
-    init(url: String?, tokenFile: String? = nil, timeout: Int = 30) {
+    init(cluster url: String?, tokenFile: String? = nil, timeout: Int = 30) {
         self.init()
         (self.url, self.tokenFile, self.timeout, output) = (url, tokenFile, timeout, .table)
     }

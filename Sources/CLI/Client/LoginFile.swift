@@ -14,6 +14,8 @@ struct SavedLogin: Codable, Equatable, Sendable {
     var refreshToken: String
     /// Seconds since 1970, by this machine's clock.
     var expiresAt: Int
+    /// True for a login to `amas dev`, which applies only while that runs at the same URL.
+    var isForDevNode: Bool?
 
     /// - Parameter answer: of a login or a refresh.
     /// - Throws: exit code 1 for an answer that is none.
@@ -26,7 +28,10 @@ struct SavedLogin: Codable, Equatable, Sendable {
         accessToken = access
         refreshToken = refresh
         expiresAt = time(nil) + Int(seconds)
+        if namesRunningDevNode { isForDevNode = true }
     }
+
+    var namesRunningDevNode: Bool { urls == [DevNodeFile.current?.runningNode()?.url] }
 
     /// Not when the token is about to end while it is on its way.
     var isFresh: Bool { time(nil) + 30 < expiresAt }
@@ -52,8 +57,9 @@ struct LoginFile: Sendable {
 
     /// Nil if nobody has logged in.
     func read() -> SavedLogin? {
-        guard let bytes = try? DurableFile.read(path) else { return nil }
-        return try? AgentJSON.decode(SavedLogin.self, from: bytes)
+        guard let bytes = try? DurableFile.read(path), let login = try? AgentJSON.decode(SavedLogin.self, from: bytes)
+        else { return nil }
+        return login.isForDevNode != true || login.namesRunningDevNode ? login : nil
     }
 
     func write(_ login: SavedLogin) throws(CommandFailure) {

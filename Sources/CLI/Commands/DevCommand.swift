@@ -50,7 +50,7 @@ struct DevCommand: AsyncParsableCommand {
         try await node.run(signals: signals) { (url, configuration) throws(CommandFailure) in
             let dev = DevNode(url: url, keyFile: node.keyFile, workspace: workspace)
             // Before publishing: opening the file again would release this process's lock on it.
-            let hasOtherCluster = ClientOptions(url: nil).namesCluster(otherThan: dev)
+            let hasOtherCluster = ClientOptions(cluster: nil).namesCluster(otherThan: dev)
             published = DevNodeFile.current?.publish(dev)
             let banner = DevBanner(
                 node: node, url: url, providers: configuration.providers.map(\.id.text),

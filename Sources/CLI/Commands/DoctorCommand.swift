@@ -21,7 +21,7 @@ struct DoctorCommand: AsyncParsableCommand {
         if node.config != nil {
             findings += NodeCheckup(configuration: try node.load(), file: node.config, now: time(nil)).findings
         }
-        let urls = options.allURLs.isEmpty ? LoginFile.standard?.read()?.urls ?? [] : options.allURLs
+        let urls = options.allURLs.isEmpty ? options.urlsOrLogin : options.allURLs
         guard node.config != nil || !urls.isEmpty else {
             throw CommandFailure(
                 code: .usage, message: "specify a configuration file with --config, or a cluster with --url")

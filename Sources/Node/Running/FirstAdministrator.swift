@@ -11,6 +11,7 @@ import TextEncoding
 /// Sees to it that somebody can log in to a new cluster: whoever leads it makes the user `admin`.
 public final class FirstAdministrator: Sendable {
     private static let pause = Duration.milliseconds(500)
+    private static let pollInterval = Duration.milliseconds(50)
     public static let fileName = "admin-password"
 
     private let cluster: Cluster
@@ -43,8 +44,11 @@ public final class FirstAdministrator: Sendable {
             let state = cluster.state
             guard cluster.hasRecovered, state.machineVersion >= ClusterState.accessSince else { continue }
             if state.hasUsers { return }
-            if cluster.status?.standing.role == .leader { await make() }
-        } while (try? await Task.sleep(for: Self.pause)) != nil
+            if cluster.status?.standing.role == .leader {
+                await make()
+                try? await Task.sleep(for: Self.pause)
+            }
+        } while (try? await Task.sleep(for: Self.pollInterval)) != nil
     }
 
     private func make() async {

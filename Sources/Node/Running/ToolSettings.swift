@@ -14,7 +14,7 @@ extension NodeConfiguration {
     }
 
     /// What no agent reads: the node's secrets, and the folders where they lie, since others lie beside them.
-    var closedPaths: [String] {
+    public var closedPaths: [String] {
         let folders = secretFiles.compactMap { file in file.lastIndex(of: "/").map { String(file[..<$0]) } }
         return secretFiles + folders.filter { !$0.isEmpty } + [dataFolder, file].compactMap(\.self)
     }

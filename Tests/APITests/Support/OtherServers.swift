@@ -1,6 +1,7 @@
 import Access
 import Egress
 import Foundation
+import JSON
 import Logging
 import LoopbackServer
 import Telemetry

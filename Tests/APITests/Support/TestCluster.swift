@@ -24,6 +24,7 @@ final class TestCluster: ClusterService {
         /// Of these only this node is heard.
         var voters: [NodeID] = [NodeID(1)]
         var hasRecovered = true
+        var proposals: [Command.OneOf_Body] = []
         /// What this node has, while it is behind the log; a strong read ends that.
         var seen: ClusterState?
     }
@@ -107,12 +108,15 @@ final class TestCluster: ClusterService {
             unreadyReason: behaviour.withLock { $0.unreadyReason })
     }
 
+    var proposals: [Command.OneOf_Body] { behaviour.withLock { $0.proposals } }
+
     func name(of node: NodeID) -> String { "n\(node)" }
 
     func propose(
         _ body: Command.OneOf_Body, tenant: String, act: Act?
     ) async throws(RequestError) -> Outcome {
         if let error = behaviour.withLock({ $0.proposeError }) { throw error }
+        behaviour.withLock { $0.proposals.append(body) }
         let outcome = apply(body, inSession: true, tenant: tenant, act: act)
         let isLost = behaviour.withLock { behaviour in
             guard behaviour.lostAnswers > 0 else { return false }

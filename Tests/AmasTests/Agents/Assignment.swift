@@ -18,9 +18,9 @@ struct Assignment: Sendable {
         var members: [String: JSONValue] = [
             "title": .string("\(agent): \(target ?? "no target")"), "agents": [.string(agent.rawValue)],
             "task_type": .string(AgentCatalog.builtIn().agent(agent)?.taskTypes.first?.rawValue ?? ""),
-            "parameters": .object(parameters),
+            "parameters": JSONValue(members: parameters),
         ]
         if let target { members["target"] = .string(target) }
-        return .object(members)
+        return JSONValue(members: members)
     }
 }

@@ -1,4 +1,5 @@
 import AgentRuntime
+import AnalysisKit
 import Foundation
 import JSON
 import LoopbackServer

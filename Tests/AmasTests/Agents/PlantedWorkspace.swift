@@ -1,5 +1,6 @@
 import AgentRuntime
 import Foundation
+import JSON
 import PlantedFaults
 
 /// The folder that a node's agents may read, with a project for each of them that has faults, and one that has none.

@@ -1,5 +1,7 @@
 import AgentRuntime
+import AnalysisKit
 import BuiltinAgents
+import JSON
 import PlantedFaults
 import Testing
 

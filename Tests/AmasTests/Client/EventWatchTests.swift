@@ -21,7 +21,7 @@ struct EventWatchTests {
     private func subscription(since offset: String? = nil) -> EventWatch.Output {
         var fields: [String: JSONValue] = ["type": .string("subscribe"), "channel": .string("task:t")]
         if let offset { fields["since"] = .object(["epoch": .string("e"), "offset": .string(offset)]) }
-        return .send(.object(fields))
+        return .send(JSONValue(members: fields))
     }
 
     @Test("the next connection resumes behind the last event")
@@ -79,7 +79,7 @@ struct EventWatchTests {
         _ = watch.step(.connected)
         var answer = try #require(subscribed("5.0", recovered: false).objectValue)
         answer["snapshot"] = task("completed")
-        #expect(watch.step(.message(.object(answer))) == [.ended])
+        #expect(watch.step(.message(JSONValue(members: answer))) == [.ended])
     }
 
     @Test("a hole in the events is said")

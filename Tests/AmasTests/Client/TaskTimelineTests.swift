@@ -23,7 +23,7 @@ struct TaskTimelineTests {
             end("cancelled", ["reason": "cancelled", "subject": "bob", "message": "the wrong folder"]).suffix(2)
                 == ["9  cancelled", "cancelled by bob: the wrong folder"])
         #expect(
-            end("failed", ["reason": "dependency_failed", "subject": "task_7", "message": nil]).suffix(2)
+            end("failed", ["reason": "dependency_failed", "subject": "task_7", "message": .null]).suffix(2)
                 == ["9  failed", "dependency_failed (task_7)"])
     }
 

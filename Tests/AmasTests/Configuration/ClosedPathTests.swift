@@ -3,6 +3,7 @@ import Foundation
 import Testing
 
 @testable import CLI
+@testable import Node
 
 @Suite("What agents may not read")
 struct ClosedPathTests {

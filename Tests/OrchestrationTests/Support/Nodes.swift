@@ -1,5 +1,7 @@
 import AgentRuntime
+import AnalysisKit
 import ClusterState
+import CodeAgents
 import DiskFaults
 import Egress
 import Foundation

@@ -1,4 +1,5 @@
 import AgentRuntime
+import JSON
 import LoopbackClient
 import Synchronization
 

@@ -10,7 +10,7 @@ enum Transcript {
     static func lines(_ request: EgressRequest) throws -> [String] {
         let body = try JSONDecoder().decode([String: JSONValue].self, from: Data(request.body))
         let fields = body.sorted { $0.key < $1.key }.map { name, value in
-            guard let elements = value.elements, case .object? = elements.first else {
+            guard let elements = value.arrayValue, case .object? = elements.first else {
                 return "  \(name): \(text(value))"
             }
             return "  \(name):\n" + elements.map { "    \(text($0))" }.joined(separator: "\n")

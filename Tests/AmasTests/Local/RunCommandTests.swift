@@ -1,0 +1,67 @@
+import Foundation
+import JSON
+import Testing
+
+@Suite("amas run")
+struct RunCommandTests {
+    @Test("without a cluster it prints the report and leaves nothing behind")
+    func embedded() async throws {
+        let user = try LocalUser()
+        // Settings meant for another node must not reach the embedded one.
+        let other = ["AMAS_POSTGRES_URL": "not a URL", "AMAS_CLUSTER_NODE": "7"]
+        let outcome = try await user.amas("run", "security_scan", ".", with: other)
+        #expect(outcome.code == 0 && outcome.error.isEmpty, "\(outcome.error)")
+        #expect(outcome.output.contains("app.py:2"), "\(outcome.output)")
+        for directory in [user.temporary, user.home] {
+            #expect(try FileManager.default.contentsOfDirectory(atPath: directory).isEmpty)
+        }
+        #expect(try FileManager.default.contentsOfDirectory(atPath: user.project).sorted() == ["app.py", "clean.py"])
+    }
+
+    @Test("--fail-on sets the exit code and still prints the result")
+    func failOn() async throws {
+        let user = try LocalUser()
+        let failed = try await user.amas("run", "security_scan", ".", "--fail-on", "high", "-o", "json")
+        #expect(failed.code == 1 && failed.error.contains("1 finding of severity high or higher"), "\(failed.error)")
+        #expect(failed.json?["status"] == "completed")
+        #expect(try await user.amas("run", "security_scan", ".", "--fail-on", "critical").code == 0)
+        #expect(try await user.amas("run", "security_scan", "clean.py", "--fail-on", "low").code == 0)
+    }
+
+    @Test("the target may be outside the current directory")
+    func elsewhere() async throws {
+        let user = try LocalUser()
+        for target in ["../project", user.project + "/app.py"] {
+            let outcome = try await user.amas("run", "security_scan", target, in: user.home)
+            #expect(outcome.code == 0 && outcome.output.contains("app.py:2"), "\(outcome.error)")
+        }
+    }
+
+    @Test("usage errors name the value at fault")
+    func mistakes() async throws {
+        let user = try LocalUser()
+        let outcomes = [
+            "no-such-file": try await user.amas("run", "code_analysis", "no-such-file"),
+            "code_analysis": try await user.amas("run", "code_analysys", "."),
+            "critical": try await user.amas("run", "code_analysis", ".", "--fail-on", "severe"),
+            "OPENAI_API_KEY": try await user.amas("run", "code_analysis", ".", "--providers-from-env"),
+            "http.listen": try await user.amas("run", "code_analysis", ".", "--set", "http.listen=127.0.0.1:1"),
+        ]
+        for (fragment, outcome) in outcomes {
+            #expect(outcome.code == 2 && outcome.error.contains(fragment), "\(outcome.error)")
+        }
+        #expect(try FileManager.default.contentsOfDirectory(atPath: user.temporary).isEmpty)
+    }
+
+    @Test("a configured cluster runs the task, unless --local is given")
+    func cluster() async throws {
+        let (user, nodes) = (try LocalUser(), try await TestNodes(1))
+        let process = try nodes.serve(1)
+        try await nodes.waitUntilReady([1: process])
+        let remote = try await user.amas("run", "code_analysis", ".", with: nodes.environment())
+        #expect(remote.code == 0 && remote.output.contains("Swift") && remote.error.contains("--local"))
+        let local = try await user.amas("run", "code_analysis", ".", "--local", with: nodes.environment())
+        #expect(local.code == 0 && local.output.contains("Python"), "\(local.error)")
+        #expect(try await nodes.client("task", "list", "-o", "json").json?["total"] == 1)
+    }
+}
