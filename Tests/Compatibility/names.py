@@ -1,0 +1,79 @@
+"""The public names of a binary, and their text format: one "group: name name ..." per line."""
+
+import json
+import re
+from collections.abc import Iterator
+from typing import Any
+
+from servers import Node, execute
+
+Name = tuple[str, str]  # group, name
+
+
+def collect(node: Node) -> set[Name]:
+    names = set(command_names(json.loads(execute(node.amas, "--experimental-dump-help"))["command"], "amas"))
+    names.update(api_names(json.loads(node.request("GET", "/openapi.json")[1])))
+    for row in execute(node.amas, "config", "settings").splitlines()[1:]:
+        key, variable = row.split()[:2]
+        names.add((f"setting {key}", variable))
+    for metric, kind in re.findall(r"^# TYPE (\S+) (\S+)", node.request("GET", "/metrics")[1], re.MULTILINE):
+        names.add((f"metric {metric}", kind))
+    for agent in node.api("GET", "/agents")["agents"]:
+        names.update((f"task types of {agent['agent_id']}", task_type) for task_type in agent["task_types"])
+    return names
+
+
+def command_names(command: Any, path: str) -> Iterator[Name]:
+    for argument in command.get("arguments", []):
+        for flag in argument.get("names", []):
+            yield f"flags of {path}", ("--" if flag["kind"] == "long" else "-") + flag["name"]
+    for subcommand in command.get("subcommands", []):
+        for name in subcommand["commandName"], *subcommand.get("aliases", []):
+            yield f"commands of {path}", name
+            yield from command_names(subcommand, f"{path} {name}")
+
+
+def api_names(document: Any) -> Iterator[Name]:
+    def resolve(item: Any) -> Any:
+        if "$ref" not in item:
+            return item
+        _, _, section, name = item["$ref"].split("/")
+        return document["components"][section][name]
+
+    def fields(schema: Any, parents: tuple[Any, ...] = ()) -> Iterator[str]:
+        """Paths, not schema names, so that a schema may be renamed or inlined."""
+        if not isinstance(schema, dict) or (schema := resolve(schema)) in parents:
+            return
+        parents = (*parents, schema)
+        for name, child in schema.get("properties", {}).items():
+            yield name
+            yield from (f"{name}.{field}" for field in fields(child, parents))
+        children = [child for keyword in ("allOf", "anyOf", "oneOf") for child in schema.get(keyword, [])]
+        for child in schema.get("items"), schema.get("additionalProperties"), *children:
+            yield from fields(child, parents)
+
+    def body_fields(message: Any) -> Iterator[str]:
+        for content in resolve(message).get("content", {}).values():
+            yield from fields(content.get("schema"))
+
+    for path, operations in document["paths"].items():
+        for method, operation in operations.items():
+            route = f"{method.upper()} {path}"
+            yield f"route {route}", operation["operationId"]
+            yield from ((f"parameters of {route}", resolve(item)["name"]) for item in operation.get("parameters", []))
+            yield from ((f"request of {route}", field) for field in body_fields(operation.get("requestBody", {})))
+            for status, response in operation["responses"].items():
+                group = f"response {status} of {route}" if status.startswith("2") else "error responses"
+                yield from ((group, field) for field in body_fields(response))
+
+
+def to_text(names: set[Name]) -> str:
+    groups: dict[str, list[str]] = {}
+    for group, name in sorted(names):
+        groups.setdefault(group, []).append(name)
+    return "".join(f"{group}: {' '.join(members)}\n" for group, members in groups.items())
+
+
+def from_text(text: str) -> set[Name]:
+    lines = (line.split(": ", 1) for line in text.splitlines())
+    return {(group, name) for group, members in lines for name in members.split()}
