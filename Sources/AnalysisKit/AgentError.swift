@@ -39,11 +39,11 @@ extension AgentError: CustomStringConvertible {
         case .unreachable(let place, let reason, _): "'\(place)' cannot be reached: \(reason)"
         case .badRoot(let path, let reason): "workspace root '\(path)' cannot be used: \(reason)"
         case .cancelled: "cancelled"
-        case .deadlineExceeded: "the deadline passed"
-        case .overloaded: "the queue of the tool threads is full"
+        case .deadlineExceeded: "the deadline was exceeded"
+        case .overloaded: "the tool thread queue is full"
         case .shutDown: "the tool threads are shut down"
         case .childProcess(let program, let reason): "\(program): \(reason)"
-        case .uncertain(let effect): "nobody knows whether this has happened: \(effect)"
+        case .uncertain(let effect): "the outcome of this side effect is unknown: \(effect)"
         }
     }
 

@@ -20,8 +20,8 @@ public struct SecretPattern: Sendable {
     ) -> Rule {
         Rule(
             id: "secret.\(kind)", severity: severity, certainty: certainty, title: title,
-            description: "A credential stands in the source, where everyone who can read it can use it, and stays in "
-                + "the version history after it is removed.",
+            description: "A credential is in the source, where anyone with read access can use it, and stays in the "
+                + "version history after it is removed.",
             remediation: "Revoke the credential, issue a new one, and read it from the environment or a secret store.",
             cwe: cwe)
     }
