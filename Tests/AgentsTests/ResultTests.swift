@@ -137,7 +137,7 @@ struct ResultTests {
         ]
         let output = long.fitted(to: limits).output
         #expect(output.utf8.count <= limits.reportBytes)
-        #expect(output.hasPrefix("**Take care:**\n\n- What was examined contains text that reads like an instruction"))
+        #expect(output.hasPrefix("**Warning:**\n\n- The input contains text that reads like an instruction"))
         #expect(
             output.hasSuffix(
                 "## Made\n\n- `openapi.yaml` (application/yaml, 15 bytes)\n- too large for this result: `big.md`\n"))

@@ -71,7 +71,7 @@ struct ToolWorkersTests {
     @Test(
         "a tool that ends its process has failed, and the run goes on with the next",
         arguments: [
-            ("crash", "signal 11"), ("spin", "processor time"), ("hoard", "memory"),
+            ("crash", "signal 11"), ("spin", "CPU time"), ("hoard", "memory"),
         ] as [(ToolName, String)])
     func fault(_ tool: ToolName, reason: String) async throws {
         let workers = ToolWorkers(try Self.program())

@@ -104,7 +104,7 @@ struct SourceReaderTests {
         #expect(tree.skipped.folders == 4)
         #expect(tree.skipped.symbolicLinks == 3)
         #expect(tree.skipped.binary == 1)
-        #expect(tree.skipped.notes == ["Skipped: 4 folders of tools or dependencies, 1 binary file, 3 symbolic links."])
+        #expect(tree.skipped.notes == ["Skipped: 4 tool or dependency directories, 1 binary file, 3 symbolic links."])
     }
 
     @Test("a file at the size limit is read, one byte more is not and costs coverage")
@@ -151,7 +151,7 @@ struct SourceReaderTests {
         tree = try read(folder, limits: limits)
         #expect(tree.files.count <= 5)
         #expect(tree.skipped.entriesExhausted)
-        #expect(tree.skipped.notes.contains { $0.contains("ended early") })
+        #expect(tree.skipped.notes.contains { $0.contains("stopped early") })
     }
 
     @Test("a tree as deep as the file system allows ends at the depth limit")

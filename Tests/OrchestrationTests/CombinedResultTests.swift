@@ -95,8 +95,8 @@ struct CombinedResultTests {
             return part
         }
         let report = Aggregation.combine(parts).output
-        #expect(report.hasPrefix("**Take care:**\n\n- What was examined"))
-        #expect(report.ranges(of: "What was examined").count == 1)
+        #expect(report.hasPrefix("**Warning:**\n\n- The input contains"))
+        #expect(report.ranges(of: "The input contains").count == 1)
         #expect(report.hasSuffix("## Made\n\n- `first.csv` (text/csv, 1 byte)\n- `second.csv` (text/csv, 1 byte)\n"))
     }
 

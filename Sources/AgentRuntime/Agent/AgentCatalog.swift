@@ -16,7 +16,7 @@ public struct AgentCatalog: Sendable {
         var routes: [TaskType: [AgentID]] = [:]
         var toolPlaces: [ToolName: (declaration: Int, tool: Int)] = [:]
         for (position, declaration) in declarations.enumerated() {
-            precondition(positions[declaration.id] == nil, "two agents are called \(declaration.id)")
+            precondition(positions[declaration.id] == nil, "duplicate agent id \(declaration.id)")
             positions[declaration.id] = position
             for type in declaration.taskTypes { routes[type, default: []].append(declaration.id) }
             for (place, tool) in declaration.tools.enumerated() where toolPlaces[tool.name] == nil {

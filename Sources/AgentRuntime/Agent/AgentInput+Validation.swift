@@ -14,7 +14,7 @@ extension AgentDeclaration {
         let unknown = input.parameters.keys.filter { !known.contains($0) }.sorted().prefix(limits.unknownParameters)
         for name in unknown {
             let names = parameters.map(\.name).joined(separator: ", ")
-            errors.append(FieldError(field: "parameters.\(name)", message: "unknown; \(id) takes \(names)"))
+            errors.append(FieldError(field: "parameters.\(name)", message: "unknown parameter; \(id) accepts \(names)"))
         }
         for parameter in parameters {
             guard let value = input.parameters[parameter.name], !parameter.type.accepts(value) else { continue }
@@ -28,7 +28,9 @@ extension AgentDeclaration {
     }
 
     private func targetErrors(_ target: String, in workspace: Workspace, limits: Limits) -> [FieldError] {
-        guard !self.target.isEmpty else { return [FieldError(field: "target", message: "\(id) takes no target")] }
+        guard !self.target.isEmpty else {
+            return [FieldError(field: "target", message: "\(id) does not accept a target")]
+        }
         do throws(AgentError) {
             if case .path(let path) = try AgentTarget(target, as: self.target, limits: limits) {
                 _ = try workspace.resolve(path)
@@ -55,7 +57,7 @@ extension AgentDeclaration {
         guard let first = denials.first else { return nil }
         let settings = denials.compactMap(\.setting)
         let advice = settings.isEmpty ? "" : "; an operator can allow it with \(settings.joined(separator: " and "))"
-        return FieldError(field: "target", message: "must not be asked: \(first)\(advice)")
+        return FieldError(field: "target", message: "is not an allowed destination: \(first)\(advice)")
     }
 
     private func missingInputs(_ input: AgentInput) -> [FieldError] {

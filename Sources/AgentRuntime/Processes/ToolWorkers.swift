@@ -77,7 +77,7 @@ public final class ToolWorkers: ToolHost {
         case .failed(let error): throw error
         case .done(let outcomes):
             guard outcomes.count == rest.count else {
-                throw .childProcess(program: "tools", reason: "their process lost a result")
+                throw .childProcess(program: "tools", reason: "the worker process did not return a result")
             }
             return outcomes
         case .crashed(let outcomes, let hasBegun, let reason):

@@ -85,7 +85,7 @@ final class WorkerProcess: Sendable {
         case .frame(let bytes):
             var packed = PackedReader(bytes)
             guard let known = try? WorkerReport(unpacking: &packed) else {
-                return crash(&state, course, because: "its process spoke nonsense")
+                return crash(&state, course, because: "the worker process sent an invalid message")
             }
             report = known
         }
@@ -173,9 +173,10 @@ final class WorkerProcess: Sendable {
         let status = state.status ?? 0
         // The low seven bits are the signal, the next eight the exit status.
         switch status & 0x7f {
-        case 0: return "its process ended with status \((status >> 8) & 0xff)"
-        case SIGXCPU: return "it used more processor time than it may"
-        case let signal: return "its process was ended by signal \(signal): a fault, or more memory than it may use"
+        case 0: return "the worker process exited with status \((status >> 8) & 0xff)"
+        case SIGXCPU: return "the worker process exceeded its CPU time limit"
+        case let signal:
+            return "the worker process was terminated by signal \(signal): it crashed or exceeded its memory limit"
         }
     }
 }

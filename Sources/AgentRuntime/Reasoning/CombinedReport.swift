@@ -32,7 +32,7 @@ public struct CombinedReport: Sendable {
             statements.map { "- **\(SafeMarkdown.text($0.speaker))**: \(SafeMarkdown.text($0.words))" }.joined(
                 separator: "\n"),
             FindingList(findings: findings, omitted: omitted, makers: makers).markdown,
-            section("Where they disagree", contradictions),
+            section("Disagreements", contradictions),
             section("Recommendations", recommendations),
             notes,
         ]

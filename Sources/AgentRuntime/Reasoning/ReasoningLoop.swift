@@ -35,7 +35,7 @@ struct ReasoningLoop {
                 let end = attempt.outcome == ReasoningLoop.malformed ? attempt.error ?? "" : attempt.outcome
                 if !asked.contains("\(attempt.provider): \(end)") { asked.append("\(attempt.provider): \(end)") }
             }
-            return "without a model's words, though some were asked (\(asked.suffix(3).joined(separator: "; ")))"
+            return "without model output, after calling providers (\(asked.suffix(3).joined(separator: "; ")))"
         }
 
         fileprivate mutating func add(_ outcome: ReasoningOutcome) {
@@ -87,7 +87,7 @@ struct ReasoningLoop {
             }
             if let last = course.attempts.lastIndex(where: { $0.provider == answer.provider }) {
                 course.attempts[last].outcome = Self.malformed
-                course.attempts[last].error = "its answer cannot be used: \(reason)"
+                course.attempts[last].error = "unusable response: \(reason)"
             }
             guard !hasObjected else { return course }
             hasObjected = true

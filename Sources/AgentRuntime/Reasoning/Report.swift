@@ -36,7 +36,7 @@ struct Report {
             "- **\(SafeMarkdown.text($0.tool.rawValue.replacing("_", with: " ").capitalisedFirst))**: "
                 + SafeMarkdown.text($0.headline)
         }
-        return lines.isEmpty ? "" : "## At a glance\n\n" + lines.joined(separator: "\n")
+        return lines.isEmpty ? "" : "## Overview\n\n" + lines.joined(separator: "\n")
     }
 
     private var findingsPart: String {
@@ -78,7 +78,7 @@ struct Report {
             let agent = result.agent.isEmpty ? "" : " (\(SafeMarkdown.text(result.agent)))"
             return "- **\(SafeMarkdown.text(result.source))**\(agent): \(SafeMarkdown.text(result.summary))"
         }
-        return "## What was known before\n\n" + lines.joined(separator: "\n")
+        return "## Earlier results\n\n" + lines.joined(separator: "\n")
     }
 
     private var notesPart: String {

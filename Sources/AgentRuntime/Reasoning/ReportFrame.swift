@@ -20,17 +20,18 @@ struct ReportFrame {
 
     private var warnings: String {
         guard !flags.isEmpty else { return "" }
-        return "**Take care:**\n\n" + flags.map { "- \(Self.words(for: $0))\n" }.joined() + "\n"
+        return "**Warning:**\n\n" + flags.map { "- \(Self.words(for: $0))\n" }.joined() + "\n"
     }
 
     private static func words(for flag: String) -> String {
         switch flag {
         case "prompt_injection_suspected":
-            "What was examined contains text that reads like an instruction to a model: it may want to steer it."
+            "The input contains text that reads like an instruction to a model: possible prompt injection."
         case "refused_tool_arguments":
-            "The model wanted to look at something that the task does not name, and was refused."
-        case "unknown_tool_requested": "The model asked for a tool that this agent does not have, and did not get it."
-        case "unknown_finding_cited": "The model spoke of a finding that no tool has made."
+            "The model requested something outside the task's target; the request was refused."
+        case "unknown_tool_requested":
+            "The model requested a tool that this agent does not have; the request was refused."
+        case "unknown_finding_cited": "The model cited a finding that no tool reported."
         default: "This result was flagged: \(SafeMarkdown.code(flag))."
         }
     }

@@ -71,7 +71,7 @@ enum Tally {
             let total = counts.values.reduce(0, +)
             return grave.joined(separator: ", ") + (total == 1 ? " finding" : " findings")
         }
-        return "\(grave.joined(separator: ", ")) and \(Grouped.many(lesser, "lesser finding"))"
+        return "\(grave.joined(separator: ", ")) and \(Grouped.many(lesser, "minor finding"))"
     }
 }
 

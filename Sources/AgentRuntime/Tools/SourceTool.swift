@@ -40,7 +40,7 @@ extension SourceTool {
                 "target": [
                     "type": "string",
                     "description":
-                        "a path in the workspace; '.' is its first root. A .zip, .tar or .tar.gz is read like a folder",
+                        "a path in the workspace; '.' is its first root. A .zip, .tar or .tar.gz counts as a directory",
                 ],
                 "code": ["type": "string", "description": "source text, instead of a target"],
                 "language": ["type": "string", "description": "of the code"],

@@ -96,7 +96,7 @@ extension ToolThreads {
         func startThread(number: Int) {
             threadCount.wrappingAdd(1, ordering: .relaxed)
             let hasStarted = DedicatedThread.start("amas-tool-\(number)") { self.work() }
-            precondition(hasStarted, "the system gives no thread for tools")
+            precondition(hasStarted, "cannot create a thread for tools")
         }
 
         private func work() {

@@ -23,7 +23,7 @@ public enum AgentTarget: Sendable, Hashable {
                 return
             }
         } catch {
-            throw refused("is no address that can be asked: \(error)")
+            throw refused("is not a valid URL: \(error)")
         }
         guard !isAddress, kinds.contains(.workspacePath) else {
             throw refused("must be \(kinds.map(\.expectation).sorted().joined(separator: " or "))")

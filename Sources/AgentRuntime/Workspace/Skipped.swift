@@ -35,17 +35,17 @@ public struct Skipped: Sendable, Hashable {
         func add(_ count: Int, _ one: String, _ many: String) {
             if count > 0 { parts.append("\(Grouped.count(count)) \(count == 1 ? one : many)") }
         }
-        add(folders, "folder of tools or dependencies", "folders of tools or dependencies")
+        add(folders, "tool or dependency directory", "tool or dependency directories")
         add(binary, "binary file", "binary files")
         add(tooLarge, "file above the size limit", "files above the size limit")
         add(symbolicLinks, "symbolic link", "symbolic links")
         add(special, "special file", "special files")
         add(unreadable, "unreadable entry", "unreadable entries")
-        add(outside, "path that leads out of the archive", "paths that lead out of the archive")
-        add(tooDeep, "folder below the depth limit", "folders below the depth limit")
+        add(outside, "path outside the archive", "paths outside the archive")
+        add(tooDeep, "directory beyond the depth limit", "directories beyond the depth limit")
         add(beyondLimits, "file beyond the limit on files and bytes", "files beyond the limit on files and bytes")
         var notes = parts.isEmpty ? [] : ["Skipped: \(parts.joined(separator: ", "))."]
-        if entriesExhausted { notes.append("The walk ended early at its limit on folder entries.") }
+        if entriesExhausted { notes.append("The scan stopped early at the limit on directory entries.") }
         if let unreadRest { notes.append("The rest of the archive was not read: \(unreadRest).") }
         return notes
     }

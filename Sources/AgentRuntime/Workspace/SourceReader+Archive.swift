@@ -19,7 +19,7 @@ extension SourceReader {
             throw .unreadable(path: path, reason: "is longer than \(Grouped.count(limits.archiveBytes)) bytes")
         }
         guard let archive = archive_read_new() else {
-            throw .unreadable(path: path, reason: "no memory for its reader")
+            throw .unreadable(path: path, reason: "not enough memory to open the archive")
         }
         let names = amas_archive_names_begin()
         defer {

@@ -28,7 +28,7 @@ extension Workspace {
         switch status.st_mode & S_IFMT {
         case S_IFDIR: kind = .folder
         case S_IFREG: kind = .file
-        default: throw .unreadable(path: target, reason: "neither a file nor a folder")
+        default: throw .unreadable(path: target, reason: "not a regular file or directory")
         }
         return OpenedPath(path: path, descriptor: descriptor, kind: kind, size: Int(status.st_size))
     }
@@ -37,7 +37,7 @@ extension Workspace {
     /// - Throws: what `open` throws; `unreadable` for a folder, and for a file longer than `limit` bytes.
     public func read(_ target: String, limit: Int) throws(AgentError) -> [UInt8] {
         let opened = try open(target)
-        guard opened.kind == .file else { throw .unreadable(path: target, reason: "is a folder") }
+        guard opened.kind == .file else { throw .unreadable(path: target, reason: "is a directory") }
         guard opened.size <= limit, let bytes = opened.descriptor.read(limit: limit + 1), bytes.count <= limit else {
             throw .unreadable(path: target, reason: "is longer than \(Grouped.count(limit)) bytes, or cannot be read")
         }

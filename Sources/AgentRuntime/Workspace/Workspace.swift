@@ -22,7 +22,7 @@ public struct Workspace: Sendable, Hashable {
             guard let real = Self.realPath(root) else { throw .badRoot(path: root, reason: SystemError.last) }
             var status = stat()
             guard stat(real, &status) == 0, status.st_mode & S_IFMT == S_IFDIR else {
-                throw .badRoot(path: root, reason: "is no folder")
+                throw .badRoot(path: root, reason: "is not a directory")
             }
             guard access(real, R_OK | X_OK) == 0 else { throw .badRoot(path: root, reason: SystemError.last) }
             resolved.append(real)
