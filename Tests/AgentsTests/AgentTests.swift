@@ -42,11 +42,11 @@ struct AgentTests {
         #expect(result.success && result.provider == "builtin" && result.attempts.isEmpty)
         #expect(result.tools.map(\.name.rawValue).count == 8 && result.tools.allSatisfy(\.ok))
         #expect(result.findingCounts == [.critical: 1, .high: 1, .medium: 1, .low: 2, .info: 0])
-        #expect(result.summary.contains("1 critical, 1 high, 1 medium and 2 lesser findings"))
+        #expect(result.summary.contains("1 critical, 1 high, 1 medium and 2 minor findings"))
         #expect(result.summary.contains("app/config.py:1"))
         #expect(result.recommendations.first?.hasPrefix("Revoke the credential") == true)
         for text in [
-            "# Code analysis", "## At a glance", "app/main.py:26", "CWE-78", "| Python |", "## Recommendations",
+            "# Code analysis", "## Overview", "app/main.py:26", "CWE-78", "| Python |", "## Recommendations",
         ] {
             #expect(result.output.contains(text), "\(text)")
         }
@@ -77,7 +77,7 @@ struct AgentTests {
         let result = try await agent.run(AgentInput(target: "."), in: context(folder))
         #expect(result.output.split(separator: "**high**").count - 1 == 5)
         #expect(result.output.contains("hashlib.md5(x)") && result.output.contains("and 35 more."))
-        #expect(result.output.split(separator: "Whoever has a part in the text can run code.").count == 2)
+        #expect(result.output.split(separator: "An attacker who controls part of the string can run code.").count == 2)
     }
 
     @Test("the report lists as many findings as it counts, or says how many more there are")

@@ -209,12 +209,13 @@ struct ChangelogTests {
                     a1 --> a2
 
                 """)
-        #expect(swift.headline == "3 modules with 3 imports between them, none in a circle")
+        #expect(swift.headline == "3 modules with 3 imports between them, no import cycles")
         let web = try TemporaryFolder()
         try web.write("src/a.ts", "import { b } from './b';\n")
         try web.write("src/b/index.ts", "export * from '../a'; const c = require('left-pad');\n")
         #expect(
-            try await run(ModulesTool(), in: web).headline == "2 modules with 2 imports between them; in a circle: a, b"
+            try await run(ModulesTool(), in: web).headline
+                == "2 modules with 2 imports between them; in an import cycle: a, b"
         )
     }
 

@@ -41,7 +41,7 @@ struct DuplicationTests {
         try folder.write("c.py", "x = 1\n")
         let evidence = try await run(DuplicationTool(), in: folder)
         #expect(evidence.planted == [Planted("duplicate", "b.swift", 4)])
-        #expect(evidence.findings.first?.title == "13 lines repeated from a.swift:3")
+        #expect(evidence.findings.first?.title == "13 lines duplicated from a.swift:3")
     }
 
     @Test("passages below the minimum, tables of literals and imports are no duplicates")
@@ -110,7 +110,7 @@ struct MarkersTests {
                 Planted("marker.todo", "a.swift", 1), Planted("marker.fixme", "a.swift", 4),
                 Planted("marker.hack", "a.swift", 5),
             ])
-        #expect(evidence.headline == "notes left for later: 1 TODO, 1 FIXME, 1 HACK")
+        #expect(evidence.headline == "TODO markers: 1 TODO, 1 FIXME, 1 HACK")
     }
 }
 

@@ -123,7 +123,7 @@ struct TestDraftTests {
         #expect(drafts["CartTests.swift"]?.contains("let cases: [(Int)] = []\n") == true)
         #expect(
             evidence.notes.last
-                == "No tests were drafted for 1 file whose module cannot be told, such as misc/Loose.swift.")
+                == "No tests were drafted for 1 file whose module cannot be determined, such as misc/Loose.swift.")
     }
 
     @Test("drafts keep to their limits")

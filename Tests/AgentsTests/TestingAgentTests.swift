@@ -109,7 +109,7 @@ struct TestingAgentTests {
         try folder.write("app/Cart.swift", "public func total() -> Int { 1 }\n")
         let result = try await review(folder)
         #expect(result.findings.map(Planted.init) == [Planted("test.none", "app/Cart.swift", 1)])
-        #expect(result.output.contains("No tests were drafted for 1 file whose module cannot be told"))
+        #expect(result.output.contains("No tests were drafted for 1 file whose module cannot be determined"))
     }
 }
 

@@ -4,43 +4,47 @@ extension CallRule {
     static let swift: [CallRule] = [
         CallRule(
             "swift.force-try", [.swift], "try !", .medium, cwe: 248, "Forced try",
-            "An error here ends the process.", fix: "Handle the error or let the caller do it.", inTests: false),
+            "An error here crashes the process.", fix: "Handle the error or propagate it to the caller.", inTests: false
+        ),
         CallRule(
             "swift.force-cast", [.swift], "as !", .medium, cwe: 704, "Forced cast",
-            "A value of another type here ends the process.", fix: "Use a conditional cast and say what happens else.",
+            "A value of another type here crashes the process.", fix: "Use a conditional cast and handle the failure.",
             inTests: false),
         CallRule(
             "swift.unsafe-bit-cast", [.swift], "unsafeBitCast (", .high, cwe: 843, "Reinterpreted bits",
             "The compiler no longer checks that the value is one of that type.",
             fix: "Convert by initialisers, or bind memory to its type."),
         CallRule(
-            "swift.unowned-unsafe", [.swift], "unowned ( unsafe )", .high, cwe: 416, "Unowned reference without check",
-            "Access after the object's end is undefined.", fix: "Use weak, or unowned without (unsafe)."),
+            "swift.unowned-unsafe", [.swift], "unowned ( unsafe )", .high, cwe: 416, "Unchecked unowned reference",
+            "Access after the object is deallocated is undefined behaviour.",
+            fix: "Use weak, or unowned without (unsafe)."),
         CallRule(
             "swift.weak-hash", [.swift], "Insecure . *", .medium, cwe: 327, "Broken hash function",
-            "Collisions of MD5 and SHA-1 can be made.", fix: "Use SHA-256 or better."),
+            "MD5 and SHA-1 are vulnerable to collision attacks.", fix: "Use SHA-256 or better."),
         CallRule(
             "swift.shell", [.swift], "system (", .high, cwe: 78, "Shell command",
-            "Whoever has a part in the text can run commands.", fix: "Start the program itself with an argument list.",
+            "An attacker who controls part of the string can run commands.",
+            fix: "Run the program directly with an argument list.",
             when: .notLiteral(argument: 0)),
     ]
 
     static let python: [CallRule] = [
         CallRule(
-            "python.eval", [.python], "eval (", .high, cwe: 95, "Evaluated text",
-            "Whoever has a part in the text can run code.", fix: "Parse the value, for example with ast.literal_eval.",
+            "python.eval", [.python], "eval (", .high, cwe: 95, "Dynamic code evaluation",
+            "An attacker who controls part of the string can run code.",
+            fix: "Parse the value, for example with ast.literal_eval.",
             when: .notLiteral(argument: 0)),
         CallRule(
-            "python.exec", [.python], "exec (", .high, cwe: 95, "Executed text",
-            "Whoever has a part in the text can run code.", fix: "Call functions by name from a table.",
+            "python.exec", [.python], "exec (", .high, cwe: 95, "Dynamic code execution",
+            "An attacker who controls part of the string can run code.", fix: "Call functions by name from a table.",
             when: .notLiteral(argument: 0)),
         CallRule(
             "python.os-system", [.python], "os . system (", .high, cwe: 78, "Shell command",
-            "The text goes to a shell.", fix: "Use subprocess.run with an argument list.",
+            "The string is interpreted by a shell.", fix: "Use subprocess.run with an argument list.",
             when: .notLiteral(argument: 0)),
         CallRule(
             "python.os-popen", [.python], "os . popen (", .high, cwe: 78, "Shell command",
-            "The text goes to a shell.", fix: "Use subprocess.run with an argument list."),
+            "The string is interpreted by a shell.", fix: "Use subprocess.run with an argument list."),
         CallRule(
             "python.shell-true", [.python], "subprocess . * (", .high, cwe: 78, "Process started through a shell",
             "Special characters in an argument become commands.", fix: "Drop shell=True and pass an argument list.",
@@ -53,50 +57,53 @@ extension CallRule {
             "Loading a pickle runs whatever code its author put there.", fix: "Use JSON or another plain format."),
         CallRule(
             "python.marshal", [.python], "marshal . loads (", .high, cwe: 502, "Unmarshalled data",
-            "The format is not safe against made-up data.", fix: "Use JSON or another plain format."),
+            "The format is not safe for untrusted data.", fix: "Use JSON or another plain format."),
         CallRule(
             "python.yaml-load", [.python], "yaml . load (", .high, cwe: 502, "YAML loaded with constructors",
-            "Tags in the document can make objects of any class.", fix: "Use yaml.safe_load.",
+            "Tags in the document can create objects of any class.", fix: "Use yaml.safe_load.",
             when: .lacks(["SafeLoader", "CSafeLoader"])),
         CallRule(
-            "python.mktemp", [.python], "tempfile . mktemp (", .medium, cwe: 377, "Name of a temporary file guessed",
-            "Someone else can make the file first.", fix: "Use tempfile.mkstemp or NamedTemporaryFile."),
+            "python.mktemp", [.python], "tempfile . mktemp (", .medium, cwe: 377, "Insecure temporary file name",
+            "Another process can create the file first.", fix: "Use tempfile.mkstemp or NamedTemporaryFile."),
         CallRule(
             "python.weak-hash", [.python], "hashlib . md5 (", .low, cwe: 327, "Broken hash function",
-            "Collisions of MD5 can be made.", fix: "Use hashlib.sha256.", when: .lacks(["usedforsecurity"])),
+            "MD5 is vulnerable to collision attacks.", fix: "Use hashlib.sha256.", when: .lacks(["usedforsecurity"])),
         CallRule(
             "python.weak-hash", [.python], "hashlib . sha1 (", .low, cwe: 327, "Broken hash function",
-            "Collisions of SHA-1 can be made.", fix: "Use hashlib.sha256.", when: .lacks(["usedforsecurity"])),
+            "SHA-1 is vulnerable to collision attacks.", fix: "Use hashlib.sha256.", when: .lacks(["usedforsecurity"])),
         CallRule(
-            "python.no-verify", [.python], "verify = False", .high, cwe: 295, "Certificate not checked",
-            "Anyone on the way can read and change the traffic.", fix: "Leave verification on; give a CA file."),
+            "python.no-verify", [.python], "verify = False", .high, cwe: 295, "Certificate verification disabled",
+            "An on-path attacker can read and modify the traffic.", fix: "Leave verification on; give a CA file."),
         CallRule(
             "python.debug-server", [.python], ". run (", .medium, cwe: 489, "Server in debug mode",
-            "The debugger runs code for whoever reaches it.", fix: "Take debug from the environment, off by default.",
+            "Anyone who can reach the debugger can run code.",
+            fix: "Read the debug flag from the environment, off by default.",
             when: .contains(pieces("debug = True"))),
     ]
 
     static let script: [CallRule] = [
         CallRule(
-            "script.eval", [.javascript, .typescript], "eval (", .high, cwe: 95, "Evaluated text",
-            "Whoever has a part in the text can run code.", fix: "Use JSON.parse or a table of functions.",
+            "script.eval", [.javascript, .typescript], "eval (", .high, cwe: 95, "Dynamic code evaluation",
+            "An attacker who controls part of the string can run code.", fix: "Use JSON.parse or a table of functions.",
             when: .notLiteral(argument: 0)),
         CallRule(
-            "script.new-function", [.javascript, .typescript], "new Function (", .high, cwe: 95, "Function from text",
-            "Whoever has a part in the text can run code.", fix: "Use a table of functions."),
+            "script.new-function", [.javascript, .typescript], "new Function (", .high, cwe: 95,
+            "Function built from a string",
+            "An attacker who controls part of the string can run code.", fix: "Use a table of functions."),
         CallRule(
             "script.exec", [.javascript, .typescript], "child_process . exec (", .high, cwe: 78, "Shell command",
-            "The text goes to a shell.", fix: "Use execFile or spawn with an argument list.",
+            "The string is interpreted by a shell.", fix: "Use execFile or spawn with an argument list.",
             when: .notLiteral(argument: 0)),
         CallRule(
             "script.exec", [.javascript, .typescript], "execSync (", .high, cwe: 78, "Shell command",
-            "The text goes to a shell.", fix: "Use execFileSync with an argument list.",
+            "The string is interpreted by a shell.", fix: "Use execFileSync with an argument list.",
             when: .notLiteral(argument: 0)),
         CallRule(
-            "script.exec", [.javascript, .typescript], "exec (", .high, cwe: 78, "Shell command put together",
-            "The text goes to a shell.", fix: "Use execFile with an argument list.", when: .built),
+            "script.exec", [.javascript, .typescript], "exec (", .high, cwe: 78, "Shell command built from strings",
+            "The string is interpreted by a shell.", fix: "Use execFile with an argument list.", when: .built),
         CallRule(
-            "script.inner-html", [.javascript, .typescript], ". innerHTML =", .medium, cwe: 79, "HTML set from text",
+            "script.inner-html", [.javascript, .typescript], ". innerHTML =", .medium, cwe: 79,
+            "HTML set from a string",
             "Markup in the text becomes part of the page.", fix: "Use textContent, or sanitise the markup."),
         CallRule(
             "script.document-write", [.javascript, .typescript], "document . write (", .medium, cwe: 79,
@@ -104,34 +111,35 @@ extension CallRule {
             when: .notLiteral(argument: 0)),
         CallRule(
             "script.dangerous-html", [.javascript, .typescript], "dangerouslySetInnerHTML", .medium, cwe: 79,
-            "HTML set from text", "Markup in the text becomes part of the page.", fix: "Sanitise the markup."),
+            "HTML set from a string", "Markup in the text becomes part of the page.", fix: "Sanitise the markup."),
         CallRule(
             "script.no-verify", [.javascript, .typescript], "rejectUnauthorized : false", .high, cwe: 295,
-            "Certificate not checked", "Anyone on the way can read and change the traffic.",
+            "Certificate verification disabled", "An on-path attacker can read and modify the traffic.",
             fix: "Leave verification on; give a CA file."),
         CallRule(
             "script.weak-hash", [.javascript, .typescript], "createHash (", .low, cwe: 327, "Broken hash function",
-            "Collisions of MD5 and SHA-1 can be made.", fix: "Use sha256.",
+            "MD5 and SHA-1 are vulnerable to collision attacks.", fix: "Use sha256.",
             when: .literal(["'md5'", "\"md5\"", "'sha1'", "\"sha1\""])),
         CallRule(
-            "script.timeout-text", [.javascript, .typescript], "setTimeout (", .medium, cwe: 95, "Timer from text",
-            "The text is evaluated.", fix: "Pass a function.", when: .built),
+            "script.timeout-text", [.javascript, .typescript], "setTimeout (", .medium, cwe: 95,
+            "Timer with a code string",
+            "The string is evaluated as code.", fix: "Pass a function.", when: .built),
     ]
 
     static let go: [CallRule] = [
         CallRule(
             "go.shell", [.go], "exec . Command (", .high, cwe: 78, "Shell command",
-            "The text goes to a shell.", fix: "Start the program itself with an argument list.",
+            "The string is interpreted by a shell.", fix: "Run the program directly with an argument list.",
             when: .literal(["\"sh\"", "\"bash\"", "\"/bin/sh\"", "\"/bin/bash\""])),
         CallRule(
-            "go.no-verify", [.go], "InsecureSkipVerify : true", .high, cwe: 295, "Certificate not checked",
-            "Anyone on the way can read and change the traffic.", fix: "Leave verification on; set RootCAs."),
+            "go.no-verify", [.go], "InsecureSkipVerify : true", .high, cwe: 295, "Certificate verification disabled",
+            "An on-path attacker can read and modify the traffic.", fix: "Leave verification on; set RootCAs."),
         CallRule(
             "go.weak-hash", [.go], "md5 . *", .low, cwe: 327, "Broken hash function",
-            "Collisions of MD5 can be made.", fix: "Use crypto/sha256."),
+            "MD5 is vulnerable to collision attacks.", fix: "Use crypto/sha256."),
         CallRule(
             "go.weak-hash", [.go], "sha1 . *", .low, cwe: 327, "Broken hash function",
-            "Collisions of SHA-1 can be made.", fix: "Use crypto/sha256."),
+            "SHA-1 is vulnerable to collision attacks.", fix: "Use crypto/sha256."),
         CallRule(
             "go.unsafe-pointer", [.go], "unsafe . Pointer (", .medium, cwe: 704, "Pointer outside the type system",
             "The compiler and collector no longer know what it points to.", fix: "Use typed memory."),
@@ -143,10 +151,11 @@ extension CallRule {
     static let rust: [CallRule] = [
         CallRule(
             "rust.unsafe", [.rust], "unsafe {", .medium, cwe: 119, "Unsafe block",
-            "Memory safety rests on the author here.", fix: "Use a safe interface, or say beside it why it is sound."),
+            "The compiler does not check memory safety here.",
+            fix: "Use a safe interface, or add a comment that explains why the block is safe."),
         CallRule(
             "rust.unsafe", [.rust], "unsafe fn", .low, cwe: 119, "Unsafe function",
-            "Memory safety rests on every caller.", fix: "Check the requirements inside, or document them."),
+            "Memory safety depends on every caller.", fix: "Check the requirements inside, or document them."),
         CallRule(
             "rust.transmute", [.rust], "transmute (", .high, cwe: 843, "Reinterpreted bits",
             "The compiler no longer checks that the value is one of that type.", fix: "Convert with From, as or bytes."),
@@ -154,47 +163,51 @@ extension CallRule {
             "rust.transmute", [.rust], "mem :: transmute", .high, cwe: 843, "Reinterpreted bits",
             "The compiler no longer checks that the value is one of that type.", fix: "Convert with From, as or bytes."),
         CallRule(
-            "rust.unchecked-text", [.rust], "from_utf8_unchecked (", .medium, cwe: 20, "Text not checked",
-            "A string that is not UTF-8 is undefined.", fix: "Use from_utf8."),
+            "rust.unchecked-text", [.rust], "from_utf8_unchecked (", .medium, cwe: 20, "Unchecked UTF-8 conversion",
+            "A string that is not valid UTF-8 is undefined behaviour.", fix: "Use from_utf8."),
         CallRule(
             "rust.unchecked-index", [.rust], ". get_unchecked (", .medium, cwe: 125, "Index not checked",
             "Reading outside of the slice is undefined.", fix: "Use get or indexing."),
         CallRule(
             "rust.no-verify", [.rust], "danger_accept_invalid_certs ( true", .high, cwe: 295,
-            "Certificate not checked", "Anyone on the way can read and change the traffic.",
+            "Certificate verification disabled", "An on-path attacker can read and modify the traffic.",
             fix: "Leave verification on; add a root certificate."),
         CallRule(
-            "rust.shell", [.rust], "Command :: new (", .high, cwe: 78, "Shell command", "The text goes to a shell.",
-            fix: "Start the program itself with an argument list.",
+            "rust.shell", [.rust], "Command :: new (", .high, cwe: 78, "Shell command",
+            "The string is interpreted by a shell.",
+            fix: "Run the program directly with an argument list.",
             when: .literal(["\"sh\"", "\"bash\"", "\"/bin/sh\"", "\"/bin/bash\""])),
     ]
 
     static let java: [CallRule] = [
         CallRule(
-            "java.exec", [.java], "Runtime . getRuntime ( ) . exec (", .high, cwe: 78, "Command from text",
-            "Whoever has a part in the text can run commands.", fix: "Use ProcessBuilder with an argument list.",
+            "java.exec", [.java], "Runtime . getRuntime ( ) . exec (", .high, cwe: 78, "Command run from a string",
+            "An attacker who controls part of the string can run commands.",
+            fix: "Use ProcessBuilder with an argument list.",
             when: .notLiteral(argument: 0)),
         CallRule(
-            "java.exec", [.java], "* . exec (", .high, cwe: 78, "Command put together",
-            "Whoever has a part in the text can run commands.", fix: "Use ProcessBuilder with an argument list.",
+            "java.exec", [.java], "* . exec (", .high, cwe: 78, "Command built from strings",
+            "An attacker who controls part of the string can run commands.",
+            fix: "Use ProcessBuilder with an argument list.",
             when: .built),
         CallRule(
             "java.read-object", [.java], ". readObject (", .high, cwe: 502, "Deserialised object",
-            "Made-up data can run code while it is read.", fix: "Use a plain format, or an object input filter."),
+            "Untrusted data can run code during deserialisation.", fix: "Use a plain format, or an object input filter."
+        ),
         CallRule(
             "java.weak-hash", [.java], "MessageDigest . getInstance (", .low, cwe: 327, "Broken hash function",
-            "Collisions of MD5 and SHA-1 can be made.", fix: "Use SHA-256.",
+            "MD5 and SHA-1 are vulnerable to collision attacks.", fix: "Use SHA-256.",
             when: .literal(["\"md5\"", "\"sha1\"", "\"sha-1\""])),
         CallRule(
             "java.weak-cipher", [.java], "Cipher . getInstance (", .high, cwe: 327, "Broken cipher",
-            "DES, RC4 and the ECB mode do not keep a secret.", fix: "Use AES/GCM/NoPadding.",
+            "DES, RC4 and ECB mode do not provide confidentiality.", fix: "Use AES/GCM/NoPadding.",
             when: .literal(["des", "rc4", "/ecb", "\"aes\""])),
         CallRule(
             "java.no-verify", [.java], "ALLOW_ALL_HOSTNAME_VERIFIER", .high, cwe: 295, "Host name not checked",
-            "Any certificate will do for any host.", fix: "Use the default verifier."),
+            "Any certificate is accepted for any host.", fix: "Use the default verifier."),
         CallRule(
             "java.stack-trace", [.java], ". printStackTrace ( )", .low, cwe: 209, "Stack trace printed",
-            "It tells outsiders about the inside and is lost to the log.", fix: "Log the exception.", inTests: false),
+            "It can expose internal details and bypasses the log.", fix: "Log the exception.", inTests: false),
     ]
 
     static let cFamily: [CallRule] = [
@@ -204,73 +217,74 @@ extension CallRule {
         unbounded("sprintf", .high, cwe: 120, fix: "Use snprintf with the size of the buffer."),
         unbounded("vsprintf", .high, cwe: 120, fix: "Use vsnprintf with the size of the buffer."),
         CallRule(
-            "c.scanf", [.c, .cpp, .objectiveC], "scanf (", .high, cwe: 120, "Text read without a bound",
+            "c.scanf", [.c, .cpp, .objectiveC], "scanf (", .high, cwe: 120, "Unbounded string input",
             "A longer word overruns the buffer.", fix: "Give a width: %63s.", when: .literal(["%s"])),
         CallRule(
             "c.system", [.c, .cpp, .objectiveC], "system (", .high, cwe: 78, "Shell command",
-            "The text goes to a shell.", fix: "Use posix_spawn with an argument list.",
+            "The string is interpreted by a shell.", fix: "Use posix_spawn with an argument list.",
             when: .notLiteral(argument: 0)),
         CallRule(
             "c.popen", [.c, .cpp, .objectiveC], "popen (", .high, cwe: 78, "Shell command",
-            "The text goes to a shell.", fix: "Use posix_spawn with an argument list.",
+            "The string is interpreted by a shell.", fix: "Use posix_spawn with an argument list.",
             when: .notLiteral(argument: 0)),
         CallRule(
-            "c.format", [.c, .cpp, .objectiveC], "printf (", .high, cwe: 134, "Format from a variable",
-            "Directives in the text read and write memory.", fix: "Use a literal format: \"%s\".",
+            "c.format", [.c, .cpp, .objectiveC], "printf (", .high, cwe: 134, "Non-literal format string",
+            "Format specifiers in the string can read and write memory.", fix: "Use a literal format: \"%s\".",
             when: .notLiteral(argument: 0)),
         CallRule(
-            "c.format", [.c, .cpp, .objectiveC], "fprintf (", .high, cwe: 134, "Format from a variable",
-            "Directives in the text read and write memory.", fix: "Use a literal format: \"%s\".",
+            "c.format", [.c, .cpp, .objectiveC], "fprintf (", .high, cwe: 134, "Non-literal format string",
+            "Format specifiers in the string can read and write memory.", fix: "Use a literal format: \"%s\".",
             when: .notLiteral(argument: 1)),
         CallRule(
-            "c.mktemp", [.c, .cpp, .objectiveC], "mktemp (", .medium, cwe: 377, "Name of a temporary file guessed",
-            "Someone else can make the file first.", fix: "Use mkstemp."),
+            "c.mktemp", [.c, .cpp, .objectiveC], "mktemp (", .medium, cwe: 377, "Insecure temporary file name",
+            "Another process can create the file first.", fix: "Use mkstemp."),
         CallRule(
-            "c.mktemp", [.c, .cpp, .objectiveC], "tmpnam (", .medium, cwe: 377, "Name of a temporary file guessed",
-            "Someone else can make the file first.", fix: "Use mkstemp."),
+            "c.mktemp", [.c, .cpp, .objectiveC], "tmpnam (", .medium, cwe: 377, "Insecure temporary file name",
+            "Another process can create the file first.", fix: "Use mkstemp."),
         CallRule(
-            "c.alloca", [.c, .cpp, .objectiveC], "alloca (", .low, cwe: 770, "Stack grown by a variable amount",
-            "A large amount overruns the stack.", fix: "Use malloc with a limit.", when: .notLiteral(argument: 0)),
+            "c.alloca", [.c, .cpp, .objectiveC], "alloca (", .low, cwe: 770, "Variable-size stack allocation",
+            "A large size overflows the stack.", fix: "Use malloc with a limit.", when: .notLiteral(argument: 0)),
     ]
 
     private static func unbounded(_ name: String, _ severity: Severity, cwe: Int, fix: String) -> CallRule {
         CallRule(
-            "c.\(name)", [.c, .cpp, .objectiveC], "\(name) (", severity, cwe: cwe, "\(name) knows no bound",
-            "It writes as much as it is given, past the end of the buffer.", fix: fix)
+            "c.\(name)", [.c, .cpp, .objectiveC], "\(name) (", severity, cwe: cwe, "\(name) has no bounds check",
+            "Long input is written past the end of the buffer.", fix: fix)
     }
 
     static let others: [CallRule] = [
         CallRule(
-            "php.eval", [.php], "eval (", .high, cwe: 95, "Evaluated text",
-            "Whoever has a part in the text can run code.", fix: "Use functions and data.",
+            "php.eval", [.php], "eval (", .high, cwe: 95, "Dynamic code evaluation",
+            "An attacker who controls part of the string can run code.", fix: "Use functions and data.",
             when: .notLiteral(argument: 0)),
         CallRule(
-            "php.shell", [.php], "shell_exec (", .high, cwe: 78, "Shell command", "The text goes to a shell.",
+            "php.shell", [.php], "shell_exec (", .high, cwe: 78, "Shell command",
+            "The string is interpreted by a shell.",
             fix: "Avoid it, or escapeshellarg every argument.", when: .notLiteral(argument: 0)),
         CallRule(
-            "php.shell", [.php], "passthru (", .high, cwe: 78, "Shell command", "The text goes to a shell.",
+            "php.shell", [.php], "passthru (", .high, cwe: 78, "Shell command", "The string is interpreted by a shell.",
             fix: "Avoid it, or escapeshellarg every argument.", when: .notLiteral(argument: 0)),
         CallRule(
-            "php.shell", [.php], "system (", .high, cwe: 78, "Shell command", "The text goes to a shell.",
+            "php.shell", [.php], "system (", .high, cwe: 78, "Shell command", "The string is interpreted by a shell.",
             fix: "Avoid it, or escapeshellarg every argument.", when: .notLiteral(argument: 0)),
         CallRule(
             "php.unserialize", [.php], "unserialize (", .high, cwe: 502, "Deserialised object",
-            "Made-up data can run code while it is read.", fix: "Use json_decode."),
+            "Untrusted data can run code during deserialisation.", fix: "Use json_decode."),
         CallRule(
-            "ruby.eval", [.ruby], "eval (", .high, cwe: 95, "Evaluated text",
-            "Whoever has a part in the text can run code.", fix: "Use public_send with a table of names.",
+            "ruby.eval", [.ruby], "eval (", .high, cwe: 95, "Dynamic code evaluation",
+            "An attacker who controls part of the string can run code.", fix: "Use public_send with a table of names.",
             when: .notLiteral(argument: 0)),
         CallRule(
             "ruby.marshal", [.ruby], "Marshal . load (", .high, cwe: 502, "Unmarshalled data",
-            "Made-up data can run code while it is read.", fix: "Use JSON."),
+            "Untrusted data can run code during deserialisation.", fix: "Use JSON."),
         CallRule(
-            "ruby.system", [.ruby], "system (", .high, cwe: 78, "Shell command put together",
-            "The text goes to a shell.", fix: "Pass the arguments one by one.", when: .built),
+            "ruby.system", [.ruby], "system (", .high, cwe: 78, "Shell command built from strings",
+            "The string is interpreted by a shell.", fix: "Pass the arguments one by one.", when: .built),
         CallRule(
             "csharp.binary-formatter", [.csharp], "BinaryFormatter", .high, cwe: 502, "Deserialised object",
-            "Made-up data can run code while it is read.", fix: "Use System.Text.Json."),
+            "Untrusted data can run code during deserialisation.", fix: "Use System.Text.Json."),
         CallRule(
             "csharp.weak-hash", [.csharp], "MD5 . Create (", .low, cwe: 327, "Broken hash function",
-            "Collisions of MD5 can be made.", fix: "Use SHA256."),
+            "MD5 is vulnerable to collision attacks.", fix: "Use SHA256."),
     ]
 }

@@ -14,7 +14,7 @@ struct ChurnTool: SourceTool {
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
         guard let path = sources.tree.path else { return evidence }
         guard let top = GitLog.workTree(of: path) else {
-            evidence.notes = ["The target lies in no git work tree inside the workspace, so no history was read."]
+            evidence.notes = ["The target is not in a git work tree inside the workspace, so no history was read."]
             return evidence
         }
         guard let program = GitLog.program else {
@@ -45,7 +45,9 @@ struct ChurnTool: SourceTool {
         }
         evidence.coverage = Coverage(examined: present.count, seen: present.count)
         evidence.metrics = [Metric("commits", "commits examined", Double(log.commits))]
-        if log.isCut { evidence.notes.append("The git history was cut at its size limit; older commits are missing.") }
+        if log.isCut {
+            evidence.notes.append("The git history was truncated at its size limit; older commits are missing.")
+        }
         guard let most = ordered.first else {
             evidence.headline = "no commit touches these files"
             return
@@ -78,7 +80,7 @@ struct ChurnTool: SourceTool {
         Finding(
             id: "", rule: "churn.hot-spot", severity: .info, certainty: .measured,
             title: "Changed in \(change.commits) of \(Grouped.many(commits, "commit"))",
-            description: "Code that changes this often is where faults arise and where order pays off most.",
+            description: "Frequently changed code is where most bugs arise and where refactoring pays off most.",
             location: Location(path: file.path, line: 1),
             evidence: "git log: +\(Grouped.count(change.added)) -\(Grouped.count(change.deleted)) lines, last on "
                 + Day.text(change.newest),

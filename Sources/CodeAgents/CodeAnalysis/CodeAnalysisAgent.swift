@@ -7,8 +7,8 @@ extension AgentDeclaration {
         AgentDeclaration(
             id: "code_analysis",
             name: "Code analysis",
-            description: "Reads source code without running it: languages and size, complexity, duplication, notes "
-                + "left for later, dangerous constructs, credentials, dependencies, and files that change most.",
+            description: "Static analysis of source code: languages and size, complexity, duplication, TODO comments, "
+                + "dangerous constructs, credentials, dependencies, and the most often changed files.",
             taskTypes: ["code_analysis", "code_review"],
             tools: [
                 LanguagesTool(), FunctionsTool(), DuplicationTool(), MarkersTool(), DangerousCallsTool(), SecretsTool(),
@@ -25,15 +25,17 @@ extension AgentDeclaration {
                 ParameterDeclaration(
                     "code", .text(maximumBytes: limits.codeBytes), "source text, instead of a target"),
                 ParameterDeclaration(
-                    "language", .oneOf(Language.inputNames), "the language of the code, where its name does not tell"),
+                    "language", .oneOf(Language.inputNames),
+                    "the language of the code, if it cannot be detected from the file name"),
                 ParameterDeclaration(
-                    "filename", .text(maximumBytes: limits.filenameBytes), "the name by which findings call the code"),
+                    "filename", .text(maximumBytes: limits.filenameBytes),
+                    "the file name that findings show for the code"),
                 ParameterDeclaration(
                     "max_complexity", .wholeNumber(1...1_000),
-                    "the cyclomatic complexity above which a function is a finding", isOpenToModels: true),
+                    "report functions whose cyclomatic complexity is above this value", isOpenToModels: true),
                 ParameterDeclaration(
                     "max_function_lines", .wholeNumber(1...100_000),
-                    "the number of lines above which a function is a finding", isOpenToModels: true),
+                    "report functions with more lines than this", isOpenToModels: true),
             ],
             needsOneOf: ["target", "code"])
     }

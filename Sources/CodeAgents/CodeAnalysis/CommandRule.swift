@@ -6,7 +6,7 @@ enum CommandRule {
     private static func call(_ pattern: String) -> CallRule {
         CallRule(
             "script.exec", [.javascript, .typescript], pattern, .high, cwe: 78, "Shell command",
-            "The text goes to a shell.", fix: "Use execFile or spawn with an argument list.",
+            "The string is interpreted by a shell.", fix: "Use execFile or spawn with an argument list.",
             when: .notLiteral(argument: 0))
     }
 
@@ -15,8 +15,9 @@ enum CommandRule {
     private static let direct = call("* (")
 
     private static let marks = Rule(
-        id: "dangerous.shell-command", severity: .high, certainty: .likely, title: "Shell command put together",
-        description: "The text goes to a shell.", remediation: "Start the program itself with an argument list.",
+        id: "dangerous.shell-command", severity: .high, certainty: .likely, title: "Shell command built from strings",
+        description: "The string is interpreted by a shell.",
+        remediation: "Run the program directly with an argument list.",
         cwe: "CWE-78")
 
     static func matches(in view: CodeView) -> [(rule: Rule, offset: Int)] {

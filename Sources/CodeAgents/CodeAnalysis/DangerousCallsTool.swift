@@ -30,8 +30,8 @@ public struct DangerousCallsTool: SourceTool {
         var evidence = sources.evidence(name)
         if let file = sources.files.first(where: { $0.language == .unrecognised }) {
             evidence.notes = [
-                "The language of the code was not recognised, so that only what is dangerous in any language was "
-                    + "looked for: name it in parameters.language."
+                "The language of the code was not recognised, so only language-independent rules were "
+                    + "applied. Set parameters.language."
             ]
             evidence.coverage.seen += file.bytes.count
         }
@@ -40,7 +40,7 @@ public struct DangerousCallsTool: SourceTool {
         let common = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(3)
         evidence.headline =
             findings.isEmpty
-            ? "no dangerous construct that the rules know"
+            ? "no known dangerous construct"
             : "\(Grouped.many(findings.count, "dangerous construct")), most often: "
                 + common.map { "\($0.key.lowercased()) (\($0.value))" }.joined(separator: ", ")
         return evidence

@@ -4,16 +4,16 @@ import AnalysisKit
 /// What a project says it needs, from its manifests, and whether its versions are fixed.
 struct DependenciesTool: SourceTool {
     let name: ToolName = "dependencies"
-    let summary = "Lists the packages that manifests name, with versions, and flags those left open."
+    let summary = "Lists the dependencies declared in manifests, with versions, and flags unpinned ones."
 
     private static let open = Rule(
-        id: "dependency.unpinned", severity: .medium, certainty: .measured, title: "Version left open",
-        description: "The next build may take a version that nobody here has seen.",
-        remediation: "Give dependencies a version or a range with an upper end, and keep a lock file.",
+        id: "dependency.unpinned", severity: .medium, certainty: .measured, title: "Unpinned version",
+        description: "The next build may use an untested version.",
+        remediation: "Pin dependencies to a version or a range with an upper bound, and keep a lock file.",
         cwe: "CWE-1357")
     private static let plain = Rule(
         id: "dependency.plain-transport", severity: .high, certainty: .measured, title: "Fetched without encryption",
-        description: "Anyone on the way can put other code in its place.",
+        description: "An on-path attacker can substitute other code.",
         remediation: "Fetch dependencies over https or ssh.", cwe: "CWE-494")
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
@@ -45,7 +45,7 @@ struct DependenciesTool: SourceTool {
         ]
         evidence.headline =
             rows.isEmpty
-            ? "no dependency in a manifest that is known here"
+            ? "no dependencies in supported manifests"
             : "\(Grouped.many(rows.count, "dependency", "dependencies")) in "
                 + "\(Grouped.many(manifests, "manifest"))"
         if !rows.isEmpty {

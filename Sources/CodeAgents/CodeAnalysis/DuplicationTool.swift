@@ -4,7 +4,7 @@ import AnalysisKit
 /// Passages that stand in the source twice.
 struct DuplicationTool: SourceTool {
     let name: ToolName = "duplication"
-    let summary = "Finds passages of code that stand in several places."
+    let summary = "Finds duplicated blocks of code."
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var streams: [DuplicateFinder.Stream] = []
@@ -24,10 +24,10 @@ struct DuplicationTool: SourceTool {
             let place = "\(streams[original.stream].file.path):\(original.lines.lowerBound)"
             let rule = Rule(
                 id: "duplicate", severity: lines >= 50 && !file.isTest ? .medium : .low, certainty: .measured,
-                title: "\(Grouped.many(lines, "line")) repeated from \(place)",
-                description: "\(duplicate.tokens) tokens are the same but for literals as from line "
-                    + "\(original.lines.lowerBound) to \(original.lines.upperBound) of that file.",
-                remediation: "Keep repeated passages once and call them from each place.", cwe: "CWE-1041")
+                title: "\(Grouped.many(lines, "line")) duplicated from \(place)",
+                description: "\(duplicate.tokens) tokens match lines \(original.lines.lowerBound) to "
+                    + "\(original.lines.upperBound) of that file, ignoring literals.",
+                remediation: "Extract duplicated code into a function and call it from each place.", cwe: "CWE-1041")
             return file.finding(rule, at: duplicate.copy.offset, limits: sources.limits)
         }
         let codeLines = streams.reduce(0) { $0 + $1.file.lines.code }
@@ -37,13 +37,13 @@ struct DuplicationTool: SourceTool {
         var evidence = sources.evidence(name)
         evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
         evidence.metrics = [
-            Metric("duplicates", "repeated passages", Double(duplicates.count)),
-            Metric("duplicated_share", "code that is repeated", (share * 10).rounded() / 10, unit: .percent),
+            Metric("duplicates", "duplicated blocks", Double(duplicates.count)),
+            Metric("duplicated_share", "duplicated code", (share * 10).rounded() / 10, unit: .percent),
         ]
         evidence.headline =
             duplicates.isEmpty
-            ? "no passage of \(sources.limits.code.duplicateTokens) tokens stands twice"
-            : "\(Grouped.tenths(share)) % of the code is repeated, in \(Grouped.many(duplicates.count, "passage"))"
+            ? "no duplicated block of \(sources.limits.code.duplicateTokens) tokens or more"
+            : "\(Grouped.tenths(share)) % of the code is duplicated, in \(Grouped.many(duplicates.count, "passage"))"
         return evidence
     }
 }

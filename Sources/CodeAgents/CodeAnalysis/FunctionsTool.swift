@@ -57,8 +57,8 @@ struct FunctionsTool: SourceTool {
             let rule = Rule(
                 id: "function.complex", severity: metrics.complexity > 2 * complexityLimit ? .medium : .low,
                 certainty: .measured, title: "\(metrics.name) has a complexity of \(metrics.complexity)",
-                description: "Cyclomatic complexity is one and one more for each decision; \(complexityLimit) is the "
-                    + "limit. So many paths are hard to test and to follow.",
+                description: "Cyclomatic complexity is 1 plus the number of decision points; the limit is "
+                    + "\(complexityLimit). Code with this many paths is hard to test and to follow.",
                 remediation: "Split functions by decision: early returns, a table, or a function for each branch.",
                 cwe: "CWE-1121")
             findings.append(measured.file.finding(rule, at: offset, limits: limits))
@@ -90,7 +90,8 @@ struct FunctionsTool: SourceTool {
             Metric("functions", "functions", Double(all.count)),
             Metric("mean_complexity", "mean complexity", (mean * 100).rounded() / 100),
             Metric("max_complexity", "highest complexity", Double(complexities.max() ?? 0)),
-            Metric("mean_function_lines", "mean lines of a function", (meanLines * 10).rounded() / 10, unit: .lines),
+            Metric(
+                "mean_function_lines", "mean function length in lines", (meanLines * 10).rounded() / 10, unit: .lines),
         ]
         evidence.headline =
             "\(Grouped.many(all.count, "function")), mean complexity \(Grouped.tenths(mean)), "

@@ -53,7 +53,7 @@ struct GitLog {
         if let status = output.status, status != 0 {
             // A branch without a commit is no fault.
             if try git(["rev-parse", "--verify", "--quiet", "HEAD"]).status == 1 { return log }
-            throw .childProcess(program: "git", reason: "ended with status \(status)")
+            throw .childProcess(program: "git", reason: "exited with status \(status)")
         }
         log.isCut = output.status == nil
         log.parse(output.bytes)

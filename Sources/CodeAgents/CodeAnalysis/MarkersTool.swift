@@ -4,7 +4,7 @@ import AnalysisKit
 /// Notes that programmers leave for later: the words of `MarkersTool.marks` in comments, with what is said behind them.
 struct MarkersTool: SourceTool {
     let name: ToolName = "markers"
-    let summary = "Lists the notes for later that stand in comments."
+    let summary = "Lists TODO, FIXME and similar markers in comments."
 
     /// In the order in which they are looked for at one place.
     static let marks: [(word: String, severity: Severity)] = [
@@ -21,8 +21,8 @@ struct MarkersTool: SourceTool {
                     counts[mark.word, default: 0] += 1
                     let rule = Rule(
                         id: "marker.\(mark.word.lowercased())", severity: mark.severity, certainty: .measured,
-                        title: "\(mark.word) in a comment", description: "Something was left for later.",
-                        remediation: "Do it, or move it to where work is planned.", cwe: "CWE-546")
+                        title: "\(mark.word) in a comment", description: "The comment marks unfinished work.",
+                        remediation: "Finish the work, or move it to the issue tracker.", cwe: "CWE-546")
                     findings.append(file.finding(rule, at: offset, limits: sources.limits))
                 }
             }
@@ -34,7 +34,7 @@ struct MarkersTool: SourceTool {
         }
         let parts = Self.marks.compactMap { mark in counts[mark.word].map { "\(Grouped.count($0)) \(mark.word)" } }
         evidence.headline =
-            parts.isEmpty ? "no notes left for later" : "notes left for later: \(parts.joined(separator: ", "))"
+            parts.isEmpty ? "no TODO markers" : "TODO markers: \(parts.joined(separator: ", "))"
         return evidence
     }
 

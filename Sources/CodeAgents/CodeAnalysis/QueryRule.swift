@@ -4,9 +4,9 @@ import AnalysisKit
 /// expressions inside it or joined to its end.
 enum QueryRule {
     static let rule = Rule(
-        id: "dangerous.sql-building", severity: .high, certainty: .likely, title: "SQL put together from text",
-        description: "A value that reads as SQL becomes part of the statement.",
-        remediation: "Use placeholders and pass the values apart.", cwe: "CWE-89")
+        id: "dangerous.sql-building", severity: .high, certainty: .likely, title: "SQL built from strings",
+        description: "A value that contains SQL becomes part of the statement (SQL injection).",
+        remediation: "Use placeholders and pass the values as parameters.", cwe: "CWE-89")
 
     /// In Swift several database libraries turn interpolations into parameters.
     static let swiftRule: Rule = {

@@ -3,17 +3,18 @@ import AnalysisKit
 /// Dangerous lines in shell scripts, where words and not calls tell.
 enum ShellRule {
     private static let piped = Rule(
-        id: "dangerous.shell.piped-download", severity: .high, certainty: .likely, title: "Download run unseen",
-        description: "Whoever answers for that address runs code here.",
+        id: "dangerous.shell.piped-download", severity: .high, certainty: .likely,
+        title: "Unverified download executed",
+        description: "Anyone who controls that URL can run code here.",
         remediation: "Download to a file, check its hash, then run it.", cwe: "CWE-494")
     private static let eval = Rule(
-        id: "dangerous.shell.eval", severity: .high, certainty: .likely, title: "Evaluated text",
-        description: "Whoever has a part in the variables can run commands.",
+        id: "dangerous.shell.eval", severity: .high, certainty: .likely, title: "Dynamic code evaluation",
+        description: "An attacker who controls the variables can run commands.",
         remediation: "Use arrays and quote their expansion.", cwe: "CWE-78")
     private static let worldWritable = Rule(
         id: "dangerous.shell.world-writable", severity: .medium, certainty: .likely,
-        title: "Written to by everyone", description: "Every user of the machine may change it.",
-        remediation: "Give the owner or a group the rights that are needed.", cwe: "CWE-732")
+        title: "World-writable permissions", description: "Every user of the machine may change it.",
+        remediation: "Grant only the required permissions, to the owner or a group.", cwe: "CWE-732")
 
     static func matches(in view: CodeView) -> [(rule: Rule, offset: Int)] {
         guard view.file.language == .shell else { return [] }

@@ -8,8 +8,8 @@ struct ChangelogTool: SourceTool {
 
     private static let behind = Rule(
         id: "changelog.behind", severity: .low, certainty: .measured, title: "The changelog lacks the newest version",
-        description: "Users look there before they upgrade, and find nothing about what they are about to get.",
-        remediation: "Add each version to the changelog when it is tagged; the generated one can be the beginning.")
+        description: "Users read the changelog before they upgrade, and it does not describe this version.",
+        remediation: "Add each version to the changelog when it is tagged; the generated one is a starting point.")
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
@@ -37,7 +37,9 @@ struct ChangelogTool: SourceTool {
         evidence.headline =
             "changelog of \(Grouped.many(commits, "commit")) written"
             + (versions.isEmpty ? "" : ", \(Grouped.many(versions.count, "version"))")
-        if history.isCut { evidence.notes = ["The git history was cut at its size limit; older versions are missing."] }
+        if history.isCut {
+            evidence.notes = ["The git history was truncated at its size limit; older versions are missing."]
+        }
         if let version = versions.first, let file = Self.changelog(in: sources) {
             let number = version.drop { !$0.isNumber }
             if !ByteSearch.contains(String(number), in: file.bytes) {

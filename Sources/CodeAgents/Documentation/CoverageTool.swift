@@ -9,11 +9,11 @@ struct CoverageTool: SourceTool {
 
     private static let missing = Rule(
         id: "documentation.missing", severity: .low, certainty: .measured, title: "has no documentation",
-        description: "Whoever uses it must read its body to learn what it does, and what it promises.",
+        description: "Users must read the implementation to learn what it does and guarantees.",
         remediation: "Write one sentence for each public type and function: what it does, what it throws, its units.")
     private static let unknownParameter = Rule(
         id: "documentation.unknown-parameter", severity: .medium, certainty: .measured,
-        title: "explains a parameter that is gone",
+        title: "documents a parameter that no longer exists",
         description: "The comment was written for another signature, so the rest of it may be wrong as well.",
         remediation: "Bring the comments of changed functions up to date.")
 
@@ -60,7 +60,7 @@ struct CoverageTool: SourceTool {
         }
         evidence.tables = [
             EvidenceTable(
-                title: "Documentation of public symbols, the least first",
+                title: "Documentation of public symbols, lowest coverage first",
                 columns: [
                     .init("Part"), .init("Public", isNumber: true), .init("Documented", isNumber: true),
                     .init("Share", isNumber: true),

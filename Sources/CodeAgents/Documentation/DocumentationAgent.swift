@@ -8,9 +8,9 @@ extension AgentDeclaration {
             id: "documentation_agent",
             name: "Documentation",
             description:
-                "Checks what a project says about itself: public symbols without or with outdated doc comments, the "
-                + "README, dead links, commands that cannot work. Writes an outline of the public interface, a "
-                + "changelog and a diagram of the modules.",
+                "Checks a project's documentation: public symbols with missing or outdated doc comments, the "
+                + "README, dead links and broken commands. Writes an outline of the public interface, a "
+                + "changelog and a module diagram.",
             taskTypes: ["documentation"],
             tools: [
                 CoverageTool(), ReadmeTool(), MarkdownTool(), WebLinksTool(), OutlineTool(), ChangelogTool(),

@@ -15,20 +15,20 @@ struct ReadmeTool: SourceTool {
         id: "readme.introduction", severity: .medium, certainty: .measured,
         title: "The README does not say what the project is",
         description:
-            "Nothing stands between the title and the first section, so newcomers cannot tell what it is for.",
+            "No text follows the title before the first section, so new users cannot tell what the project is for.",
         remediation: "Begin the README with two sentences: what the project does, and for whom.")
     private static let start = Rule(
         id: "readme.start", severity: .low, certainty: .likely, title: "The README does not say how to start",
         description: "There is neither a section on installing or building nor a command.",
-        remediation: "Show in the README the commands that lead from nothing to a running project.")
+        remediation: "Add the commands that install and run the project to the README.")
     private static let usage = Rule(
         id: "readme.usage", severity: .low, certainty: .likely, title: "The README shows no use of the project",
         description: "There is neither a section on usage nor an example.",
         remediation: "Show the most frequent use of the project in the README, with its result.")
     private static let licence = Rule(
         id: "readme.licence", severity: .low, certainty: .likely,
-        title: "Nothing says under which licence the project stands",
-        description: "Without a licence nobody else may use, change or pass on the code.",
+        title: "The project does not state its licence",
+        description: "Without a licence, others may not use, modify or distribute the code.",
         remediation: "Add a LICENSE file, and name it in the README.")
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
@@ -72,7 +72,7 @@ struct ReadmeTool: SourceTool {
         }
         evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
         evidence.headline =
-            "\(page.path) has \(parts.count - findings.count) of the \(parts.count) parts that newcomers look for"
+            "\(page.path) has \(parts.count - findings.count) of the \(parts.count) expected parts"
         return evidence
     }
 }

@@ -8,8 +8,8 @@ extension AgentDeclaration {
             id: "testing_agent",
             name: "Tests",
             description:
-                "Reviews the tests of a project: which there are, which cannot fail or never run, which results change "
-                + "from run to run, and what no test reaches. Drafts tests for public functions that none names.",
+                "Reviews a project's tests: inventory, tests that cannot fail or never run, flaky tests, and "
+                + "uncovered code. Drafts tests for public functions that no test references.",
             taskTypes: ["testing", "test_generation"],
             tools: [InventoryTool(), TestReportsTool(), UncoveredTool(), UntestedTool()],
             prompt: """

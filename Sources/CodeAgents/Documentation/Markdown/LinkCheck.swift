@@ -15,13 +15,13 @@ struct LinkCheck {
 
     static let deadFile = Rule(
         id: "markdown.dead-link", severity: .medium, certainty: .measured, title: "Link to a file that does not exist",
-        description: "Whoever follows the link finds an error page, and does not know what else to trust.",
-        remediation: "Correct the paths of dead links, or take the links out.")
+        description: "Readers who follow the link get an error page.",
+        remediation: "Correct the paths of dead links, or remove the links.")
     static let deadHeading = Rule(
         id: "markdown.dead-anchor", severity: .low, certainty: .measured,
         title: "Link to a heading that does not exist",
-        description: "The link leads to the top of the page instead: the heading has another name now.",
-        remediation: "Name the headings in links as they are called now.")
+        description: "The link opens the top of the page instead: the heading was probably renamed.",
+        remediation: "Update links to use the current headings.")
 
     /// The rule that a link breaks, if any.
     mutating func problem(_ link: MarkdownDocument.Link, in path: String, _ document: MarkdownDocument) -> Rule? {

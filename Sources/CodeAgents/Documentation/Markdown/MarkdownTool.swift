@@ -9,15 +9,15 @@ struct MarkdownTool: SourceTool {
 
     private static let openFence = Rule(
         id: "markdown.open-fence", severity: .medium, certainty: .measured, title: "Code fence that is never closed",
-        description: "The text behind it is shown as code, up to the next fence or to the end.",
+        description: "The text after it is rendered as code, up to the next fence or the end of the document.",
         remediation: "Close every code fence with a line of the same marks.")
     private static let plainFence = Rule(
         id: "markdown.fence-language", severity: .low, certainty: .likely, title: "Code without a language",
-        description: "Without the name of its language code is shown in one colour, and tools pass it by.",
-        remediation: "Write the language behind the opening marks of code fences, such as sh or json.")
+        description: "Code without a language tag gets no syntax highlighting, and tools skip it.",
+        remediation: "Add the language after the opening fence, such as sh or json.")
     private static let command = Rule(
         id: "markdown.command", severity: .medium, certainty: .likely, title: "Command that cannot work here",
-        description: "Readers copy commands as they stand, and this one ends with an error.",
+        description: "Readers copy commands verbatim, and this one fails.",
         remediation:
             "Try the commands of the documentation in a fresh copy of the project, and correct those that fail.")
 

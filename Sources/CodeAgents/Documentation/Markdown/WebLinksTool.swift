@@ -7,13 +7,13 @@ import TextEncoding
 /// Follows links of Markdown documents to the web, a bounded number of them.
 struct WebLinksTool: Tool {
     let name: ToolName = "web_links"
-    let summary = "Follows links of Markdown documents to web pages, and finds those whose page is gone."
+    let summary = "Follows web links in Markdown documents and reports dead ones."
     let inputSchema = MarkdownTool().inputSchema
 
     private static let dead = Rule(
         id: "markdown.dead-web-link", severity: .medium, certainty: .measured, title: "Link to a web page that is gone",
-        description: "Whoever follows the link finds an error page, and does not know what else to trust.",
-        remediation: "Correct the addresses of dead links, or take the links out.")
+        description: "Readers who follow the link get an error page.",
+        remediation: "Correct the URLs of dead links, or remove the links.")
 
     /// Asked for at a time.
     private static let step = 4
@@ -51,7 +51,7 @@ struct WebLinksTool: Tool {
             "\(Grouped.many(judged, "link")) to web pages followed, \(Grouped.count(findings.count)) of them dead"
         if judged < links.count {
             let others = Grouped.many(links.count - judged, "link")
-            evidence.notes = ["\(others) to web pages not judged: without an answer, or beyond the limit."]
+            evidence.notes = ["\(others) to web pages not checked: no response, or beyond the limit."]
         }
         return evidence
     }

@@ -22,7 +22,7 @@ struct ModulesTool: SourceTool {
         }
         let diagram = Self.diagram(drawn)
         guard !drawn.isEmpty, diagram.utf8.count <= sources.limits.code.diagramBytes else {
-            if !drawn.isEmpty { evidence.notes = ["The modules import each other in too many ways for one diagram."] }
+            if !drawn.isEmpty { evidence.notes = ["There are too many imports between the modules for one diagram."] }
             return evidence
         }
         evidence.coverage = sources.tree.coverage
@@ -31,7 +31,7 @@ struct ModulesTool: SourceTool {
         let circular = drawn.flatMap { part in part.graph.circular.map { part.graph.nodes[$0].name } }
         evidence.headline =
             "\(Grouped.many(counts.0, "module")) with \(Grouped.many(counts.1, "import")) between them"
-            + (circular.isEmpty ? ", none in a circle" : "; in a circle: \(circular.joined(separator: ", "))")
+            + (circular.isEmpty ? ", no import cycles" : "; in an import cycle: \(circular.joined(separator: ", "))")
         evidence.tables = [table(drawn, limit: sources.limits.tableRows)]
         return evidence
     }

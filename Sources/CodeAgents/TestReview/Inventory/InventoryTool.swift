@@ -9,19 +9,19 @@ struct InventoryTool: SourceTool {
     private static let skipped = Rule(
         id: "test.skipped", severity: .low, certainty: .measured, title: "is always skipped",
         description: "It is counted as a test and protects nothing.",
-        remediation: "Repair skipped tests or remove them; what depends on the machine belongs into a condition.")
+        remediation: "Fix or remove skipped tests; use a condition for tests that depend on the machine.")
     private static let empty = Rule(
         id: "test.no-assertion", severity: .low, certainty: .likely, title: "asserts nothing",
         description:
             "It passes as long as nothing crashes, whatever the result: it has no assertion, or none that can fail.",
-        remediation: "Say in each test what must be true afterwards.")
+        remediation: "Assert the expected result in each test.")
     private static let focused = Rule(
         id: "test.focused", severity: .high, certainty: .measured, title: "keeps other tests from running",
-        description: "It was singled out while somebody worked on it; the others are passed by without a word.",
+        description: "The test is focused, so the other tests are silently skipped.",
         remediation: "Remove .only, fit and fdescribe before code is merged; a linter can forbid them.")
     private static let none = Rule(
         id: "test.none", severity: .medium, certainty: .measured, title: "The project has no tests",
-        description: "Nobody can tell whether a change breaks what worked.",
+        description: "Regressions cannot be detected.",
         remediation: "Begin with one test for the most used function; the generated drafts show the form.")
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {

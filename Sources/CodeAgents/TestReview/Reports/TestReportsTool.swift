@@ -8,8 +8,8 @@ struct TestReportsTool: SourceTool {
 
     private static let failed = Rule(
         id: "test.failed", severity: .high, certainty: .measured, title: "fails",
-        description: "As long as one test fails, nobody sees when the next one begins to.",
-        remediation: "Repair what failing tests show, or the tests, before anything else.")
+        description: "A test that keeps failing hides new failures.",
+        remediation: "Fix the failing tests, or the bugs that they reveal, first.")
     private static let flaky = Rule(
         id: "test.flaky", severity: .medium, certainty: .measured, title: "passes and fails",
         description: "A test whose result changes without a change of code teaches everyone to ignore it.",

@@ -8,8 +8,8 @@ struct UncoveredTool: SourceTool {
 
     private static let file = Rule(
         id: "coverage.file", severity: .medium, certainty: .measured, title: "No test runs any line of this file",
-        description: "Whatever is wrong in it will be found by its users.",
-        remediation: "Begin with one test for each file that none reaches.")
+        description: "Bugs in this file will be found by users, not by tests.",
+        remediation: "Start with one test for each uncovered file.")
     private static let function = Rule(
         id: "coverage.function", severity: .low, certainty: .measured, title: "is run by no test",
         description: "The rest of the file is tested, this function is not.",

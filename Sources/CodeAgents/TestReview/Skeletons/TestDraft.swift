@@ -19,10 +19,10 @@ struct TestDraft {
     /// Why there is no draft for a file, in words that follow "files".
     enum Obstacle: String, Error, CaseIterable {
         case language = "in languages for which none are written"
-        case module = "whose module cannot be told"
-        case functions = "whose functions need values that only a person can make"
+        case module = "whose module cannot be determined"
+        case functions = "whose functions need values that cannot be generated"
         case name = "with the name of another one"
-        case room = "for which this result has no room"
+        case room = "that do not fit in the result"
     }
 
     /// - Throws: `language`, `module` or `functions`.

@@ -4,17 +4,17 @@ import AnalysisKit
 /// Public functions that no test names, and drafts of tests for them.
 struct UntestedTool: SourceTool {
     let name: ToolName = "untested"
-    let summary = "Lists public functions that no test names, and drafts tests for them."
+    let summary = "Lists public functions that no test references, and drafts tests for them."
 
     private static let function = Rule(
         id: "test.unnamed-function", severity: .low, certainty: .likely, title: "is named by no test",
-        description: "Others may call it, but no test says what it promises.",
-        remediation: "Test public functions by name; the generated drafts have the calls, and wait for cases.")
+        description: "It is public, but no test specifies its behaviour.",
+        remediation: "Test public functions directly; the generated drafts contain the calls and need test cases.")
     private static let type = Rule(
         id: "test.unnamed-type", severity: .low, certainty: .likely,
         title: "is named by no test, nor is any of its functions",
-        description: "Others may use it, but no test says what it promises.",
-        remediation: "Test public functions by name; the generated drafts have the calls, and wait for cases.")
+        description: "It is public, but no test specifies its behaviour.",
+        remediation: "Test public functions directly; the generated drafts contain the calls and need test cases.")
 
     private struct Untested {
         var file: SourceFile
