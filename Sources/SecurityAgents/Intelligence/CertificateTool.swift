@@ -7,20 +7,20 @@ import JSON
 /// Who vouches for a server, for how long, and with which keys.
 struct CertificateTool: Tool {
     let name: ToolName = "certificate"
-    let summary = "Reads the certificates that a server shows."
+    let summary = "Reads the certificates that a server presents."
     let inputSchema = InvestigatedHost.inputSchema
 
     private static let distrusted = Rule(
         id: "certificate.distrusted", severity: .high, certainty: .measured,
         title: "Clients do not trust the certificate",
-        description: "Visitors see a warning, and cannot tell this server from one that only claims to be it.",
+        description: "Visitors see a warning and cannot distinguish this server from an impostor.",
         remediation:
             "Serve a valid certificate for this name with its whole chain, from an authority that clients know.",
         cwe: "CWE-295")
     private static let expiring = Rule(
-        id: "certificate.expiring", severity: .medium, certainty: .measured, title: "The certificate runs out soon",
-        description: "Programs renew certificates weeks before their end; here that has not happened.",
-        remediation: "Renew the certificate, and find out why no program did.", cwe: "CWE-298")
+        id: "certificate.expiring", severity: .medium, certainty: .measured, title: "The certificate expires soon",
+        description: "Automatic renewal normally happens weeks before expiry; this certificate has not been renewed.",
+        remediation: "Renew the certificate, and find out why automatic renewal failed.", cwe: "CWE-298")
 
     /// In days before the end. The shortest certificates in use are renewed earlier than that.
     private static let warning: Int64 = 14
@@ -41,7 +41,7 @@ struct CertificateTool: Tool {
             return try TLSHandshake.attempt(.init(), with: destination, within: limits.security.handshake)
         }
         guard let handshake, let own = handshake.chain.first else {
-            throw AgentError.unreachable("\(endpoint)", reason: "the server speaks neither TLS 1.2 nor 1.3")
+            throw AgentError.unreachable("\(endpoint)", reason: "the server supports neither TLS 1.2 nor 1.3")
         }
         return evidence(handshake, own, at: "\(endpoint)", limits)
     }
@@ -65,7 +65,7 @@ struct CertificateTool: Tool {
         evidence.headline = "issued by \(own.issuer), valid until \(Day.text(own.validUntil))"
         evidence.tables = [
             EvidenceTable(
-                title: "Chain of certificates",
+                title: "Certificate chain",
                 columns: [.init("For"), .init("Issued by"), .init("Until"), .init("Key"), .init("Signed with")],
                 rows: handshake.chain.map { certificate in
                     [

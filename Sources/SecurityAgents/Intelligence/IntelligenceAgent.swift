@@ -8,8 +8,9 @@ extension AgentDeclaration {
             id: "intelligence_gathering",
             name: "Public intelligence",
             description:
-                "Gathers what is public about a domain and its site: DNS records, protection against forged mail, "
-                + "registration, certificates, robots.txt and sitemaps, software and services, and how its pages are linked.",
+                "Gathers public information about a domain and its site: DNS records, mail spoofing "
+                + "protection, registration, certificates, robots.txt and sitemaps, software and services, and "
+                + "the link graph.",
             taskTypes: ["intelligence_gathering", "osint_investigation"],
             tools: [
                 SiteTool(), DomainRecordsTool(client: client), MailProtectionTool(client: client),

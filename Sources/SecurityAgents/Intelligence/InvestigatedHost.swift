@@ -19,7 +19,7 @@ struct InvestigatedHost: Sendable, Hashable {
             do throws(PolicyDenial) {
                 url = try EgressURL("https://\(host)/")
             } catch {
-                throw refused("is no host that can be asked: \(error)")
+                throw refused("is not a valid host: \(error)")
             }
         }
     }

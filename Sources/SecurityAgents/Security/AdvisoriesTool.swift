@@ -12,7 +12,8 @@ struct AdvisoriesTool: Tool {
         "properties": [
             "target": ["type": "string", "description": "a path in the workspace"],
             "advisories": [
-                "type": "string", "description": "a file of OSV records in the workspace, as JSON or a record a line",
+                "type": "string",
+                "description": "a file of OSV records in the workspace, as JSON or one record per line",
             ],
         ],
         "required": ["target", "advisories"],
@@ -20,8 +21,8 @@ struct AdvisoriesTool: Tool {
 
     private static let rule = Rule(
         id: "dependency.vulnerable", severity: .high, certainty: .likely, title: "A version with a known vulnerability",
-        description: "The fault is public, and so are often the means to use it.",
-        remediation: "Raise the dependency to a version in which the fault is mended.", cwe: "CWE-1395")
+        description: "The vulnerability is public, and exploits often are too.",
+        remediation: "Upgrade the dependency to a fixed version.", cwe: "CWE-1395")
 
     func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {
         guard let path = arguments["advisories"]?.stringValue, try WebTool.address(arguments, context.limits) == nil

@@ -37,8 +37,9 @@ struct HeadersTool: Tool {
             switch self {
             case .plain:
                 HeadersTool.rule(
-                    "plain-transport", .high, "The page comes without encryption",
-                    "Anyone on the way reads and changes it.", "Serve the site over HTTPS only, and redirect to it.",
+                    "plain-transport", .high, "The page is served without encryption",
+                    "An on-path attacker can read and modify it.",
+                    "Serve the site over HTTPS only, and redirect to it.",
                     cwe: "CWE-319")
             case .transport:
                 HeadersTool.rule(
@@ -53,44 +54,46 @@ struct HeadersTool: Tool {
             case .content:
                 HeadersTool.rule(
                     "no-csp", .medium, "Content-Security-Policy is missing",
-                    "A script that somebody gets into the page runs with the visitor's rights.",
+                    "An injected script runs with the visitor's privileges.",
                     "Send a Content-Security-Policy that names where scripts may come from.", cwe: "CWE-1021")
             case .unsafeContent:
                 HeadersTool.rule(
-                    "unsafe-csp", .low, "Content-Security-Policy lets any script in",
+                    "unsafe-csp", .low, "Content-Security-Policy allows any script",
                     "With 'unsafe-inline', 'unsafe-eval' or * for scripts it stops little.",
                     "Use nonces or hashes for scripts in place of 'unsafe-inline' and 'unsafe-eval'.", cwe: "CWE-1021")
             case .framing:
                 HeadersTool.rule(
                     "framing", .low, "Other sites may show the page in a frame",
-                    "Visitors can be made to click what they do not see.",
+                    "Visitors can be tricked into clicking hidden elements (clickjacking).",
                     "Send Content-Security-Policy: frame-ancestors 'self'.", cwe: "CWE-1021")
             case .sniffing:
                 HeadersTool.rule(
-                    "sniffing", .low, "X-Content-Type-Options is missing", "Browsers may take an upload for a script.",
+                    "sniffing", .low, "X-Content-Type-Options is missing",
+                    "Browsers may interpret an upload as a script.",
                     "Send X-Content-Type-Options: nosniff.", cwe: "CWE-430")
             case .referrer:
                 HeadersTool.rule(
                     "referrer", .info, "Referrer-Policy is missing",
-                    "Addresses of pages are told to the sites they link to.",
+                    "Page URLs are sent to the sites that they link to.",
                     "Send Referrer-Policy: strict-origin-when-cross-origin.", cwe: "CWE-200")
             case .secureCookie:
                 HeadersTool.rule(
-                    "cookie-plain", .medium, "A cookie may travel unencrypted", "It can be read on the way and used.",
+                    "cookie-plain", .medium, "A cookie may travel unencrypted", "It can be intercepted and reused.",
                     "Give every cookie the attribute Secure.", cwe: "CWE-614")
             case .hiddenCookie:
                 HeadersTool.rule(
                     "cookie-scripts", .low, "Scripts can read a cookie",
-                    "One script of a stranger is enough to take over the session.",
+                    "One untrusted script is enough to take over the session.",
                     "Give session cookies the attributes HttpOnly and SameSite.", cwe: "CWE-1004")
             case .version:
                 HeadersTool.rule(
-                    "version", .info, "The server tells its version", "Whoever looks for old versions finds it.",
-                    "Take version numbers out of Server and X-Powered-By.", cwe: "CWE-200")
+                    "version", .info, "The server discloses its version",
+                    "Attackers who search for old versions can find it.",
+                    "Remove version numbers from Server and X-Powered-By.", cwe: "CWE-200")
             case .anyOrigin:
                 HeadersTool.rule(
-                    "any-origin", .high, "Every site may read answers with the visitor's cookies",
-                    "Access-Control-Allow-Credentials stands beside an origin that is not checked.",
+                    "any-origin", .high, "Any site can read responses with the visitor's cookies",
+                    "Access-Control-Allow-Credentials is combined with an unchecked origin.",
                     "Allow credentials only for origins on a list.", cwe: "CWE-942")
             }
         }

@@ -28,9 +28,9 @@ struct PortsTool: Tool {
     ]
 
     private static let rule = Rule(
-        id: "ports.exposed", severity: .high, certainty: .likely, title: "A service answers that is not for everybody",
-        description: "Whoever reaches it can try passwords and old faults on it.",
-        remediation: "Let only the machines that need it reach the port; bind the service to an inner network.",
+        id: "ports.exposed", severity: .high, certainty: .likely, title: "An internal service is reachable",
+        description: "Anyone who can reach it can try passwords and known exploits.",
+        remediation: "Restrict the port to the hosts that need it; bind the service to an internal network.",
         cwe: "CWE-668")
 
     func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {
@@ -68,7 +68,8 @@ struct PortsTool: Tool {
                     limits: context.limits)
             }, limit: context.limits.findingsPerTool)
         evidence.headline =
-            open.isEmpty ? "no inner service is reachable" : "\(Grouped.many(open.count, "inner service")) reachable"
+            open.isEmpty
+            ? "no internal service is reachable" : "\(Grouped.many(open.count, "internal service")) reachable"
         return evidence
     }
 }

@@ -10,8 +10,9 @@ extension AgentDeclaration {
             id: "security_expert",
             name: "Security review",
             description:
-                "Of a server: TLS, certificates, security headers, and inner services that anybody can reach. Of a "
-                + "project: credentials, dangerous constructs, dependencies with known vulnerabilities, and how it is deployed.",
+                "For a server: TLS, certificates, security headers and exposed internal services. For a "
+                + "project: credentials, dangerous constructs, dependencies with known vulnerabilities, and "
+                + "deployment configuration.",
             taskTypes: ["security_scan", "security_audit", "vulnerability_assessment"],
             tools: [
                 TLSTool(), HeadersTool(), PortsTool(), SecretsTool(), DangerousCallsTool(), AdvisoriesTool(),
@@ -28,14 +29,16 @@ extension AgentDeclaration {
             parameters: [
                 ParameterDeclaration("code", .text(maximumBytes: limits.codeBytes), "source text, instead of a target"),
                 ParameterDeclaration(
-                    "language", .oneOf(Language.inputNames), "the language of the code, where its name does not tell"),
+                    "language", .oneOf(Language.inputNames),
+                    "the language of the code, if it cannot be detected from the file name"),
                 ParameterDeclaration(
-                    "filename", .text(maximumBytes: limits.filenameBytes), "the name by which findings call the code"),
+                    "filename", .text(maximumBytes: limits.filenameBytes),
+                    "the file name that findings show for the code"),
                 ParameterDeclaration(
                     "advisories", .text(maximumBytes: limits.targetBytes),
-                    "a file of the workspace with known vulnerabilities in the OSV format"),
+                    "a file in the workspace with known vulnerabilities in the OSV format"),
                 ParameterDeclaration(
-                    "scan_ports", .flag, "whether to try the ports of inner services on the target's host"),
+                    "scan_ports", .flag, "whether to probe the ports of internal services on the target's host"),
             ],
             needsOneOf: ["target", "code"])
     }

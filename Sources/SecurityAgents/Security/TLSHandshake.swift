@@ -51,12 +51,12 @@ struct TLSHandshake: Sendable {
         defer { close(descriptor) }
         amas_socket_set_patience(descriptor, Int32(clamping: max(1, limit.components.seconds)))
         guard let context = SSL_CTX_new(TLS_client_method()) else {
-            throw .unreachable(destination.description, reason: "OpenSSL has no client")
+            throw .unreachable(destination.description, reason: "cannot create an OpenSSL client")
         }
         defer { SSL_CTX_free(context) }
         prepare(context, offer)
         guard let connection = SSL_new(context) else {
-            throw .unreachable(destination.description, reason: "OpenSSL has no connection")
+            throw .unreachable(destination.description, reason: "cannot create an OpenSSL connection")
         }
         defer { SSL_free(connection) }
         SSL_set_fd(connection, descriptor)
@@ -69,7 +69,7 @@ struct TLSHandshake: Sendable {
             if reason.contains("wrong version number") || reason.contains("packet length")
                 || reason.contains("http request")
             {
-                throw .unreachable(destination.description, reason: "what answers there does not speak TLS")
+                throw .unreachable(destination.description, reason: "the server does not speak TLS")
             }
             return nil
         }

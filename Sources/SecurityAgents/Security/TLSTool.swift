@@ -23,34 +23,34 @@ struct TLSTool: Tool {
 
     private static let expired = rule(
         "certificate-expired", .critical, "The certificate has expired",
-        "Clients refuse the connection, or have been taught to accept anybody.",
-        "Renew the certificate now, and let a program do it from now on.", cwe: "CWE-298")
+        "Clients refuse the connection, or are configured to skip verification.",
+        "Renew the certificate now and automate renewal.", cwe: "CWE-298")
     private static let expiring = rule(
         "certificate-expiring", .high, "The certificate expires soon",
         "From that day on clients refuse the connection.",
-        "Renew the certificate, and let a program do it from now on.", cwe: "CWE-298")
+        "Renew the certificate and automate renewal.", cwe: "CWE-298")
     private static let distrusted = rule(
         "certificate-distrusted", .high, "The certificate is not trusted",
-        "A client cannot tell this server from one that only claims to be it.",
+        "A client cannot distinguish this server from an impostor.",
         "Serve a certificate for this name from an authority that your clients know, with its whole chain.",
         cwe: "CWE-295")
     private static let weakKey = rule(
         "certificate-weak-key", .high, "The certificate's key or signature is weak",
-        "It can be forged with means that many have.",
+        "It can be forged with widely available resources.",
         "Use a P-256 key, or RSA of at least 2,048 bits, signed with SHA-256 or better.", cwe: "CWE-326")
     private static let oldVersion = rule(
         "old-version", .medium, "An outdated version of TLS is accepted",
-        "TLS 1.0 and 1.1 were withdrawn (RFC 8996); whoever sits between can press clients into them.",
+        "TLS 1.0 and 1.1 are deprecated (RFC 8996); an on-path attacker can downgrade clients to them.",
         "Accept TLS 1.2 and 1.3 only.", cwe: "CWE-327")
     private static let weakCipher = rule(
         "weak-cipher", .high, "A broken cipher is accepted", "What it encrypts can be read, or the key be found.",
         "Allow only ciphers with AEAD: AES-GCM and ChaCha20-Poly1305.", cwe: "CWE-327")
     private static let noForwardSecrecy = rule(
         "no-forward-secrecy", .low, "Connections without forward secrecy are accepted",
-        "Whoever records them today and gets the server's key later can read them.",
-        "Take ciphers with RSA key exchange out of the configuration.", cwe: "CWE-326")
+        "An attacker who records the traffic and later obtains the server's key can decrypt it.",
+        "Remove ciphers with RSA key exchange from the configuration.", cwe: "CWE-326")
     private static let noModernVersion = rule(
-        "no-modern-version", .medium, "Neither TLS 1.2 nor 1.3 is spoken", "Current clients cannot connect.",
+        "no-modern-version", .medium, "Neither TLS 1.2 nor 1.3 is supported", "Current clients cannot connect.",
         "Enable TLS 1.3 and 1.2.", cwe: "CWE-327")
 
     func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {
@@ -89,7 +89,7 @@ struct TLSTool: Tool {
             found(Self.oldVersion, "\(version.text) with \(old.cipher)")
             if best == nil { best = old }
         }
-        guard let best else { throw .unreachable(place, reason: "no version of TLS was agreed on") }
+        guard let best else { throw .unreachable(place, reason: "no TLS version could be negotiated") }
         if best.version < .tls12 { found(Self.noModernVersion, "the best version is \(best.version.text)") }
         if let weak = try attempt(.tls10 ... .tls12, Self.wornOut) { found(Self.weakCipher, weak.cipher) }
         if let plain = try attempt(.tls10 ... .tls12, Self.withoutForwardSecrecy) {

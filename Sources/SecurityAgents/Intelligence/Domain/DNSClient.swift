@@ -30,7 +30,7 @@ struct DNSClient: Sendable {
             return Answer(records: records, nameExists: true)
         }
         guard size == amas_dns_no_such_name || size == amas_dns_no_such_record else {
-            throw .unreachable(name, reason: "no name server has an answer")
+            throw .unreachable(name, reason: "no name server responded")
         }
         return Answer(records: [], nameExists: size == amas_dns_no_such_record)
     }

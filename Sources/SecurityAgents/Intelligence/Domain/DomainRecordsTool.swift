@@ -4,7 +4,7 @@ import AnalysisKit
 /// What name servers say of a domain, and where that leads nowhere.
 struct DomainRecordsTool: DomainTool {
     let name: ToolName = "dns"
-    let summary = "Reads a domain's addresses, mail and name servers, texts, and who may issue certificates for it."
+    let summary = "Reads a domain's address, MX, NS, TXT and CAA records."
     var client = DNSClient()
 
     func examine(_ domain: ExaminedDomain) throws(AgentError) -> Evidence {
@@ -34,7 +34,7 @@ struct DomainRecordsTool: DomainTool {
         private mutating func ask(_ kind: DNSRecord.Kind, _ name: String) throws(AgentError) -> [DNSRecord]? {
             asked += 1
             guard let answer = try domain.records(kind, of: name) else {
-                notes.append("No name server answered for \(kind.text) of \(name).")
+                notes.append("No name server responded for \(kind.text) of \(name).")
                 return nil
             }
             answered += 1
@@ -49,7 +49,7 @@ struct DomainRecordsTool: DomainTool {
                 found(DomainRules.danglingAlias, at: domain.name, "CNAME \(alias.valueText), which has no address")
             }
             guard domain.exists || !records.isEmpty else {
-                throw .unreachable(domain.name, reason: "the name servers know no such name")
+                throw .unreachable(domain.name, reason: "the domain name does not exist in DNS")
             }
             for owner in domain.name == domain.zone ? [domain.zone] : [domain.name, domain.zone] {
                 for kind in [DNSRecord.Kind.mx, .ns, .txt] {
@@ -106,13 +106,13 @@ struct DomainRecordsTool: DomainTool {
             let takesMail = records.contains { $0.kind == .mx && $0.host != "" }
             evidence.headline =
                 "\(Grouped.many(addresses, "address", "addresses")), \(Grouped.many(servers, "name server")), "
-                + (takesMail ? "takes mail" : "takes no mail")
+                + (takesMail ? "accepts mail" : "accepts no mail")
             evidence.notes = notes
             evidence.tables = [
                 EvidenceTable(
                     title: "DNS records",
                     columns: [
-                        .init("Name"), .init("Type"), .init("Value"), .init("Kept for, seconds", isNumber: true),
+                        .init("Name"), .init("Type"), .init("Value"), .init("TTL, seconds", isNumber: true),
                     ],
                     rows: records.map {
                         [

@@ -12,17 +12,17 @@ enum DomainRules {
     }
 
     static let danglingAlias = rule(
-        "dangling-alias", .high, "An alias leads nowhere",
-        "If the name behind it can be registered, or claimed at a hosting service, whoever does so speaks for this one.",
-        "Take aliases without a target out of the zone.", certainty: .likely, cwe: "CWE-672")
+        "dangling-alias", .high, "Dangling CNAME record",
+        "Anyone who registers the target name, or claims it at a hosting service, takes over this name.",
+        "Remove dangling CNAME records from the zone.", certainty: .likely, cwe: "CWE-672")
     static let danglingNameServer = rule(
         "dangling-name-server", .high, "A name server that cannot be found",
-        "A part of all questions goes nowhere and must be asked again; whoever gets hold of the name answers them.",
-        "Take name servers without an address out of the zone and out of its delegation.", cwe: "CWE-672")
+        "Some queries fail and must be retried; anyone who takes over the name can respond to them.",
+        "Remove name servers without an address from the zone and its delegation.", cwe: "CWE-672")
     static let danglingMailExchange = rule(
         "dangling-mail-exchange", .medium, "A mail server that cannot be found",
-        "Senders lose time on it, and lose mail where no other is left; whoever gets hold of the name receives it.",
-        "Take mail servers without an address out of the MX records.", cwe: "CWE-672")
+        "Mail is delayed, or lost if there is no other server; anyone who takes over the name receives it.",
+        "Remove mail servers without an address from the MX records.", cwe: "CWE-672")
     static let aliasAsHost = rule(
         "alias-as-host", .low, "A mail or name server that is an alias",
         "MX and NS records must name a host with addresses of its own (RFC 2181, section 10.3); some servers refuse others.",

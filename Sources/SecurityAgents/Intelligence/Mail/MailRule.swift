@@ -22,30 +22,30 @@ struct MailRule: Sendable {
         "Publish an SPF record: v=spf1, your senders, -all; for a domain that sends no mail v=spf1 -all.")
     static let severalSPF = MailRule(
         "spf.several-records", .high, points: 45, "More than one SPF record",
-        "Receivers must take neither (RFC 7208, section 4.5), as if there were none.",
+        "Receivers must reject both (RFC 7208, section 4.5), as if there were none.",
         "Join the terms of all SPF records in one.")
     static let brokenSPF = MailRule(
-        "spf.syntax", .high, points: 45, "An SPF record that cannot be understood",
-        "One wrong term makes the whole record void.", "Correct the terms of the SPF record.")
+        "spf.syntax", .high, points: 45, "Invalid SPF record",
+        "One invalid term invalidates the whole record.", "Correct the terms of the SPF record.")
     static let brokenInclude = MailRule(
-        "spf.broken-include", .high, points: 45, "The SPF record includes one that is not there",
-        "Receivers must then take the whole record as void (RFC 7208, section 5.2), and may refuse the mail.",
-        "Take includes without an SPF record out, or ask the service for its present name.")
+        "spf.broken-include", .high, points: 45, "The SPF record includes a record that does not exist",
+        "Receivers must then treat the whole record as invalid (RFC 7208, section 5.2), and may refuse the mail.",
+        "Remove includes without an SPF record, or update them to the service's current name.")
     static let tooManyLookups = MailRule(
         "spf.too-many-lookups", .high, points: 40, "The SPF record needs too many look-ups",
-        "Receivers give up after ten and take the record as void, for senders that stand far behind at least.",
-        "Take out includes of services that you no longer use, or give each service a subdomain of its own to send from."
+        "Receivers stop after ten look-ups and treat the record as invalid, at least for senders listed late in it.",
+        "Remove includes of services that you no longer use, or give each service a subdomain of its own to send from."
     )
     static let passesAnybody = MailRule(
-        "spf.pass-all", .high, points: 60, "Everybody may send in the domain's name",
+        "spf.pass-all", .high, points: 60, "The SPF record allows any sender",
         "The record confirms forged mail as genuine, which is worse than none.",
         "End the SPF record with -all, and name only networks of your own.")
     static let openEnd = MailRule(
-        "spf.open-end", .medium, points: 25, "The SPF record leaves open what becomes of others' mail",
+        "spf.open-end", .medium, points: 25, "The SPF record has no policy for other senders",
         "It names the permitted senders, but says nothing against the rest.", "End the SPF record with -all or ~all.")
     static let afterAll = MailRule(
-        "spf.after-all", .medium, points: 10, "Terms behind all in the SPF record",
-        "all matches every sender, so what stands behind it is never looked at: those senders are refused.",
+        "spf.after-all", .medium, points: 10, "Terms after all in the SPF record",
+        "all matches every sender, so later terms are never evaluated: those senders are rejected.",
         "Put all at the end of the SPF record.")
     static let reverseLookup = MailRule(
         "spf.ptr", .low, points: 5, "The SPF record uses ptr",
@@ -56,7 +56,7 @@ struct MailRule: Sendable {
 
     static let noDMARC = MailRule(
         "dmarc.missing", .medium, points: 45, "No DMARC record",
-        "SPF protects an address that readers do not see; without DMARC anybody can put the domain behind From.",
+        "SPF protects only the envelope sender; without DMARC anyone can use the domain in the From header.",
         "Publish a DMARC record: begin with v=DMARC1; p=none; rua=mailto:…, and go on to p=reject.")
     static let severalDMARC = MailRule(
         "dmarc.several-records", .high, points: 45, "More than one DMARC record",
@@ -66,21 +66,21 @@ struct MailRule: Sendable {
         "Depending on the part that is wrong they skip it, or the whole record.",
         "Correct the tags of the DMARC record.")
     static let onlyMonitors = MailRule(
-        "dmarc.monitoring-only", .medium, points: 25, "DMARC only watches",
+        "dmarc.monitoring-only", .medium, points: 25, "DMARC policy is monitor-only",
         "With p=none forged mail is reported and delivered all the same.",
         "Once the reports name no sender of your own any more, set p=quarantine, then p=reject.")
     static let weakSubdomains = MailRule(
         "dmarc.weak-subdomains", .medium, points: 10, "DMARC protects subdomains less than the domain",
-        "A forger takes a subdomain, which need not even exist.", "Take sp= out of the DMARC record.")
+        "An attacker can spoof a subdomain, even one that does not exist.", "Remove sp= from the DMARC record.")
     static let partial = MailRule(
-        "dmarc.partial", .low, points: 10, "DMARC holds for a part of the mail only",
-        "The rest of the forged mail is treated more mildly.", "Take pct= out of the DMARC record.")
+        "dmarc.partial", .low, points: 10, "DMARC applies to only part of the mail",
+        "The rest of the forged mail is treated more mildly.", "Remove pct= from the DMARC record.")
     static let noReports = MailRule(
-        "dmarc.no-reports", .low, points: 5, "Nobody gets the DMARC reports",
+        "dmarc.no-reports", .low, points: 5, "DMARC reports have no recipient",
         "A forger's attempts go unnoticed, and so does genuine mail that fails.",
-        "Add rua=mailto: with an address that somebody, or a service, reads.")
+        "Add rua=mailto: with a monitored address.")
     static let refusedReports = MailRule(
         "dmarc.reports-not-accepted", .low, points: 5, "DMARC reports go to a domain that has not agreed",
-        "Receivers send none unless the other domain says that it takes them (RFC 7489, section 7.1).",
+        "Receivers send none unless the other domain declares that it accepts them (RFC 7489, section 7.1).",
         "Have the receiving domain publish the TXT record v=DMARC1 under the name that the finding shows.")
 }

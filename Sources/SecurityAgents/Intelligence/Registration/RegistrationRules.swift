@@ -11,24 +11,24 @@ enum RegistrationRules {
     }
 
     private static let expired = rule(
-        "expired", .critical, "The registration has run out",
+        "expired", .critical, "The registration has expired",
         "Web and mail stop, and in a few weeks anybody can register the name and receive what is meant for you.",
-        "Renew the domain at its registrar today; most take it back for a while.")
+        "Renew the domain at its registrar today; most registrars have a grace period.")
     private static let expiring = rule(
-        "expiring", .medium, "The registration runs out soon",
+        "expiring", .medium, "The registration expires soon",
         "If the renewal fails, web and mail stop on that day.",
-        "Renew the domain, and have the registrar renew it by itself from now on.")
+        "Renew the domain and enable automatic renewal.")
     private static let onHold = rule(
         "on-hold", .high, "The domain is on hold",
         "The registry keeps it out of the name servers: for an unpaid bill, an unconfirmed address or a dispute.",
         "Ask the registrar what the hold is for.")
     private static let unlocked = rule(
         "unlocked", .low, "The domain can be transferred away",
-        "Whoever gets into the account, or talks the registrar into it, takes the domain along.",
+        "An attacker who compromises the account or deceives the registrar can transfer the domain.",
         "Have the registrar lock the domain against transfers.")
     private static let otherServers = rule(
         "name-servers-differ", .medium, "Registry and zone name different name servers",
-        "Some questions go to servers that are no longer meant, with old answers or none.",
+        "Some queries go to obsolete servers, which return stale data or do not respond.",
         "Give the registrar the same name servers as the NS records of the zone.")
 
     /// In days before the end.

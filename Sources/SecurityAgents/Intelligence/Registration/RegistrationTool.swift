@@ -9,7 +9,7 @@ import TextEncoding
 struct RegistrationTool: Tool {
     let name: ToolName = "registration"
     let summary =
-        "Asks the registry of a domain for its registrar, dates, status and name servers, by RDAP or else WHOIS."
+        "Queries a domain's registry for its registrar, dates, status and name servers, by RDAP with WHOIS as fallback."
     let inputSchema = InvestigatedHost.inputSchema
     let client: DNSClient
     /// The URL of the list of RDAP servers.
@@ -35,7 +35,7 @@ struct RegistrationTool: Tool {
             guard case .unreachable = error else { throw error }
         }
         guard let (registration, source) = try await look(up: zone, in: context) else {
-            throw AgentError.unreachable(host, reason: "neither RDAP nor WHOIS tells of a registration")
+            throw AgentError.unreachable(host, reason: "neither RDAP nor WHOIS returned a registration")
         }
         return evidence(registration, from: source, servers: zone == registration.domain ? servers : [], limits)
     }
@@ -105,17 +105,17 @@ struct RegistrationTool: Tool {
         let end = registration.expiresAt.map { ", until \(Day.text($0))" } ?? ""
         evidence.headline =
             "\(registration.domain) is registered with \(registration.registrar ?? "an unnamed registrar")\(end)"
-        func day(_ moment: Int64?) -> String { moment.map(Day.text) ?? "not said" }
+        func day(_ moment: Int64?) -> String { moment.map(Day.text) ?? "not stated" }
         evidence.tables = [
             EvidenceTable(
-                title: "Registration", columns: [.init("What"), .init("As \(source) has it")],
+                title: "Registration", columns: [.init("What"), .init("According to \(source)")],
                 rows: [
-                    ["Domain", registration.domain], ["Registrar", registration.registrar ?? "not said"],
+                    ["Domain", registration.domain], ["Registrar", registration.registrar ?? "not stated"],
                     ["Registered", day(registration.registeredAt)], ["Changed", day(registration.changedAt)],
                     ["Expires", day(registration.expiresAt)],
                     ["Status", registration.statuses.joined(separator: ", ").shortened(toBytes: 200)],
                     ["Name servers", registration.nameServers.joined(separator: ", ").shortened(toBytes: 200)],
-                    ["DNSSEC", registration.isSigned.map { $0 ? "signed" : "not signed" } ?? "not said"],
+                    ["DNSSEC", registration.isSigned.map { $0 ? "signed" : "not signed" } ?? "not stated"],
                 ], limit: limits.tableRows)
         ]
         return evidence

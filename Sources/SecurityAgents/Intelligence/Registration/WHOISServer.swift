@@ -44,13 +44,13 @@ public struct WHOISServer: Sendable, Hashable, Codable, CustomStringConvertible 
         defer { close(descriptor) }
         let line = Array("\(question)\r\n".utf8)
         guard send(descriptor, line, line.count, Int32(MSG_NOSIGNAL)) == line.count else {
-            throw .unreachable(destination.description, reason: "takes no question")
+            throw .unreachable(destination.description, reason: "did not accept the query")
         }
         var (answer, piece): ([UInt8], [UInt8]) = ([], [UInt8](repeating: 0, count: 8_192))
         while answer.count < limits.security.whoisBytes {
             try interrupt.check()
             guard ContinuousClock.now < end else {
-                throw .unreachable(destination.description, reason: "did not finish its answer in time")
+                throw .unreachable(destination.description, reason: "did not complete its response in time")
             }
             // Woken now and then, to see whether anybody still wants to know.
             var waiting = pollfd(fd: descriptor, events: Int16(POLLIN), revents: 0)

@@ -10,7 +10,7 @@ struct LinksTool: Tool {
     let inputSchema = InvestigatedHost.inputSchema
 
     private static let dead = Rule(
-        id: "links.dead", severity: .medium, certainty: .measured, title: "A link that leads nowhere",
+        id: "links.dead", severity: .medium, certainty: .measured, title: "Dead link",
         description: "Visitors who follow it find an error, and search engines count it against the page.",
         remediation: "Correct dead links, or redirect the old addresses to the pages that took their place.")
 

@@ -6,7 +6,7 @@ import JSON
 /// What a site asks of crawlers, what it tells everybody by that, and what is wrong with it.
 struct RobotsTool: Tool {
     let name: ToolName = "robots"
-    let summary = "Reads robots.txt: its faults, and what it hides."
+    let summary = "Checks robots.txt for errors and lists the paths that it disallows."
     let inputSchema = InvestigatedHost.inputSchema
 
     private static func rule(
@@ -19,32 +19,32 @@ struct RobotsTool: Tool {
     }
 
     private static let unavailable = rule(
-        "unavailable", .high, "The server fails when asked for robots.txt",
+        "unavailable", .high, "The server returns an error for robots.txt",
         "Crawlers then keep away from the whole site (RFC 9309, section 2.3.1.4), and search engines drop it in the end.",
-        "Have the server answer robots.txt with the file, or with 404.")
+        "Serve robots.txt, or return 404.")
     private static let noText = rule(
         "no-text", .low, "A page in place of robots.txt",
-        "The server answers every address with a page; crawlers look for rules in it and find none.",
-        "Put a robots.txt there, or have the server answer 404.")
+        "The server returns a page for every URL; crawlers find no rules in it.",
+        "Add a robots.txt, or return 404.")
     private static let unknownField = rule(
         "unknown-field", .medium, "A line that crawlers skip",
         "The field is misspelt or unknown, so that what the line should allow or forbid does not hold.",
         "Correct the fields of robots.txt: User-agent, Allow, Disallow, Sitemap.", certainty: .likely)
     private static let withoutAgent = rule(
-        "rule-without-agent", .medium, "A rule for nobody",
+        "rule-without-agent", .medium, "A rule without a User-agent",
         "Rules before the first User-agent belong to no crawler and are skipped.", "Put User-agent: * above the rules.")
     private static let relativePath = rule(
-        "relative-path", .medium, "A path that fits nothing",
-        "Every path of a request begins with a slash, so this rule never holds.",
+        "relative-path", .medium, "A path that matches nothing",
+        "Every path of a request begins with a slash, so this rule never matches.",
         "Begin the paths of robots.txt with /.")
     private static let hidesSite = rule(
         "hides-site", .medium, "The whole site is hidden from search engines",
         "That is how sites are kept back until they open, and is often left so by mistake.",
-        "Take out Disallow: / for all crawlers, unless nobody shall find the site.", certainty: .likely)
+        "Remove Disallow: / for all crawlers, unless the site should not be indexed.", certainty: .likely)
     private static let reveals = rule(
-        "reveals", .low, "robots.txt tells where not to look",
-        "Everybody can read it, and those who look for such places read it first.",
-        "Protect inner places by a login, and leave them out of robots.txt.", certainty: .likely, cwe: "CWE-200")
+        "reveals", .low, "robots.txt reveals sensitive paths",
+        "The file is public, and attackers read it to find such paths.",
+        "Protect internal paths with a login, and omit them from robots.txt.", certainty: .likely, cwe: "CWE-200")
 
     /// Parts of paths that nobody names who has nothing there.
     private static let telling: Set<Substring> = [

@@ -7,7 +7,7 @@ import TextEncoding
 /// What the first page of a site says about itself, and what it is made with.
 struct SiteTool: Tool {
     let name: ToolName = "site"
-    let summary = "Reads the metadata of a site's first page and the software and services that it gives away."
+    let summary = "Reads the metadata of a site's home page and detects its software and services."
     let inputSchema = InvestigatedHost.inputSchema
 
     private static func rule(
@@ -20,21 +20,21 @@ struct SiteTool: Tool {
     }
 
     private static let failing = rule(
-        "failing", .high, .measured, "The first page is an error", "Visitors and search engines find nothing else.",
-        "Have the server answer its first page with 200, or redirect to one that does.")
+        "failing", .high, .measured, "The home page returns an error", "Visitors and search engines find nothing else.",
+        "Return 200 for the home page, or redirect to a page that does.")
     private static let noTitle = rule(
-        "no-title", .low, .measured, "The first page has no title",
+        "no-title", .low, .measured, "The home page has no title",
         "Search results, tabs and bookmarks show the bare address.", "Give every page a title of its own.")
     private static let noIndex = rule(
-        "noindex", .medium, .likely, "The first page keeps search engines out",
+        "noindex", .medium, .likely, "The home page blocks search engines",
         "That is how sites are kept back until they open, and is often left so by mistake.",
-        "Take out noindex, unless nobody shall find the site.")
+        "Remove noindex, unless the site should not be indexed.")
     private static let foreignCanonical = rule(
-        "foreign-canonical", .medium, .likely, "The first page gives itself out as a page of another site",
+        "foreign-canonical", .medium, .likely, "The home page has a canonical link to another site",
         "Search engines show the other address in its place.", "Let the canonical link name the page's own address.")
     private static let version = rule(
-        "version-revealed", .low, .measured, "The server tells which version it runs",
-        "Whoever looks for servers with a known fault finds this one by a search.",
+        "version-revealed", .low, .measured, "The server discloses its version",
+        "Attackers who search for servers with a known vulnerability can find this one.",
         "Switch off versions in the headers and in the generator tag.", cwe: "CWE-200")
 
     func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {
@@ -56,7 +56,7 @@ struct SiteTool: Tool {
         if page.status >= 400 { found(Self.failing, "answers \(page.status)") }
         guard let site = SitePage(page, limits: limits) else {
             evidence.setFindings(findings, limit: limits.findingsPerTool)
-            evidence.headline = "answers \(page.status) with \(page.mediaType), which is no page"
+            evidence.headline = "returns \(page.status) with \(page.mediaType), which is not an HTML page"
             return evidence
         }
         if page.status < 400 {
@@ -105,7 +105,7 @@ struct SiteTool: Tool {
             ("Language", site.language), ("Canonical address", site.canonical),
         ]
         return EvidenceTable(
-            title: "First page", columns: [.init("What"), .init("As the page has it")],
+            title: "Home page", columns: [.init("What"), .init("Value")],
             rows: facts.filter { !$0.1.isEmpty }.map { [$0.0, $0.1.shortened(toBytes: 300)] }, limit: limits.tableRows)
     }
 }

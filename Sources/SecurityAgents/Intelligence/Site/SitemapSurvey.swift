@@ -27,13 +27,13 @@ struct SitemapSurvey {
     }
 
     private static let missing = rule(
-        "missing", .medium, "A sitemap that is not there", "Search engines follow robots.txt to it and find nothing.",
+        "missing", .medium, "A sitemap that does not exist", "Search engines follow robots.txt to it and find nothing.",
         "Correct the addresses of sitemaps in robots.txt.")
     private static let unreadable = rule(
         "unreadable", .medium, "A sitemap that cannot be read", "Search engines skip the whole file.",
         "Have the sitemap written by a program that closes its elements and escapes &.")
     private static let invalid = rule(
-        "invalid-entry", .medium, "An entry that is no address",
+        "invalid-entry", .medium, "An entry that is not a URL",
         "Entries must be whole addresses, with their scheme and host.", "Write whole addresses into the sitemap.")
     private static let foreign = rule(
         "foreign-entry", .medium, "Entries of another site",
@@ -42,11 +42,11 @@ struct SitemapSurvey {
     private static let hidden = rule(
         "hidden-entry", .medium, "An entry that robots.txt hides",
         "The sitemap sends crawlers to a page that they may not read.",
-        "Take hidden pages out of the sitemap, or the rule out of robots.txt.")
+        "Remove disallowed pages from the sitemap, or remove the rule from robots.txt.")
     private static let dead = rule(
-        "dead-entry", .medium, "An entry that leads nowhere",
+        "dead-entry", .medium, "A dead sitemap entry",
         "Search engines waste their visits, and trust the map less.",
-        "Take pages that are gone out of the sitemap.")
+        "Remove dead pages from the sitemap.")
 
     private mutating func found(_ rule: Rule, at place: String, line: Int, _ evidence: String) {
         var finding = WebTool.finding(rule, at: place, evidence: evidence, limits: limits)
@@ -73,7 +73,7 @@ extension SitemapSurvey {
         read += 1
         let place = "\(address)"
         guard let page else {
-            notes.append("\(place) gave no answer.")
+            notes.append("\(place) did not respond.")
             return []
         }
         guard let map else {
