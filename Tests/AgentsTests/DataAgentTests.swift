@@ -89,8 +89,8 @@ struct DataAgentTests {
         arguments: [
             (#"[{"a":1,"b":2},{"a":3,"b":4}]"#, "2 rows"), ("{\"a\":1}\n{\"a\":3}\n", "2 rows"),
             ("[a],b\n1,2\n", "1 row"),
-            (#"["a", 2]"#, "holds no JSON object; on line 1 stands a"),
-            ("a,b\n1,2\n\"x\"y,3\n", "line 3 is no CSV: something stands behind a field in quotation marks"),
+            (#"["a", 2]"#, "contains no JSON object; line 1 is a"),
+            ("a,b\n1,2\n\"x\"y,3\n", "line 3 is not valid CSV: unexpected text after a quoted field"),
         ])
     func given(data: String, told: String) async throws {
         let folder = try TemporaryFolder()
@@ -148,7 +148,7 @@ struct DataAgentTests {
     func headless() async throws {
         let evidence = try await run(ProfileTool(), ["data": "1,2,3\n4,5,6\n7,8,9"], in: TemporaryFolder())
         #expect(evidence.metric("rows") == 3 && evidence.headline.hasPrefix("3 rows of 3 columns"))
-        #expect(evidence.notes == ["The first line holds values and no names, so the columns were numbered."])
+        #expect(evidence.notes == ["The first line contains values, not names, so the columns were numbered."])
         let years = try await run(ProfileTool(), ["data": "land,2025,2026\nNorth,5,6"], in: TemporaryFolder())
         #expect(years.metric("rows") == 1 && years.notes.count == 1)
     }
@@ -160,7 +160,7 @@ struct DataAgentTests {
         try folder.write("header.csv", "a,b\n")
         try folder.write("inner/a.csv", "a\n1\n")
         let reasons = [
-            ("empty.csv", "is empty"), ("header.csv", "has a header and no rows: a, b"), ("inner", "is a folder"),
+            ("empty.csv", "is empty"), ("header.csv", "has a header and no rows: a, b"), ("inner", "is a directory"),
         ]
         for (target, reason) in reasons {
             let error = await #expect(throws: AgentError.self) {

@@ -92,7 +92,7 @@ struct DeploymentAgentTests {
             "# amas:ignore dockerfile.root\nFROM debian # amas:ignore dockerfile.moving\nCMD [\"true\"]\n")
         let evidence = try await run(DockerfileTool(), in: folder)
         #expect(evidence.findings.map(\.rule) == ["dockerfile.moving-image"])
-        #expect(evidence.notes == ["1 finding ignored, as comments ask."])
+        #expect(evidence.notes == ["1 finding suppressed by amas:ignore comments."])
     }
 
     @Test("a folder without anything to deploy gives no evidence, and no success")

@@ -181,7 +181,7 @@ struct MonitoringAgentTests {
     func wrongTargets() async throws {
         let server = try Self.endpoint("<html>Hello</html>", type: "text/html")
         let page = try await Self.examine(server.url())
-        #expect(!page.success && page.output.contains("neither metrics nor a Prometheus"))
+        #expect(!page.success && page.output.contains("neither a metrics endpoint nor a Prometheus server"))
         server.stop()
         let down = try await Self.examine(server.url("/metrics"))
         #expect(!down.success && down.tools.count { !$0.ok } == 1)

@@ -25,7 +25,8 @@ struct ChartsTool: DataTool {
                     name, mediaType: "application/vnd.vegalite.v5+json", content: String(decoding: bytes, as: UTF8.self)
                 ))
         }
-        evidence.headline = evidence.artifacts.isEmpty ? "" : "\(Grouped.many(evidence.artifacts.count, "chart")) made"
+        evidence.headline =
+            evidence.artifacts.isEmpty ? "" : "\(Grouped.many(evidence.artifacts.count, "chart")) created"
         return evidence
     }
 

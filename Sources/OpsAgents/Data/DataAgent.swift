@@ -8,8 +8,8 @@ extension AgentDeclaration {
             id: "data_agent",
             name: "Data analysis",
             description:
-                "Describes a data set and finds what is wrong with it: missing and misplaced values, outliers, "
-                + "repeated rows and keys, relations between columns, and shifts against an earlier set.",
+                "Profiles a data set and finds its problems: missing and mistyped values, outliers, "
+                + "duplicate rows and keys, correlations between columns, and drift from a baseline.",
             taskTypes: ["data_analysis"],
             tools: [ProfileTool(), OutliersTool(), DuplicateRowsTool(), RelationsTool(), DriftTool(), ChartsTool()],
             prompt: """
@@ -23,12 +23,13 @@ extension AgentDeclaration {
                 ParameterDeclaration("data", .text(maximumBytes: limits.codeBytes), "the data, instead of a target"),
                 ParameterDeclaration(
                     "format", .oneOf(DataFormat.allCases.map(\.rawValue)),
-                    "of the data, where neither the file's name nor the data itself tells"),
+                    "the data format, if it cannot be detected from the file name or the content"),
                 ParameterDeclaration(
-                    "baseline", .text(maximumBytes: limits.targetBytes), "a data file of the workspace to compare with"),
+                    "baseline", .text(maximumBytes: limits.targetBytes), "a data file in the workspace to compare to"),
                 ParameterDeclaration(
-                    "x", .text(maximumBytes: limits.filenameBytes), "the column by which another one is explained"),
-                ParameterDeclaration("y", .text(maximumBytes: limits.filenameBytes), "the column that x explains"),
+                    "x", .text(maximumBytes: limits.filenameBytes), "the independent column of the regression"),
+                ParameterDeclaration(
+                    "y", .text(maximumBytes: limits.filenameBytes), "the dependent column of the regression"),
             ],
             needsOneOf: ["target", "data"])
     }

@@ -17,7 +17,7 @@ enum DataEncoding {
             text.removeFirst(3)
         }
         guard !text.prefix(8_192).contains(0) else {
-            throw .unreadable(path: name, reason: "is no text, or does not tell its encoding: save it as UTF-8")
+            throw .unreadable(path: name, reason: "is not text, or its encoding cannot be detected: save it as UTF-8")
         }
         return text
     }

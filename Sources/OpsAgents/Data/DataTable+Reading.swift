@@ -45,7 +45,7 @@ extension DataTable {
             }
         guard table.lines.isEmpty else { return table }
         if let first = table.unread.first {
-            throw .unreadable(path: name, reason: "holds no JSON object; on line \(first.line) stands \(first.text)")
+            throw .unreadable(path: name, reason: "contains no JSON object; line \(first.line) is \(first.text)")
         }
         let names = table.columns.map(\.name).joined(separator: ", ")
         throw .unreadable(path: name, reason: names.isEmpty ? "is empty" : "has a header and no rows: \(names)")
@@ -92,7 +92,7 @@ extension DataTable {
         } catch {
             // The parser has no other complaint, and its words are for programmers.
             throw .unreadable(
-                path: name, reason: "line \(line) is no CSV: something stands behind a field in quotation marks")
+                path: name, reason: "line \(line) is not valid CSV: unexpected text after a quoted field")
         }
         guard header.count <= limits.ops.dataColumns else {
             throw .unreadable(path: name, reason: "has more than \(limits.ops.dataColumns) columns")
@@ -111,7 +111,7 @@ extension DataTable {
 
     private static let foreignText =
         "The text is not in UTF-8: characters that could not be read are shown as \u{FFFD}."
-    private static let headless = "The first line holds values and no names, so the columns were numbered."
+    private static let headless = "The first line contains values, not names, so the columns were numbered."
     private static let doubtfulHeader =
         "The first line was read as the names of the columns, though some of them look like values."
 

@@ -46,7 +46,7 @@ struct DataTable: Sendable {
         if let column = columns.first(where: { $0.name == name }) { return column }
         let known = columns.prefix(20).map(\.name).joined(separator: ", ")
         throw .invalidInput([
-            FieldError(field: "parameters.\(field)", message: "no column '\(name)'; there are \(known)")
+            FieldError(field: "parameters.\(field)", message: "no column '\(name)'; the columns are \(known)")
         ])
     }
 

@@ -99,7 +99,9 @@ extension ToolContext {
                 guard let format = request.format ?? DataFormat(path: path) else {
                     let known = DataFormat.allCases.map(\.rawValue).joined(separator: ", ")
                     throw .invalidInput([
-                        FieldError(field: "parameters.format", message: "'\(path)' does not tell; say one of \(known)")
+                        FieldError(
+                            field: "parameters.format",
+                            message: "cannot be detected for '\(path)'; specify one of \(known)")
                     ])
                 }
                 return try DataTable.read(bytes, as: format, named: path, limits: limits)

@@ -4,16 +4,16 @@ import AnalysisKit
 /// Rows that stand there more than once, and keys that name more than one row.
 struct DuplicateRowsTool: DataTool {
     let name: ToolName = "duplicates"
-    let summary = "Finds repeated rows, and repeated values in columns that name their row."
+    let summary = "Finds duplicate rows, and duplicate values in key columns."
 
     private static let row = Rule(
         id: "data.duplicate-row", severity: .medium, certainty: .measured, title: "A repeated row",
         description: "Every value is the same as in an earlier row: sums and counts have it twice.",
         remediation: "Remove repeated rows, and find out which step writes them.")
     private static let key = Rule(
-        id: "data.duplicate-key", severity: .high, certainty: .likely, title: "A key of two rows",
-        description: "The column names its rows, but for this value: whoever looks it up, or joins by it, gets both.",
-        remediation: "Give every row a key of its own.")
+        id: "data.duplicate-key", severity: .high, certainty: .likely, title: "Duplicate key",
+        description: "The column is unique except for this value: a lookup or join returns both rows.",
+        remediation: "Give every row a unique key.")
 
     func examine(_ data: ExaminedData) throws(AgentError) -> Evidence {
         let table = data.table

@@ -10,7 +10,7 @@ import Glibc
 /// 0; for that case they take the mean deviation: distance from the median ÷ (1.253314 · mean deviation).
 struct OutliersTool: DataTool {
     let name: ToolName = "outliers"
-    let summary = "Finds numbers far from the others of their column, by quartiles and by median deviation."
+    let summary = "Finds outliers in numeric columns, by interquartile range and median absolute deviation."
 
     /// Fewer numbers have no shape that one could stand out of.
     private static let enough = 12
@@ -19,7 +19,7 @@ struct OutliersTool: DataTool {
 
     private static let rule = Rule(
         id: "data.outlier", severity: .low, certainty: .possible, title: "A number far from the others",
-        description: "It may be true, and it moves every mean and every line through this column.",
+        description: "The value may be correct, but it distorts every mean and regression on this column.",
         remediation: "Check the outliers against their source; use medians where they are true.")
 
     func examine(_ data: ExaminedData) throws(AgentError) -> Evidence {
@@ -53,7 +53,7 @@ struct OutliersTool: DataTool {
         evidence.metrics = [Metric("outliers", "outliers", Double(findings.count))]
         evidence.headline =
             columns.isEmpty
-            ? "no column has numbers enough to look for outliers"
+            ? "no column has enough numbers for outlier detection"
             : findings.isEmpty
                 ? "no outliers in \(Grouped.many(columns.count, "column")) of numbers"
                 : "\(Grouped.many(findings.count, "outlier")) in \(Grouped.many(rows.count, "column"))"
@@ -63,7 +63,7 @@ struct OutliersTool: DataTool {
                     title: "Outliers",
                     columns: [
                         .init("Column"), .init("Outliers", isNumber: true), .init("Median", isNumber: true),
-                        .init("Judged by"),
+                        .init("Method"),
                     ], rows: rows, limit: data.limits.tableRows)
             ]
         }

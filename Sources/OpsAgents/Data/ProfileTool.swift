@@ -17,12 +17,12 @@ struct ProfileTool: DataTool {
         remediation: "Correct the values that do not fit their column.")
     private static let uneven = Rule(
         id: "data.uneven-row", severity: .medium, certainty: .measured, title: "A row of another length",
-        description: "The row has more or fewer fields than the header, so its values may stand in the wrong columns.",
+        description: "The row has more or fewer fields than the header, so its values may be in the wrong columns.",
         remediation:
             "Correct the rows whose number of fields differs from the header's; look for separators without quotes.")
     private static let unread = Rule(
         id: "data.unread-row", severity: .medium, certainty: .measured, title: "A row that cannot be read",
-        description: "Where a JSON object should stand there is something else. The row is missing from all figures.",
+        description: "The row is not a JSON object and is excluded from all statistics.",
         remediation: "Correct the rows that are no JSON objects; look for lines that were cut or written at once.")
     private static let columnName = Rule(
         id: "data.column-name", severity: .medium, certainty: .measured, title: "A column without a name of its own",
@@ -30,7 +30,7 @@ struct ProfileTool: DataTool {
         remediation: "Give every column a name of its own.")
     private static let constant = Rule(
         id: "data.constant", severity: .info, certainty: .measured, title: "A column with one value",
-        description: "The column tells no row from another.", remediation: "")
+        description: "The column does not distinguish any rows.", remediation: "")
 
     func examine(_ data: ExaminedData) throws(AgentError) -> Evidence {
         let (table, limits) = (data.table, data.limits)
@@ -68,8 +68,8 @@ struct ProfileTool: DataTool {
                 title: "Columns",
                 columns: [
                     .init("Column"), .init("Kind"), .init("Missing", isNumber: true), .init("Distinct", isNumber: true),
-                    .init("Least", isNumber: true), .init("Lower quarter", isNumber: true),
-                    .init("Median", isNumber: true), .init("Upper quarter", isNumber: true),
+                    .init("Least", isNumber: true), .init("Lower quartile", isNumber: true),
+                    .init("Median", isNumber: true), .init("Upper quartile", isNumber: true),
                     .init("Greatest", isNumber: true), .init("Most frequent"),
                 ], rows: rows, limit: limits.tableRows)
         ]

@@ -5,7 +5,7 @@ import JSON
 /// Which numbers rise and fall together, and the line through two of them.
 struct RelationsTool: DataTool {
     let name: ToolName = "relations"
-    let summary = "Correlates the columns of numbers, and fits a line through a pair: that of x and y, or the closest."
+    let summary = "Correlates numeric columns and fits a linear regression: of y on x, or for the most correlated pair."
 
     /// Fewer rows agree by chance.
     private static let enough = 10
@@ -46,7 +46,7 @@ struct RelationsTool: DataTool {
         evidence.metrics += [
             Metric("fit", "variance explained by the line", 100 * line.fit, unit: .percent)
         ]
-        evidence.notes = ["What rises together need not cause one another."]
+        evidence.notes = ["Correlation does not imply causation."]
         return evidence
     }
 
@@ -58,7 +58,7 @@ struct RelationsTool: DataTool {
             throw .invalidInput([
                 FieldError(
                     field: "parameters.y",
-                    message: "\(x) and \(y) are not both numbers that vary in \(Self.enough) rows")
+                    message: "\(x) and \(y) must both be numeric and non-constant in at least \(Self.enough) rows")
             ])
         }
         return pair

@@ -62,22 +62,22 @@ enum CommandRules {
 
     private static func piped(_ place: String) -> DeploymentRule {
         DeploymentRule(
-            "\(place).piped-download", .security, .high, "A download run unseen",
-            "Whoever answers for that address runs code here, and a broken connection runs half of it.",
+            "\(place).piped-download", .security, .high, "Unverified download executed",
+            "Anyone who controls that URL can run code here, and an interrupted download runs a partial script.",
             fix: "Download to a file, check its hash, then run it.", cwe: 494, certainty: .likely)
     }
 
     private static func unverified(_ place: String) -> DeploymentRule {
         DeploymentRule(
-            "\(place).unverified-server", .security, .high, "A download from whoever answers",
-            "With the check of the certificate or signature switched off, anyone on the way can replace what arrives.",
+            "\(place).unverified-server", .security, .high, "Download with verification disabled",
+            "With certificate or signature verification disabled, an on-path attacker can replace the download.",
             fix: "Leave the check on; add the missing authority's certificate to the trusted ones.", cwe: 295,
             certainty: .likely)
     }
 
     private static func worldWritable(_ place: String) -> DeploymentRule {
         DeploymentRule(
-            "\(place).world-writable", .security, .medium, "Written to by everyone",
+            "\(place).world-writable", .security, .medium, "World-writable permissions",
             "Every user may change these files, also the programs among them.",
             fix: "Give the files to the user who needs them, with COPY --chown or chown.", cwe: 732, certainty: .likely)
     }

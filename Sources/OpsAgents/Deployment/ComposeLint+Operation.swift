@@ -2,21 +2,22 @@ import AnalysisKit
 
 extension ComposeLint {
     private static let movingImage = DeploymentRule(
-        "compose.moving-image", .reliability, .medium, "An image that changes by itself",
+        "compose.moving-image", .reliability, .medium, "Unpinned image",
         "Without a fixed tag or digest the next pull may start another version, which cannot be undone by name.",
         fix: "Name a version of the image.")
     private static let noRestart = DeploymentRule(
-        "compose.no-restart", .reliability, .low, "A service that stays down",
+        "compose.no-restart", .reliability, .low, "No restart policy",
         "It does not come back after a crash, nor after the machine has started again.",
         fix: "Set restart: unless-stopped.")
     private static let noMemoryLimit = DeploymentRule(
-        "compose.no-memory-limit", .reliability, .low, "A service that may take all memory",
-        "When it does, the system ends some other program.", fix: "Set mem_limit or deploy.resources.limits.memory.")
+        "compose.no-memory-limit", .reliability, .low, "No memory limit",
+        "If the service exhausts memory, the kernel kills another process.",
+        fix: "Set mem_limit or deploy.resources.limits.memory.")
     private static let unknownReference = DeploymentRule(
         "compose.unknown-reference", .reliability, .high, "A name that is declared nowhere",
         "Compose refuses the whole file.", fix: "Declare it at the top level, or correct the name.")
     private static let noHealthcheck = DeploymentRule(
-        "compose.no-healthcheck", .reliability, .medium, "Waits for a health that nobody checks",
+        "compose.no-healthcheck", .reliability, .medium, "Waits for a service without a health check",
         "Unless the image brings a check of its own, what waits for this service never starts.",
         fix: "Add a healthcheck to the service that is waited for.", certainty: .possible)
     private static let takenPort = DeploymentRule(

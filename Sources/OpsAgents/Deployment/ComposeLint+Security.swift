@@ -6,20 +6,20 @@ extension ComposeLint {
         "It can do on the machine whatever root can.",
         fix: "Remove privileged; name the devices or capabilities that are needed.", cwe: 250)
     private static let hostNamespace = DeploymentRule(
-        "compose.host-namespace", .security, .high, "A container inside the machine's own network or processes",
+        "compose.host-namespace", .security, .high, "A container that shares the host's network or processes",
         "It sees and reaches what was never published to it.",
         fix: "Publish the ports and share the volumes that are needed.",
         cwe: 653)
     private static let runtimeSocket = DeploymentRule(
-        "compose.runtime-socket", .security, .high, "A container that commands the container runtime",
-        "Whoever has this socket, read-only or not, can start a privileged container and is root on the machine.",
+        "compose.runtime-socket", .security, .high, "A container with access to the runtime socket",
+        "Access to this socket, even read-only, allows starting a privileged container and gives root on the host.",
         fix: "Remove the mount, or put a proxy between that allows single requests.", cwe: 250)
     private static let sensitiveMount = DeploymentRule(
-        "compose.host-mount", .security, .high, "A folder of the system inside a container",
-        "The container can change, or read, what the machine runs by.",
+        "compose.host-mount", .security, .high, "A host system directory mounted in a container",
+        "The container can read or modify the host's system files.",
         fix: "Mount only the files that are needed, read-only.", cwe: 668)
     private static let capability = DeploymentRule(
-        "compose.capability", .security, .high, "A capability that leads out of the container",
+        "compose.capability", .security, .high, "A capability that allows container escape",
         "With it the limits of the container can be overcome.", fix: "Remove the capability, or name a lesser one.",
         cwe: 250)
     private static let unconfined = DeploymentRule(
@@ -29,7 +29,7 @@ extension ComposeLint {
     private static let secret = DeploymentRule(
         "compose.secret", .security, .high, "A credential in clear text",
         "Everyone who can read the file can use it, and it stays in the version history.",
-        fix: "Change the credential, and take it from a secret or from the environment of whoever starts the services.",
+        fix: "Rotate the credential, and read it from a secret or from the environment.",
         cwe: 798, certainty: .likely)
     private static let openPort = DeploymentRule(
         "compose.open-store", .security, .medium, "A data store open to the network",

@@ -4,7 +4,7 @@ import AnalysisKit
 /// Lint of compose files.
 public struct ComposeTool: LintTool {
     static let subject = "compose"
-    let summary = "Checks compose files: power over the machine, credentials, ports, images, restarts, references."
+    let summary = "Checks compose files: host privileges, credentials, ports, images, restarts, references."
     public var concerns = Set(DeploymentConcern.allCases)
 
     public init(concerns: Set<DeploymentConcern> = Set(DeploymentConcern.allCases)) {

@@ -26,12 +26,13 @@ extension AgentDeclaration {
             parameters: [
                 ParameterDeclaration(
                     "image", .text(maximumBytes: limits.filenameBytes),
-                    "the name and version under which an image built here is published, for generated manifests"),
+                    "the name and tag under which the built image is published, for generated manifests"),
                 ParameterDeclaration(
-                    "port", .wholeNumber(1...65_535), "on which the program listens, where its Dockerfile does not say"),
+                    "port", .wholeNumber(1...65_535),
+                    "the port on which the program listens, if its Dockerfile does not declare one"),
                 ParameterDeclaration(
                     "replicas", .wholeNumber(2...1_000),
-                    "the least number of pods, for generated manifests; 2 if not given"),
+                    "the minimum number of pods, for generated manifests; default 2"),
             ],
             needsOneOf: ["target"], seeks: "Dockerfile, compose file, Kubernetes manifest or GitHub workflow")
     }

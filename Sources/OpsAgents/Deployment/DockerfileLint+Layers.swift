@@ -6,8 +6,8 @@ extension DockerfileLint {
         "All sources are copied before this step, so that one changed line runs it again.",
         fix: "Copy the files that list the dependencies first, install, then copy the sources.", certainty: .likely)
     private static let addForCopy = DeploymentRule(
-        "dockerfile.add", .reliability, .low, "ADD where COPY does",
-        "ADD also unpacks archives and downloads, which surprises whoever changes the file's name.",
+        "dockerfile.add", .reliability, .low, "ADD used instead of COPY",
+        "ADD also unpacks archives and downloads, so renaming the file can change what it does.",
         fix: "Copy local files with COPY.")
 
     private static let archives = [

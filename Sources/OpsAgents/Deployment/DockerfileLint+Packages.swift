@@ -2,18 +2,18 @@ import AnalysisKit
 
 extension DockerfileLint {
     private static let prompt = DeploymentRule(
-        "dockerfile.prompt", .reliability, .high, "A question that nobody answers",
-        "apt-get asks before it installs, and the build stops there.", fix: "Add -y to apt-get install.")
+        "dockerfile.prompt", .reliability, .high, "apt-get install without -y",
+        "apt-get prompts for confirmation, and the build fails there.", fix: "Add -y to apt-get install.")
     private static let staleIndex = DeploymentRule(
         "dockerfile.stale-index", .reliability, .medium, "A package index in a layer of its own",
-        "The layer is kept for months, and a later install asks for versions that are gone.",
+        "The layer stays cached for months, and a later install requests versions that no longer exist.",
         fix: "Join apt-get update and apt-get install in one RUN.")
     private static let packageIndex = DeploymentRule(
         "dockerfile.package-index", .efficiency, .low, "A package index left in the image",
         "It makes the image tens of megabytes larger, for nothing.",
         fix: "End the same RUN with rm -rf /var/lib/apt/lists/*, or use apk add --no-cache.")
     private static let recommended = DeploymentRule(
-        "dockerfile.recommended-packages", .efficiency, .low, "Packages that nobody asked for",
+        "dockerfile.recommended-packages", .efficiency, .low, "Recommended packages installed",
         "Recommended packages make the image larger, and each can have weaknesses.",
         fix: "Add --no-install-recommends to apt-get install.")
     private static let pipCache = DeploymentRule(
@@ -21,14 +21,14 @@ extension DockerfileLint {
         "pip keeps what it has downloaded, for an install that never comes.", fix: "Add --no-cache-dir to pip install.")
     private static let unpinned = DeploymentRule(
         "dockerfile.unpinned-package", .reliability, .low, "A package without a version",
-        "The same Dockerfile installs something else tomorrow, tested by nobody.",
+        "A later build of the same Dockerfile may install an untested version.",
         fix: "Name the versions, best in a lock file.")
     private static let sudo = DeploymentRule(
         "dockerfile.sudo", .security, .low, "sudo in a build",
         "A build is root already; an installed sudo is one more way to become root again.",
         fix: "Leave out sudo; switch with USER.", cwe: 250)
     private static let lostFolder = DeploymentRule(
-        "dockerfile.lost-cd", .reliability, .medium, "A change of folder without effect",
+        "dockerfile.lost-cd", .reliability, .medium, "cd without effect",
         "Every RUN begins in WORKDIR again.", fix: "Use WORKDIR instead of cd.")
 
     mutating func checkCommands(_ script: ShellScript, of run: Dockerfile.Instruction) {

@@ -3,13 +3,13 @@ import TextEncoding
 
 extension DockerfileLint {
     private static let movingImage = DeploymentRule(
-        "dockerfile.moving-image", .reliability, .medium, "A base image that changes by itself",
-        "Without a fixed tag or digest the same Dockerfile builds something else tomorrow, tested by nobody.",
+        "dockerfile.moving-image", .reliability, .medium, "Unpinned base image",
+        "Without a fixed tag or digest, a later build of the same Dockerfile may use an untested image.",
         fix: "Name a version of the image, best with its digest.")
     private static let root = DeploymentRule(
         "dockerfile.root", .security, .medium, "Runs as root",
-        "Whoever breaks into the program is root in the container, one fault of the kernel away from the machine.",
-        fix: "Create a user and switch to it with USER behind the last step that needs root.", cwe: 250,
+        "An attacker who compromises the program is root in the container, one kernel bug away from the host.",
+        fix: "Create a user and switch to it with USER after the last step that needs root.", cwe: 250,
         certainty: .likely)
     private static let secret = DeploymentRule(
         "dockerfile.secret", .security, .high, "A credential in the image",
@@ -26,8 +26,8 @@ extension DockerfileLint {
         fix: "Leave the file out, list it in .dockerignore, and mount it where the program runs.", cwe: 522,
         certainty: .likely)
     private static let remoteAdd = DeploymentRule(
-        "dockerfile.unchecked-download", .security, .medium, "A download that nobody checks",
-        "Whoever answers for that address decides what the image contains.", fix: "Add --checksum=sha256:… to ADD.",
+        "dockerfile.unchecked-download", .security, .medium, "Download without a checksum",
+        "Anyone who controls that URL decides what the image contains.", fix: "Add --checksum=sha256:… to ADD.",
         cwe: 494)
     private static let sshPort = DeploymentRule(
         "dockerfile.ssh", .security, .medium, "A login server in the container",

@@ -6,7 +6,7 @@ extension DockerfileLint {
         "The build stops here.", fix: "Correct the instruction's name.")
     private static let noFrom = DeploymentRule(
         "dockerfile.no-from", .reliability, .high, "An instruction before FROM",
-        "Only ARG may stand before the first FROM: the build stops here.", fix: "Begin the Dockerfile with FROM.")
+        "Only ARG may appear before the first FROM: the build stops here.", fix: "Begin the Dockerfile with FROM.")
     private static let repeated = DeploymentRule(
         "dockerfile.overridden", .reliability, .medium, "An instruction without effect",
         "Of several CMD, ENTRYPOINT or HEALTHCHECK in a stage only the last one holds.",
@@ -27,9 +27,9 @@ extension DockerfileLint {
         "dockerfile.port", .reliability, .high, "A port that does not exist", "Ports go from 1 to 65535.",
         fix: "Expose the port on which the program listens.")
     private static let relativeFolder = DeploymentRule(
-        "dockerfile.relative-workdir", .reliability, .low, "A working folder that depends on the base image",
+        "dockerfile.relative-workdir", .reliability, .low, "Relative WORKDIR",
         "A relative WORKDIR lies below the one of the base image, which may change.",
-        fix: "Name WORKDIR from the root on.")
+        fix: "Use an absolute path for WORKDIR.")
 
     private static let keywords: Set<String> = [
         "ADD", "ARG", "CMD", "COPY", "ENTRYPOINT", "ENV", "EXPOSE", "FROM", "HEALTHCHECK", "LABEL", "MAINTAINER",

@@ -2,19 +2,19 @@ import AnalysisKit
 
 extension KubernetesLint {
     private static let clusterAdmin = DeploymentRule(
-        "kubernetes.cluster-admin", .security, .high, "All rights over the cluster",
-        "Whoever gets the token of this account owns every namespace.",
+        "kubernetes.cluster-admin", .security, .high, "Full cluster privileges",
+        "Anyone with this account's token controls every namespace.",
         fix: "Bind a role with the verbs and resources that are needed.", cwe: 250)
     private static let wildcard = DeploymentRule(
-        "kubernetes.wildcard-role", .security, .high, "A role that may do everything with everything",
+        "kubernetes.wildcard-role", .security, .high, "A role with wildcard verbs and resources",
         "It also covers what will be installed later.", fix: "List the resources and verbs that are needed.", cwe: 250)
     private static let anonymous = DeploymentRule(
-        "kubernetes.anonymous-access", .security, .critical, "Rights for everyone",
-        "Whoever reaches the cluster's API has them, without a name.", fix: "Remove the group from the binding.",
+        "kubernetes.anonymous-access", .security, .critical, "Permissions granted to all users",
+        "Anyone who can reach the cluster's API has these permissions.", fix: "Remove the group from the binding.",
         cwe: 306)
     private static let plainIngress = DeploymentRule(
-        "kubernetes.ingress-without-tls", .security, .medium, "Requests that others can read",
-        "The Ingress takes HTTP without encryption.",
+        "kubernetes.ingress-without-tls", .security, .medium, "Ingress without TLS",
+        "The Ingress accepts HTTP without encryption.",
         fix: "Add tls with a certificate, as cert-manager issues them.", cwe: 319, certainty: .likely)
     private static let nodePort = DeploymentRule(
         "kubernetes.node-port", .security, .low, "A port open on every node",

@@ -2,35 +2,35 @@ import AnalysisKit
 
 extension KubernetesLint {
     private static let movingImage = DeploymentRule(
-        "kubernetes.moving-image", .reliability, .medium, "An image that changes by itself",
-        "A pod that starts anew may run another version than its neighbours, and a rollback brings nothing back.",
+        "kubernetes.moving-image", .reliability, .medium, "Unpinned image",
+        "A restarted pod may run a different version than the other replicas, and a rollback has no effect.",
         fix: "Name a version of the image, best with its digest.")
     private static let singleReplica = DeploymentRule(
-        "kubernetes.single-replica", .reliability, .medium, "One pod serves all",
-        "Whenever its node is updated or fails there is nobody to answer.",
+        "kubernetes.single-replica", .reliability, .medium, "Single replica",
+        "The service is unavailable whenever its node is updated or fails.",
         fix: "Run at least two replicas, or scale with an autoscaler from two on.")
     private static let noBudget = DeploymentRule(
-        "kubernetes.no-disruption-budget", .reliability, .medium, "All pods may be taken away at once",
-        "Whoever drains nodes for an update may stop every replica in the same minute.",
+        "kubernetes.no-disruption-budget", .reliability, .medium, "No disruption budget",
+        "Draining nodes for an update may stop all replicas at once.",
         fix: "Add a PodDisruptionBudget with maxUnavailable: 1.")
     private static let notSpread = DeploymentRule(
         "kubernetes.not-spread", .reliability, .low, "Replicas that may share one node",
         "They then fail together, for all their number.",
         fix: "Add topologySpreadConstraints, or a podAntiAffinity, over kubernetes.io/hostname.")
     private static let noPolicy = DeploymentRule(
-        "kubernetes.no-network-policy", .security, .low, "Everyone in the cluster may connect",
+        "kubernetes.no-network-policy", .security, .low, "No network policy",
         "An intruder in any pod reaches this one, and from here every other.",
         fix: "Add a NetworkPolicy that names who may connect.", cwe: 284)
     private static let downtime = DeploymentRule(
-        "kubernetes.downtime", .reliability, .medium, "Nobody answers during an update",
+        "kubernetes.downtime", .reliability, .medium, "Downtime during updates",
         "All old pods stop before the first new one is ready.",
         fix: "Use a RollingUpdate with maxUnavailable: 0, or 1 for many replicas.")
     private static let stuck = DeploymentRule(
-        "kubernetes.stuck-rollout", .reliability, .high, "An update that can take no step",
-        "With neither a pod more nor a pod less Kubernetes refuses the object.",
+        "kubernetes.stuck-rollout", .reliability, .high, "A rolling update that cannot progress",
+        "Kubernetes rejects the object when maxSurge and maxUnavailable are both 0.",
         fix: "Set maxSurge or maxUnavailable above 0.")
     private static let noGrace = DeploymentRule(
-        "kubernetes.no-grace", .reliability, .medium, "Killed in the middle of its work",
+        "kubernetes.no-grace", .reliability, .medium, "No termination grace period",
         "Without a grace period the requests under way are lost each time a pod stops.",
         fix: "Give the program as many seconds as its longest request takes.")
 

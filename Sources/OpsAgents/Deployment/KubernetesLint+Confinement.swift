@@ -8,18 +8,18 @@ extension KubernetesLint {
             + "and the seccomp profile RuntimeDefault.", cwe: 250)
     private static let root = DeploymentRule(
         "kubernetes.root", .security, .medium, "May run as root",
-        "Whoever breaks into the program is root in the container, one fault of the kernel away from the node.",
+        "An attacker who compromises the program is root in the container, one kernel bug away from the node.",
         fix: "Set runAsNonRoot: true and a runAsUser above 0.", cwe: 250)
     private static let escalation = DeploymentRule(
-        "kubernetes.privilege-escalation", .security, .medium, "A program may gain rights",
+        "kubernetes.privilege-escalation", .security, .medium, "Privilege escalation allowed",
         "Programs with the setuid bit give their user rights that the container was not started with.",
         fix: "Set allowPrivilegeEscalation: false.", cwe: 250)
     private static let capabilities = DeploymentRule(
-        "kubernetes.capabilities-kept", .security, .low, "Rights that the program does not need",
+        "kubernetes.capabilities-kept", .security, .low, "Capabilities not dropped",
         "The runtime's usual capabilities allow forged packets and changed owners, among others.",
         fix: "Drop ALL capabilities and add back those that are needed.", cwe: 250)
     private static let writable = DeploymentRule(
-        "kubernetes.writable-root", .security, .low, "Programs that can be replaced while they run",
+        "kubernetes.writable-root", .security, .low, "Writable root file system",
         "An intruder can write to the container's own file system.",
         fix: "Set readOnlyRootFilesystem: true and mount an emptyDir where the program writes.", cwe: 732)
     private static let seccomp = DeploymentRule(
@@ -27,8 +27,8 @@ extension KubernetesLint {
         "Without a profile the whole kernel is open to the container.",
         fix: "Set seccompProfile.type: RuntimeDefault for the pod.", cwe: 693)
     private static let token = DeploymentRule(
-        "kubernetes.service-account-token", .security, .low, "A key to the cluster that is not needed",
-        "The token of the default account lies in every container, for whoever breaks in.",
+        "kubernetes.service-account-token", .security, .low, "Unneeded service account token",
+        "The default account's token is mounted in every container, where an attacker can read it.",
         fix: "Set automountServiceAccountToken: false, or name a service account with the rights that are needed.",
         cwe: 250)
     private static let privilegedPort = DeploymentRule(

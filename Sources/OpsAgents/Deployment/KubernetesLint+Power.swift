@@ -5,11 +5,11 @@ extension KubernetesLint {
         "kubernetes.privileged", .security, .high, "A privileged container", "It can do on the node whatever root can.",
         fix: "Remove privileged; name the capabilities that are needed.", cwe: 250)
     private static let hostNamespace = DeploymentRule(
-        "kubernetes.host-namespace", .security, .high, "A pod inside the node's own network or processes",
+        "kubernetes.host-namespace", .security, .high, "A pod that shares the node's network or processes",
         "It sees and reaches what belongs to other pods and to the node, past every network policy.",
         fix: "Remove hostNetwork, hostPID and hostIPC; reach the pod through a Service.", cwe: 653)
     private static let capability = DeploymentRule(
-        "kubernetes.capability", .security, .high, "A capability that leads out of the container",
+        "kubernetes.capability", .security, .high, "A capability that allows container escape",
         "With it the limits of the container can be overcome.", fix: "Remove the capability, or name a lesser one.",
         cwe: 250)
     private static let unconfined = DeploymentRule(
@@ -17,8 +17,8 @@ extension KubernetesLint {
         "System calls or kernel settings that programs do not need, but attackers do, are open to it.",
         fix: "Use the seccomp profile RuntimeDefault and the default procMount.", cwe: 693)
     private static let sysctl = DeploymentRule(
-        "kubernetes.unsafe-sysctl", .security, .medium, "A kernel setting that others feel",
-        "The node refuses the pod unless it was told to allow this, and then the setting may harm other pods.",
+        "kubernetes.unsafe-sysctl", .security, .medium, "Unsafe sysctl",
+        "The node refuses the pod unless it is configured to allow this, and then the setting may harm other pods.",
         fix: "Remove the setting, or set it on nodes of its own.", cwe: 668)
     private static let hostPort = DeploymentRule(
         "kubernetes.host-port", .security, .low, "A port of the node",
@@ -29,16 +29,16 @@ extension KubernetesLint {
         "It is one more way in, with keys and updates of its own.",
         fix: "Leave out the SSH server; kubectl exec opens a shell.", cwe: 1327)
     private static let runtimeSocket = DeploymentRule(
-        "kubernetes.runtime-socket", .security, .high, "A pod that commands the container runtime",
-        "Whoever has this socket, read-only or not, can start a privileged container and is root on the node.",
+        "kubernetes.runtime-socket", .security, .high, "A pod with access to the runtime socket",
+        "Access to this socket, even read-only, allows starting a privileged container and gives root on the node.",
         fix: "Remove the volume; build images without the node's runtime.", cwe: 250)
     private static let hostMount = DeploymentRule(
-        "kubernetes.host-mount", .security, .high, "A folder of the node's system inside a pod",
-        "The container can change, or read, what the node runs by.",
+        "kubernetes.host-mount", .security, .high, "A node system directory mounted in a pod",
+        "The container can read or modify the node's system files.",
         fix: "Mount only the files that are needed, read-only.", cwe: 668)
     private static let nodeData = DeploymentRule(
         "kubernetes.node-data", .reliability, .low, "Data that stays on one node",
-        "A pod that moves to another node finds another folder, or none.", fix: "Use a PersistentVolumeClaim.")
+        "A pod that moves to another node finds a different directory, or none.", fix: "Use a PersistentVolumeClaim.")
 
     private static let safeSysctls: Set<String> = [
         "kernel.shm_rmid_forced", "net.ipv4.ip_local_port_range", "net.ipv4.tcp_syncookies",

@@ -2,17 +2,17 @@ import AnalysisKit
 
 extension KubernetesLint {
     private static let noReadiness = DeploymentRule(
-        "kubernetes.no-readiness-probe", .reliability, .medium, "Requests before the program is ready",
+        "kubernetes.no-readiness-probe", .reliability, .medium, "No readiness probe",
         "Each new pod gets its share of the requests at once, and fails them until it has started.",
-        fix: "Add a readinessProbe that asks the program whether it can serve.")
+        fix: "Add a readinessProbe that checks whether the program can serve.")
     private static let noLiveness = DeploymentRule(
-        "kubernetes.no-liveness-probe", .reliability, .low, "A hung program that nobody restarts",
+        "kubernetes.no-liveness-probe", .reliability, .low, "No liveness probe",
         "Kubernetes sees that a process has ended, not that it hangs.",
-        fix: "Add a livenessProbe that asks for nothing but a sign of life, with much patience.")
+        fix: "Add a livenessProbe that checks only that the program responds, with a generous failure threshold.")
     private static let sameProbes = DeploymentRule(
-        "kubernetes.same-probes", .reliability, .medium, "Restarted where a pause would do",
-        "Readiness and liveness ask the same with the same patience: a short overload restarts every pod at once.",
-        fix: "Let the livenessProbe wait several times as long, and ask for nothing that depends on other services.")
+        "kubernetes.same-probes", .reliability, .medium, "Liveness probe as strict as the readiness probe",
+        "Both probes run the same check with the same tolerance: a short overload restarts every pod at once.",
+        fix: "Give the livenessProbe several times the tolerance, and do not let it depend on other services.")
     private static let unknownPort = DeploymentRule(
         "kubernetes.unknown-probe-port", .reliability, .high, "A probe of a port that does not exist",
         "The probe always fails, and the pod is never ready.", fix: "Name a port that the container declares.")

@@ -3,9 +3,9 @@ import AnalysisKit
 extension KubernetesLint {
     private static let selector = DeploymentRule(
         "kubernetes.selector", .reliability, .high, "A selector that misses its own pods",
-        "Kubernetes refuses the object.", fix: "Give the pod template the labels that the selector asks for.")
+        "Kubernetes refuses the object.", fix: "Give the pod template the labels that the selector requires.")
     private static let selectsNothing = DeploymentRule(
-        "kubernetes.selects-nothing", .reliability, .medium, "A selector that no pod answers to",
+        "kubernetes.selects-nothing", .reliability, .medium, "A selector that matches no pod",
         "The object has no effect: a Service without pods refuses every connection.",
         fix: "Correct the labels of the selector.", certainty: .likely)
     private static let targetPort = DeploymentRule(
@@ -13,9 +13,9 @@ extension KubernetesLint {
         "Connections are refused.", fix: "Name a port that the pod's containers declare.", certainty: .likely)
     private static let backend = DeploymentRule(
         "kubernetes.unknown-backend", .reliability, .medium, "An Ingress that leads nowhere",
-        "Requests are answered with 503.", fix: "Name a Service that exists, and one of its ports.", certainty: .likely)
+        "Requests fail with 503.", fix: "Name a Service that exists, and one of its ports.", certainty: .likely)
     private static let blockingBudget = DeploymentRule(
-        "kubernetes.blocking-budget", .reliability, .high, "No pod may ever be moved",
+        "kubernetes.blocking-budget", .reliability, .high, "A disruption budget that blocks all evictions",
         "A node that runs one cannot be drained, which stops the cluster's updates.",
         fix: "Allow one pod to be away: maxUnavailable: 1.")
     private static let unhealthyEviction = DeploymentRule(
@@ -23,16 +23,16 @@ extension KubernetesLint {
         "By default pods that are not ready may not be moved once the budget is used up, as when all crash.",
         fix: "Set unhealthyPodEvictionPolicy: AlwaysAllow.")
     private static let scaleTarget = DeploymentRule(
-        "kubernetes.unknown-scale-target", .reliability, .medium, "An autoscaler of nothing",
+        "kubernetes.unknown-scale-target", .reliability, .medium, "An autoscaler without a target",
         "What it is to scale does not exist under that kind and name.", fix: "Correct scaleTargetRef.",
         certainty: .likely)
     private static let scaleRange = DeploymentRule(
-        "kubernetes.scale-range", .reliability, .high, "More pods at least than at most",
+        "kubernetes.scale-range", .reliability, .high, "minReplicas above maxReplicas",
         "Kubernetes refuses the object.",
         fix: "Set maxReplicas to at least minReplicas.")
     private static let fixedReplicas = DeploymentRule(
-        "kubernetes.fixed-replicas", .reliability, .medium, "Two that decide on the number of pods",
-        "Each time the manifest is applied it takes back what the autoscaler has set, under load, too.",
+        "kubernetes.fixed-replicas", .reliability, .medium, "Fixed replica count on an autoscaled workload",
+        "Each apply of the manifest resets the count that the autoscaler has set, even under load.",
         fix: "Remove replicas from what an autoscaler scales.")
     private static let unmeasured = DeploymentRule(
         "kubernetes.unmeasured-load", .reliability, .high, "An autoscaler that cannot measure",

@@ -2,18 +2,19 @@ import AnalysisKit
 
 extension KubernetesLint {
     private static let noMemoryLimit = DeploymentRule(
-        "kubernetes.no-memory-limit", .reliability, .medium, "A container that may take all memory",
-        "When it does, the node ends other pods.", fix: "Set resources.limits.memory to what the program needs at most."
+        "kubernetes.no-memory-limit", .reliability, .medium, "No memory limit",
+        "If the container exhausts memory, the node evicts other pods.",
+        fix: "Set resources.limits.memory to what the program needs at most."
     )
     private static let noRequests = DeploymentRule(
-        "kubernetes.no-requests", .reliability, .medium, "A container without a reserved share",
-        "The scheduler may put it on a full node, and it is ended first when memory is short.",
+        "kubernetes.no-requests", .reliability, .medium, "No resource requests",
+        "The scheduler may put it on a full node, and it is evicted first when memory is short.",
         fix: "Set resources.requests for cpu and memory to what the program usually needs.")
     private static let aboveLimit = DeploymentRule(
-        "kubernetes.request-above-limit", .reliability, .high, "More reserved than allowed",
+        "kubernetes.request-above-limit", .reliability, .high, "Resource request above the limit",
         "Kubernetes refuses the object.", fix: "Set the limit to at least the request.")
     private static let amount = DeploymentRule(
-        "kubernetes.amount", .reliability, .high, "An amount that does not mean what it says",
+        "kubernetes.amount", .reliability, .high, "Invalid or misleading resource quantity",
         "Kubernetes refuses units such as MB, and reads 512m of memory as half a byte.",
         fix: "Write memory as in 512Mi and processors as in 500m.")
 

@@ -2,8 +2,8 @@ import AnalysisKit
 
 extension KubernetesLint {
     private static let removedVersion = DeploymentRule(
-        "kubernetes.removed-version", .reliability, .high, "A version of the API that is gone",
-        "Clusters of today refuse the object.", fix: "Move to the stable version of the API; kubectl explain names it.")
+        "kubernetes.removed-version", .reliability, .high, "Removed API version",
+        "Current clusters reject the object.", fix: "Move to the stable version of the API; kubectl explain names it.")
     private static let spelling = DeploymentRule(
         "kubernetes.misspelled-field", .reliability, .high, "A field that Kubernetes does not know",
         "Capital letters count: the setting is refused, or ignored.", fix: "Write the field as the API does.")

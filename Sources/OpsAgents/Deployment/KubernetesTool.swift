@@ -7,7 +7,7 @@ import AnalysisKit
 /// wolf: no CPU limit is asked for, as it throttles a program that could have used an idle processor.
 public struct KubernetesTool: LintTool {
     static let subject = "kubernetes"
-    let summary = "Checks Kubernetes manifests: confinement, credentials, rights, resources, probes, references."
+    let summary = "Checks Kubernetes manifests: isolation, credentials, permissions, resources, probes, references."
     public var concerns = Set(DeploymentConcern.allCases)
 
     public init(concerns: Set<DeploymentConcern> = Set(DeploymentConcern.allCases)) {

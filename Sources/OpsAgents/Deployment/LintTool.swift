@@ -60,7 +60,9 @@ extension LintTool {
         evidence.metrics = [Metric("\(name)_findings", "findings in \(lint.subject)", Double(findings.count))]
         evidence.headline =
             "\(lint.subject), \(findings.isEmpty ? "no finding" : Grouped.many(findings.count, "finding"))"
-        if ignored > 0 { evidence.notes.append("\(Grouped.many(ignored, "finding")) ignored, as comments ask.") }
+        if ignored > 0 {
+            evidence.notes.append("\(Grouped.many(ignored, "finding")) suppressed by amas:ignore comments.")
+        }
         return evidence
     }
 }

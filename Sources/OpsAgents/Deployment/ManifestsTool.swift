@@ -64,7 +64,8 @@ struct ManifestsTool: SourceTool {
             evidence.artifacts.append(Artifact(artifact, mediaType: "application/yaml", content: text))
         } else {
             let reasons = Set(remarks.map(\.rule.rule.title)).sorted().joined(separator: "; ")
-            evidence.notes.append("No manifest is generated for \(draft.set.name) before this is settled: \(reasons).")
+            evidence.notes.append(
+                "No manifest is generated for \(draft.set.name) until these findings are fixed: \(reasons).")
         }
     }
 

@@ -2,14 +2,14 @@ import AnalysisKit
 
 extension WorkflowLint {
     private static let unpinned = DeploymentRule(
-        "ci.unpinned-action", .security, .medium, "Foreign code that can change",
-        "Whoever can move the tag or branch runs code here, with the job's secrets and rights.",
+        "ci.unpinned-action", .security, .medium, "Unpinned third-party action",
+        "Anyone who can move the tag or branch can run code here, with the job's secrets and permissions.",
         fix: "Name the action by the full hash of a commit, and let Dependabot or Renovate move it.", cwe: 829)
     private static let retiredAction = DeploymentRule(
         "ci.retired-action", .reliability, .high, "An action that GitHub has switched off",
         "The job fails at this step.", fix: "Move to the action's current major version.")
     private static let retiredRunner = DeploymentRule(
-        "ci.retired-runner", .reliability, .high, "A machine that GitHub no longer has",
+        "ci.retired-runner", .reliability, .high, "Retired runner image",
         "The job waits until it is cancelled.", fix: "Name a current image, such as ubuntu-24.04.")
     private static let unknownJob = DeploymentRule(
         "ci.unknown-job", .reliability, .high, "Waits for a job that does not exist",

@@ -2,21 +2,22 @@ import AnalysisKit
 
 extension WorkflowLint {
     private static let allRights = DeploymentRule(
-        "ci.write-all", .security, .high, "All rights for every step",
+        "ci.write-all", .security, .high, "Write permissions for every step",
         "One bad action can change the code, the releases and the packages.",
         fix: "Set permissions: contents: read, and add to single jobs what they need.", cwe: 250)
     private static let defaultRights = DeploymentRule(
-        "ci.default-permissions", .security, .low, "Rights that stand somewhere else",
-        "Without permissions the repository's setting holds, which for many is to write everything.",
+        "ci.default-permissions", .security, .low, "No explicit permissions",
+        "Without permissions the repository default applies, which often grants write access.",
         fix: "Set permissions: contents: read at the top of the workflow.", cwe: 250, certainty: .possible)
     private static let injection = DeploymentRule(
-        "ci.script-injection", .security, .high, "A stranger's words run as a script",
+        "ci.script-injection", .security, .high, "Untrusted input in a script",
         "The text is put into the script before the shell reads it: a title or a branch name can hold commands.",
         fix: "Hand the text over in env, and write \"$NAME\" in the script.", cwe: 94, certainty: .likely)
     private static let foreignCode = DeploymentRule(
-        "ci.untrusted-checkout", .security, .critical, "A stranger's code next to the secrets",
-        "The workflow runs with the repository's secrets and rights, and checks out what an outsider has proposed.",
-        fix: "Build proposals on pull_request, and hand results to a workflow that runs no foreign code.", cwe: 829,
+        "ci.untrusted-checkout", .security, .critical, "Untrusted code with access to secrets",
+        "The workflow has the repository's secrets and permissions, and checks out an untrusted pull request.",
+        fix: "Build pull requests on pull_request, and pass results to a workflow that runs no untrusted code.",
+        cwe: 829,
         certainty: .likely)
     private static let printed = DeploymentRule(
         "ci.printed-secret", .security, .medium, "A secret written to the log",

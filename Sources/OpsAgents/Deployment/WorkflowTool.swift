@@ -4,7 +4,8 @@ import AnalysisKit
 /// Lint of GitHub Actions.
 public struct WorkflowTool: LintTool {
     static let subject = "workflows"
-    let summary = "Checks GitHub Actions: foreign code, rights, injected text, printed secrets, what was retired."
+    let summary =
+        "Checks GitHub Actions: third-party code, permissions, script injection, printed secrets, retired features."
     public var concerns = Set(DeploymentConcern.allCases)
 
     public init(concerns: Set<DeploymentConcern> = Set(DeploymentConcern.allCases)) {

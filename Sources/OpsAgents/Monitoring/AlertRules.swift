@@ -12,22 +12,23 @@ enum AlertRules {
         remediation: "Remove repeated rules, or tell them apart by their severity.")
     static let recordName = Rule(
         id: "rules.record-name", severity: .low, certainty: .likely, title: "A recorded series named like a metric",
-        description: "Without a colon nobody sees that the series was computed, nor by which labels it is summed.",
+        description:
+            "Without a colon the name does not show that the series is recorded, or by which labels it is aggregated.",
         remediation: "Name recorded series level:metric:operations, such as job:http_requests:rate5m.")
 
     // MARK: What the alert says
 
     static let noSeverity = Rule(
         id: "alert.no-severity", severity: .medium, certainty: .measured, title: "An alert without a severity",
-        description: "Alertmanager cannot know whether to wake somebody up or to write a ticket.",
+        description: "Alertmanager cannot decide between a page and a ticket.",
         remediation: "Give every alert a severity label, and route by it.")
     static let noSummary = Rule(
         id: "alert.no-summary", severity: .medium, certainty: .measured, title: "An alert that explains nothing",
-        description: "Whoever is called reads a name and labels, and has to guess what is wrong.",
+        description: "The responder sees only a name and labels, and has to guess what is wrong.",
         remediation: "Say in the annotations summary and description what is broken, for whom, and how badly.")
     static let noRunbook = Rule(
         id: "alert.no-runbook", severity: .low, certainty: .measured, title: "A paging alert without a runbook",
-        description: "Whoever is woken up has to find out alone what to do first.",
+        description: "The responder has no instructions for the first steps.",
         remediation: "Link the first steps in the annotation runbook_url of every alert that pages.")
     static let lostLabel = Rule(
         id: "alert.lost-label", severity: .medium, certainty: .measured, title: "A text with a label that is not there",
@@ -35,7 +36,7 @@ enum AlertRules {
         remediation: "Keep the labels that the annotations name in the `by` of the expression.")
     static let valueInLabel = Rule(
         id: "alert.value-in-label", severity: .high, certainty: .measured, title: "A label that changes with the value",
-        description: "With every new value it is another alert: `for` begins anew, and notifications never end.",
+        description: "Each new value creates a new alert: `for` restarts, and notifications never stop.",
         remediation: "Move the value from the labels to the annotations.")
 
     // MARK: When the alert fires
@@ -50,7 +51,7 @@ enum AlertRules {
         remediation: "Compare the expression with a threshold; without `bool`, which keeps every series.")
     static let cause = Rule(
         id: "alert.cause", severity: .low, certainty: .possible, title: "A page for a cause, not for a symptom",
-        description: "A busy machine may serve everyone well. Pages that ask for no action are soon ignored.",
+        description: "A busy machine may still serve all users well. Pages that need no action are soon ignored.",
         remediation: "Page for what users feel (errors, latency); make tickets or dashboards of load and memory.")
     static let unreachable = Rule(
         id: "alert.unreachable-threshold", severity: .high, certainty: .likely, title: "An alert that can never fire",
@@ -70,7 +71,7 @@ enum PromQLRules {
         remediation: "Compare how fast counters grow: rate(…[5m]) or increase(…[1h]).")
     static let rateOfGauge = Rule(
         id: "promql.rate-of-gauge", severity: .medium, certainty: .likely, title: "The rate of something that can fall",
-        description: "The function takes every fall for a restart and counts the whole value as growth.",
+        description: "The function treats every decrease as a counter reset and counts the whole value as growth.",
         remediation: "Use delta or deriv for gauges, and rate and increase for counters.")
     static let sumBeforeRate = Rule(
         id: "promql.sum-before-rate", severity: .medium, certainty: .measured, title: "A rate of a sum",

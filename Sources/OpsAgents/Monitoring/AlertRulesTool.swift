@@ -5,7 +5,7 @@ import JSON
 /// Judges alerting and recording rules: those of files, or those that a Prometheus has loaded.
 struct AlertRulesTool: Tool {
     let name: ToolName = "alert_rules"
-    let summary = "Finds alerts that never fire, always fire or explain nothing, and rules that Prometheus refuses."
+    let summary = "Finds alerts that never fire, always fire or explain nothing, and rules that Prometheus rejects."
     let inputSchema = MonitoringAgent.inputSchema
 
     func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {
@@ -45,7 +45,7 @@ struct AlertRulesTool: Tool {
         evidence.notes = found.notes
         if unjudged > 0 {
             evidence.notes.append(
-                "\(Grouped.many(unjudged, "expression")) too long, or in another language than PromQL.")
+                "\(Grouped.many(unjudged, "expression")) not checked: too long, or not PromQL.")
         }
         guard !found.files.isEmpty || !found.findings.isEmpty else {
             evidence.notes.append("There are no alerting or recording rules.")

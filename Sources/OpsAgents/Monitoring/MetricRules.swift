@@ -10,7 +10,7 @@ enum MetricRules {
         remediation: "Write expositions with a client library, and check them with `promtool check metrics`.")
     static let disorder = Rule(
         id: "metrics.disorder", severity: .medium, certainty: .measured, title: "Lines out of order",
-        description: "Prometheus takes them, other readers of the format refuse them.",
+        description: "Prometheus accepts them, but other parsers of the format reject them.",
         remediation: "Write HELP and TYPE once, before the samples, and all lines of a metric together.")
     static let mediaType = Rule(
         id: "metrics.media-type", severity: .high, certainty: .measured, title: "Metrics under another type",
@@ -29,7 +29,7 @@ enum MetricRules {
         remediation: "Describe every metric with a TYPE line.")
     static let noHelp = Rule(
         id: "metric.no-help", severity: .low, certainty: .measured, title: "A metric without a description",
-        description: "Whoever finds it in a graph has to read the source to know what it counts.",
+        description: "Users have to read the source to learn what it measures.",
         remediation: "Describe every metric with a HELP line.")
     static let counterName = Rule(
         id: "metric.counter-name", severity: .low, certainty: .measured, title: "A counter that does not end in _total",
@@ -45,7 +45,7 @@ enum MetricRules {
         remediation: "Use base units: seconds, bytes, ratios from 0 to 1, degrees Celsius.")
     static let noUnit = Rule(
         id: "metric.no-unit", severity: .low, certainty: .likely, title: "A duration without a unit",
-        description: "Nobody can tell seconds from milliseconds by looking at the name.",
+        description: "The name does not show whether the unit is seconds or milliseconds.",
         remediation: "End the name with its unit, such as _seconds.")
     static let name = Rule(
         id: "metric.name", severity: .low, certainty: .measured, title: "An unusual name",
@@ -56,12 +56,12 @@ enum MetricRules {
     // MARK: Labels
 
     static let cardinality = Rule(
-        id: "metric.cardinality", severity: .medium, certainty: .measured, title: "Very many series of one metric",
+        id: "metric.cardinality", severity: .medium, certainty: .measured, title: "High-cardinality metric",
         description: "Each combination of labels is a series of its own, which Prometheus keeps in memory.",
-        remediation: "Drop the label with the most values, or write what it tells to the logs.")
+        remediation: "Drop the label with the most values, or log its value instead.")
     static let unboundedLabel = Rule(
         id: "metric.unbounded-label", severity: .high, certainty: .likely, title: "A label without a bound",
-        description: "Every user, session or order makes new series, until Prometheus runs out of memory.",
+        description: "Every user, session or order creates new series, until Prometheus runs out of memory.",
         remediation: "Keep ids and addresses of people out of labels: they belong in logs and traces.")
     static let targetLabel = Rule(
         id: "metric.target-label", severity: .low, certainty: .likely, title: "A label that Prometheus sets itself",

@@ -6,7 +6,7 @@ import JSON
 /// Scrapes an endpoint as Prometheus would, and judges what it exposes.
 struct MetricsTool: Tool {
     let name: ToolName = "metrics"
-    let summary = "Scrapes a metrics endpoint and finds what Prometheus refuses, misreads or cannot afford."
+    let summary = "Scrapes a metrics endpoint and finds invalid, misleading and high-cardinality metrics."
     let inputSchema = MonitoringAgent.inputSchema
 
     /// Of files with metrics, as the node exporter collects them.
@@ -47,7 +47,7 @@ struct MetricsTool: Tool {
             Metric("metrics", "metrics", Double(families.count)), Metric("samples", "samples", Double(samples)),
         ]
         if exposition.omittedSamples > 0 {
-            evidence.notes = ["\(Grouped.many(exposition.omittedSamples, "sample")) beyond the limit were not judged."]
+            evidence.notes = ["\(Grouped.many(exposition.omittedSamples, "sample")) beyond the limit were not checked."]
         }
         let largest = families.sorted { ($1.samples.count, $0.name) < ($0.samples.count, $1.name) }
         evidence.tables = [

@@ -43,7 +43,8 @@ extension ToolContext {
             if case .data = try await ask(server, "status/buildinfo") { return .prometheus(server) }
             let kind = page.mediaType.isEmpty ? "without a type" : page.mediaType
             throw .unreachable(
-                url.description, reason: "answers \(page.status) \(kind): neither metrics nor a Prometheus")
+                url.description,
+                reason: "returned \(page.status) \(kind): neither a metrics endpoint nor a Prometheus server")
         }
     }
 

@@ -15,7 +15,7 @@ enum MonitoringAgent {
             "target": [
                 "type": "string", "description": "URL of a metrics endpoint or a Prometheus, or a path to rule files",
             ],
-            "queries": ["type": "string", "description": "PromQL, one expression a line"],
+            "queries": ["type": "string", "description": "PromQL, one expression per line"],
             "job": ["type": "string", "description": "the job under which Prometheus scrapes the service"],
             "objective": ["type": "string", "description": "percentage of good events, such as 99.9"],
             "window_days": ["type": "integer"],
@@ -33,8 +33,8 @@ extension AgentDeclaration {
             id: "monitoring_agent",
             name: "Monitoring",
             description:
-                "Judges metrics and alerting rules, asks a Prometheus, does the sums of service level objectives, "
-                + "and makes rules and a dashboard for the metrics it finds.",
+                "Checks metrics and alerting rules, queries Prometheus, computes error budgets for service "
+                + "level objectives, and generates rules and a dashboard for the metrics it finds.",
             taskTypes: ["monitoring"],
             tools: [
                 MetricsTool(), ServerTool(), QueriesTool(), AlertRulesTool(), ErrorBudgetTool(),
@@ -50,26 +50,26 @@ extension AgentDeclaration {
             parameters: [
                 ParameterDeclaration(
                     "queries", .text(maximumBytes: limits.ops.promQLBytes),
-                    "PromQL for a Prometheus, one expression a line"
+                    "PromQL queries for a Prometheus server, one expression per line"
                 ),
                 ParameterDeclaration(
                     "job", .text(maximumBytes: limits.filenameBytes),
                     "the job under which Prometheus scrapes the service, for the rules and the dashboard"),
                 ParameterDeclaration(
-                    "objective", .text(maximumBytes: 20), "the percentage of good events that is promised, such as 99.9"
+                    "objective", .text(maximumBytes: 20), "the target percentage of good events, such as 99.9"
                 ),
                 ParameterDeclaration(
                     "window_days", .wholeNumber(MonitoringAgent.windowRange),
-                    "the days over which the objective holds; \(MonitoringAgent.windowDays) if not given"),
+                    "the objective's window in days; default \(MonitoringAgent.windowDays)"),
                 ParameterDeclaration(
                     "measured", .text(maximumBytes: 20),
-                    "the percentage of good events so far; a Prometheus is asked for it"),
+                    "the percentage of good events so far; queried from Prometheus if not given"),
                 ParameterDeclaration(
                     "elapsed_days", .wholeNumber(0...MonitoringAgent.windowRange.upperBound),
-                    "how much of the window was measured; all of it if not given"),
+                    "the number of days of the window measured so far; default: the whole window"),
                 ParameterDeclaration(
                     "latency_milliseconds", .wholeNumber(1...3_600_000),
-                    "what 99 of 100 requests should stay below, for an alert"),
+                    "the 99th percentile latency threshold, for an alert"),
             ],
             needsOneOf: [])
     }

@@ -9,7 +9,7 @@ extension MonitoringAgent {
         guard let job = arguments["job"]?.stringValue else { return nil }
         let isPlain = job.utf8.allSatisfy { Ascii.isName($0) && $0 < 128 || [45, 46, 47, 58].contains($0) }
         guard isPlain, !job.isEmpty else {
-            let message = "has signs other than letters, digits and _ - . / :"
+            let message = "contains characters other than letters, digits and _ - . / :"
             throw .invalidInput([FieldError(field: "parameters.job", message: message)])
         }
         return job
@@ -35,9 +35,11 @@ extension ToolContext {
             page = try await fetch(try server.url("federate", [("match[]", series)]))
         } catch {
             guard job == nil, case .unreachable(let place, let reason, _) = error else { throw error }
-            throw .unreachable(place, reason: "\(reason); parameters.job asks for less")
+            throw .unreachable(place, reason: "\(reason); set parameters.job to narrow the query")
         }
-        guard page.status == 200 else { throw .unreachable(server.address, reason: "/federate answers \(page.status)") }
+        guard page.status == 200 else {
+            throw .unreachable(server.address, reason: "/federate returned \(page.status)")
+        }
         let (limits, known, texts) = (limits, types, helps)
         return try await threads.run(deadline: deadline) { interrupt throws(AgentError) in
             var exposition = try ExpositionReader.read(

@@ -11,7 +11,7 @@ struct QueriesTool: Tool {
 
     private static let refused = Rule(
         id: "promql.refused", severity: .medium, certainty: .measured, title: "A query that Prometheus refuses",
-        description: "The words are those of the server.", remediation: "Correct the queries that Prometheus refuses.")
+        description: "The error message is the server's.", remediation: "Correct the queries that Prometheus refuses.")
 
     private struct Series {
         var name: String
@@ -32,7 +32,7 @@ struct QueriesTool: Tool {
         guard case .prometheus(let server) = target else {
             // Out of reach is no mistake of the task, and told already.
             if case .missing = target, arguments["target"] != nil { return .nothingToDo(name) }
-            throw refused("needs the URL of a Prometheus as target")
+            throw refused("requires the URL of a Prometheus server as target")
         }
         let text = MonitoredText(path: server.address, limits: context.limits)
         var findings: [Finding] = []

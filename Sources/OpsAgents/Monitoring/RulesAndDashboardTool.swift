@@ -5,7 +5,7 @@ import JSON
 /// Makes rules and a dashboard for the metrics that a target exposes, or that a Prometheus has of a job.
 struct RulesAndDashboardTool: Tool {
     let name: ToolName = "rules_and_dashboard"
-    let summary = "Makes recording rules, alerting rules and a Grafana dashboard for the metrics that were found."
+    let summary = "Generates recording rules, alerting rules and a Grafana dashboard for the metrics that were found."
     let inputSchema = MonitoringAgent.inputSchema
 
     /// Promised where the task names no objective: 43 minutes of outage in 30 days.
@@ -35,10 +35,10 @@ struct RulesAndDashboardTool: Tool {
             let dashboard = DashboardWriter(found.families, title: job ?? "Service", limits: limits).dashboard
             var evidence = self.evidence(rules: rules.text, dashboard)
             if RequestMetric.best(of: found.families) == nil {
-                evidence.notes = ["No metric tells how requests ended, so there are no alerts for an error budget."]
+                evidence.notes = ["No metric reports request outcomes, so no error budget alerts were generated."]
             } else if given == nil {
                 evidence.notes = [
-                    "The alerts assume an objective of \(Self.defaultPercent) %; parameters.objective names yours."
+                    "The alerts assume an objective of \(Self.defaultPercent) %; parameters.objective overrides it."
                 ]
             }
             return evidence

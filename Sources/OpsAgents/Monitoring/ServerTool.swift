@@ -11,7 +11,7 @@ struct ServerTool: Tool {
     private static let targetDown = Rule(
         id: "prometheus.target-down", severity: .high, certainty: .measured, title: "A target that is down",
         description: "Prometheus cannot scrape it: its alerts are silent, and its graphs have a gap.",
-        remediation: "Bring targets that are down back, or take them out of the scrape configuration.")
+        remediation: "Restore targets that are down, or remove them from the scrape configuration.")
     private static let firing = Rule(
         id: "prometheus.alert-firing", severity: .high, certainty: .measured, title: "A firing alert",
         description: "Its condition has held for as long as its rule demands.",
@@ -21,7 +21,7 @@ struct ServerTool: Tool {
         description: "Its expression cannot be evaluated, so the alert cannot fire and the series has no values.",
         remediation: "Correct the rules that fail; most often two sides have several series for the same labels.")
     private static let noReceiver = Rule(
-        id: "prometheus.no-alertmanager", severity: .medium, certainty: .measured, title: "Alerts that reach nobody",
+        id: "prometheus.no-alertmanager", severity: .medium, certainty: .measured, title: "No Alertmanager configured",
         description: "Prometheus has alerting rules and no Alertmanager to send them to.",
         remediation: "Name an Alertmanager in the `alerting` section of the configuration.")
     private static let unknownMetric = Rule(

@@ -80,7 +80,7 @@ extension ServiceLevelObjective {
         guard let percent = try Self.percent(arguments, "objective") else { return nil }
         guard percent > 0, percent < 100 else {
             throw .invalidInput([
-                FieldError(field: "parameters.objective", message: "must lie between 0 and 100, such as 99.9")
+                FieldError(field: "parameters.objective", message: "must be between 0 and 100, such as 99.9")
             ])
         }
         self.percent = percent

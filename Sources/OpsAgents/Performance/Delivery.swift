@@ -85,19 +85,20 @@ extension Delivery {
         remediation:
             "Put a hash of the content into the file's name and send Cache-Control: max-age=31536000, immutable.")
     private static let validator = Rule(
-        id: "http.validator-ignored", severity: .low, certainty: .measured, title: "An unchanged answer is sent again",
+        id: "http.validator-ignored", severity: .low, certainty: .measured,
+        title: "An unchanged response is sent again",
         description:
-            "The server marks the answer with a version, but sends it whole to a client that has that version.",
-        remediation: "Answer 304 where If-None-Match or If-Modified-Since still holds.")
+            "The server sets a validator on the response, but sends the full body to a client that has that version.",
+        remediation: "Return 304 when If-None-Match or If-Modified-Since shows that the client is up to date.")
     private static let connection = Rule(
         id: "http.connection-closed", severity: .medium, certainty: .measured,
         title: "A new connection for each request",
         description: "The server closes the connection, so every request pays for TCP and TLS again.",
         remediation: "Switch on keep-alive, or find out which proxy switches it off.")
     private static let redirect = Rule(
-        id: "http.redirect", severity: .low, certainty: .measured, title: "A detour before the answer",
+        id: "http.redirect", severity: .low, certainty: .measured, title: "A redirect before the response",
         description: "Each redirect costs a round trip, and another connection if the host differs.",
-        remediation: "Link to the address that answers.")
+        remediation: "Link to the final URL.")
 
     func finding(_ rule: Rule, _ evidence: String, _ limits: Limits) -> Finding {
         WebTool.finding(rule, at: target.description, evidence: evidence, limits: limits)
@@ -139,6 +140,6 @@ extension Delivery {
 
     var notes: [String] {
         (400..<500).contains(page.status)
-            ? ["The address answers \(page.status): this is the latency of a refusal."] : []
+            ? ["The URL returns \(page.status): this is the latency of an error response."] : []
     }
 }

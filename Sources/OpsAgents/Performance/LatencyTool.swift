@@ -7,7 +7,7 @@ import JSON
 struct LatencyTool: Tool {
     let name: ToolName = "latency"
     let summary =
-        "Samples the latency of an address at a small, steady rate, and judges compression, caching and connections."
+        "Samples the latency of a URL at a low, steady rate, and checks compression, caching and connection reuse."
     let inputSchema: JSONValue = [
         "type": "object",
         "required": ["target"],
@@ -19,12 +19,12 @@ struct LatencyTool: Tool {
     ]
 
     private static let slow = Rule(
-        id: "http.slow", severity: .medium, certainty: .measured, title: "Slow answers",
-        description: "At least one request in twenty takes longer than people wait without noticing.",
+        id: "http.slow", severity: .medium, certainty: .measured, title: "Slow responses",
+        description: "At least one request in twenty is slow enough for users to notice.",
         remediation: "Find out where the server spends this time: its request log by route, its queries, a profile.")
     private static let failures = Rule(
-        id: "http.failures", severity: .medium, certainty: .measured, title: "Requests without a good answer",
-        description: "At this small rate every request should be answered.",
+        id: "http.failures", severity: .medium, certainty: .measured, title: "Failed requests",
+        description: "At this low rate every request should succeed.",
         remediation: "Look up the failed requests in the server's log.")
     private static let fallsBehind = Rule(
         id: "http.falls-behind", severity: .high, certainty: .likely, title: "The server falls behind",
@@ -95,7 +95,7 @@ struct LatencyTool: Tool {
             evidence.tables = [
                 EvidenceTable(
                     title: "Latency",
-                    columns: ["Requests", "Median ms", "p95 ms", "p99 ms", "Greatest ms", "First ms", "Failed"].map {
+                    columns: ["Requests", "Median ms", "p95 ms", "p99 ms", "Max ms", "First ms", "Failed"].map {
                         .init($0, isNumber: true)
                     },
                     rows: [
@@ -104,14 +104,14 @@ struct LatencyTool: Tool {
                     ], limit: 1)
             ]
             if latency.count < 100 {
-                evidence.notes.append("Of fewer than 100 requests the p99 is nearly the greatest.")
+                evidence.notes.append("With fewer than 100 requests the p99 is close to the maximum.")
             }
         } else {
             evidence.headline = "none of \(Grouped.many(samples.count, "request")) was answered"
         }
         evidence.metrics += [
             Metric("failed", "failed requests", 100 * Double(failed) / Double(max(1, samples.count)), unit: .percent),
-            Metric("answer_bytes", "size of an answer as sent", Double(delivery.page.body.count), unit: .bytes),
+            Metric("answer_bytes", "response size as sent", Double(delivery.page.body.count), unit: .bytes),
         ]
         evidence.tables.append(delivery.table)
         evidence.notes += delivery.notes

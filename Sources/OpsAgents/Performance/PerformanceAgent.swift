@@ -8,8 +8,8 @@ extension AgentDeclaration {
             id: "performance_agent",
             name: "Performance analysis",
             description:
-                "Finds out what is slow, and why: samples the latency of an address; reads request and query logs, "
-                + "PostgreSQL plans and profiles; and finds SQL that cannot be fast.",
+                "Finds what is slow and why: samples the latency of a URL; reads request and query logs, "
+                + "PostgreSQL plans and profiles; and finds inefficient SQL.",
             taskTypes: ["performance_analysis"],
             tools: [LatencyTool(), RequestLogTool(), QueryLogTool(), PlansTool(), SQLTool(), StacksTool()],
             prompt: """
@@ -25,16 +25,16 @@ extension AgentDeclaration {
                     "a log, a plan, a profile or SQL, instead of a target"),
                 ParameterDeclaration(
                     "requests", .wholeNumber(1...Int64(limits.ops.sampledRequests)),
-                    "to send to an address; 60 if not given"),
+                    "the number of requests to send to a URL; default 60"),
                 ParameterDeclaration(
                     "per_second", .wholeNumber(1...Int64(limits.ops.sampledRequestsPerSecond)),
-                    "how many of them a second; 10 if not given"),
+                    "requests per second; default 10"),
                 ParameterDeclaration(
                     "slow_ms", .wholeNumber(1...600_000),
-                    "from how many milliseconds on a request is slow; 1,000 if not given", isOpenToModels: true),
+                    "the threshold in milliseconds for a slow request; default 1,000", isOpenToModels: true),
                 ParameterDeclaration(
                     "duration_unit", .oneOf(DurationUnit.allCases.map(\.rawValue)),
-                    "of the durations in a log that does not tell"),
+                    "the unit of durations in a log that does not state one"),
             ],
             needsOneOf: ["target", "data"], seeks: "log, query plan, profile or SQL")
     }

@@ -10,7 +10,7 @@ enum PlanRules {
     private static let misestimate = Rule(
         id: "plan.misestimate", severity: .medium, certainty: .measured,
         title: "The planner expected other numbers of rows",
-        description: "All that stands above this node was chosen for another amount of data.",
+        description: "The plan above this node was chosen for a different amount of data.",
         remediation: "Run ANALYZE; for columns that depend on each other CREATE STATISTICS, for rare values a higher "
             + "statistics target.")
     private static let sortOnDisk = Rule(

@@ -4,7 +4,7 @@ import AnalysisKit
 /// Queries that a program sends one by one where one would do, and where a database spends its time.
 struct QueryLogTool: RecordingTool {
     let name: ToolName = "query_log"
-    let summary = "Reads the queries in logs: which take the most time, and which are sent again and again in a row."
+    let summary = "Reads the queries in logs: which take the most time, and which are repeated consecutively."
 
     /// Fewer in a row may be meant.
     private static let enough = 10
@@ -14,14 +14,14 @@ struct QueryLogTool: RecordingTool {
     private static let pause = 0.25
 
     private static let manyQueries = Rule(
-        id: "queries.n-plus-one", severity: .medium, certainty: .likely, title: "A query for each row of another",
+        id: "queries.n-plus-one", severity: .medium, certainty: .likely, title: "N+1 queries",
         description:
-            "After one query for a list, another is sent for each of its rows; the time goes into the way to and fro.",
+            "After one query for a list, another is sent for each of its rows; round trips dominate the time.",
         remediation: "Fetch them at once: a JOIN, IN (…) with all keys, or the eager loading of the mapper in use.")
     private static let repeated = Rule(
-        id: "queries.repeated", severity: .low, certainty: .likely, title: "The same question again and again",
-        description: "The query was sent with the same values each time, and gave the same answer.",
-        remediation: "Ask once and keep the answer for as long as the request lasts.")
+        id: "queries.repeated", severity: .low, certainty: .likely, title: "The same query repeated",
+        description: "The query was sent with the same values each time.",
+        remediation: "Run the query once and cache the result for the request.")
 
     /// The same query several times in a row.
     private struct Row {
@@ -46,7 +46,7 @@ struct QueryLogTool: RecordingTool {
             "\(Grouped.many(log.entries.count, "query", "queries")) of \(Grouped.many(Set(log.entries.map(\.shape)).count, "shape"))"
         evidence.headline =
             findings.isEmpty
-            ? "\(shapes), none in a needless row" : "\(shapes), \(Grouped.many(findings.count, "needless row"))"
+            ? "\(shapes), no redundant sequences" : "\(shapes), \(Grouped.many(findings.count, "redundant sequence"))"
         evidence.tables = [table(log, sources.limits)]
         if log.omitted > 0 {
             evidence.notes.append("\(Grouped.count(log.omitted)) queries beyond the limit were not read.")
@@ -137,7 +137,7 @@ struct QueryLogTool: RecordingTool {
         return EvidenceTable(
             title: "Queries by the time they take",
             columns: [
-                .init("Query"), .init("Times", isNumber: true), .init("All ms", isNumber: true),
+                .init("Query"), .init("Times", isNumber: true), .init("Total ms", isNumber: true),
                 .init("Mean ms", isNumber: true),
             ], rows: rows, limit: limits.tableRows)
     }

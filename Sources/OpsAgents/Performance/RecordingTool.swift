@@ -16,7 +16,7 @@ extension RecordingTool {
         [
             "type": "object",
             "properties": [
-                "target": ["type": "string", "description": "a file or folder in the workspace"],
+                "target": ["type": "string", "description": "a file or directory in the workspace"],
                 "data": ["type": "string", "description": "the content of a file, instead of a target"],
             ],
             "oneOf": [["required": ["target"]], ["required": ["data"]]],

@@ -15,12 +15,12 @@ struct RequestLogTool: RecordingTool {
 
     private static let slow = Rule(
         id: "latency.slow-route", severity: .medium, certainty: .measured, title: "A slow route",
-        description: "At least one request in twenty takes longer than people wait without noticing.",
+        description: "At least one request in twenty is slow enough for users to notice.",
         remediation:
             "Trace a slow request of this route: queries, calls to other services and waiting for locks come first.")
     private static let errors = Rule(
         id: "latency.failing-route", severity: .medium, certainty: .measured, title: "A route that fails",
-        description: "The server answers a part of the requests with an error of its own.",
+        description: "Some requests to this route fail with a server error.",
         remediation: "Look up the errors of this route in the application's log at the times of the failures.")
     private static let shift = Rule(
         id: "latency.slower-since", severity: .high, certainty: .likely, title: "A route has become slower",
@@ -123,7 +123,7 @@ struct RequestLogTool: RecordingTool {
 
     private static let columns: [EvidenceTable.Column] = [
         .init("Requests", isNumber: true), .init("Median ms", isNumber: true), .init("p95 ms", isNumber: true),
-        .init("p99 ms", isNumber: true), .init("Greatest ms", isNumber: true), .init("Errors", isNumber: true),
+        .init("p99 ms", isNumber: true), .init("Max ms", isNumber: true), .init("Errors", isNumber: true),
     ]
 
     private static func cells(_ latency: LatencyQuantiles, errors: Int) -> [String] {

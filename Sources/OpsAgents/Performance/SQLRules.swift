@@ -4,7 +4,7 @@ import AnalysisKit
 enum SQLRules {
     static let selectStar = Rule(
         id: "sql.select-star", severity: .low, certainty: .measured, title: "All columns are fetched",
-        description: "Columns that nobody reads are read, sent and parsed, and no index can answer the query alone.",
+        description: "Unused columns are read, sent and parsed, and an index-only scan is not possible.",
         remediation: "Name the columns that are used.")
     static let noWhere = Rule(
         id: "sql.no-where", severity: .high, certainty: .likely, title: "Every row is changed",
@@ -20,7 +20,7 @@ enum SQLRules {
         description: "The rows before the page are read and thrown away: each page is slower than the one before.",
         remediation: "Page by key: WHERE (sort key) > (last one seen) ORDER BY sort key LIMIT n.")
     static let randomOrder = Rule(
-        id: "sql.random-order", severity: .medium, certainty: .measured, title: "The whole table is sorted by chance",
+        id: "sql.random-order", severity: .medium, certainty: .measured, title: "The whole table is sorted randomly",
         description: "Every row gets a random number and is sorted by it, even if only a few are taken.",
         remediation: "Use TABLESAMPLE, or choose random keys first.")
 

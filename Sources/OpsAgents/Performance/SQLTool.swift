@@ -4,7 +4,7 @@ import AnalysisKit
 /// SQL that cannot be fast: in files of their own, and in the strings of programs.
 struct SQLTool: RecordingTool {
     let name: ToolName = "sql"
-    let summary = "Finds SQL that is slow by its form, in SQL files and in the strings of programs."
+    let summary = "Finds inefficient SQL patterns in SQL files and in string literals of programs."
 
     /// A file with its statements.
     private struct Script {
@@ -38,7 +38,7 @@ struct SQLTool: RecordingTool {
         evidence.metrics = [Metric("sql_statements", "SQL statements", Double(count))]
         evidence.headline =
             "\(Grouped.many(count, "SQL statement")) in \(Grouped.many(scripts.count, "file")), "
-            + (findings.isEmpty ? "none slow by its form" : Grouped.many(findings.count, "doubtful place"))
+            + (findings.isEmpty ? "no inefficient patterns" : Grouped.many(findings.count, "inefficient pattern"))
         return evidence
     }
 

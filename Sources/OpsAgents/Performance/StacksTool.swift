@@ -5,7 +5,7 @@ import AnalysisKit
 struct StacksTool: RecordingTool {
     let name: ToolName = "stacks"
     let summary =
-        "Reads collapsed stacks and lists the functions that take the most time, themselves and with what they call."
+        "Reads collapsed stacks and lists the functions with the most self time and total time."
 
     private static let shown = 20
     /// Lines at the beginning of a file by which it is known.
@@ -17,7 +17,7 @@ struct StacksTool: RecordingTool {
         description: "The time goes into the function itself, not into what it calls.",
         remediation: "Make the function cheaper or call it less: look at its loops, and at who calls it so often.")
     private static let overhead = Rule(
-        id: "profile.overhead", severity: .medium, certainty: .measured, title: "Time that does no work of the program",
+        id: "profile.overhead", severity: .medium, certainty: .measured, title: "Runtime overhead",
         description:
             "This much of the time goes into what the language or the system does between the program's steps.",
         remediation:
@@ -66,15 +66,15 @@ struct StacksTool: RecordingTool {
             EvidenceTable(
                 title: title,
                 columns: [
-                    .init("Function"), .init("Itself", isNumber: true), .init("With what it calls", isNumber: true),
+                    .init("Function"), .init("Itself", isNumber: true), .init("Including callees", isNumber: true),
                 ],
                 rows: rows.map { [$0.key.shortened(toBytes: 120), share($0.value.own), share($0.value.total)] },
                 limit: Self.shown)
         }
         let inclusive = profile.functions.sorted { ($0.value.total, $1.key) > ($1.value.total, $0.key) }
         evidence.tables = [
-            table("Functions by their own time", functions),
-            table("Functions by their time with what they call", inclusive),
+            table("Functions by self time", functions),
+            table("Functions by total time", inclusive),
         ]
         return evidence
     }
