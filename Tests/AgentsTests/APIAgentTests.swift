@@ -85,9 +85,9 @@ struct APIAgentTests {
     }
 
     @Test(
-        "what is no OpenAPI 3 document is refused with the reason",
+        "what is not an OpenAPI 3 document is refused with the reason",
         arguments: [
-            ("swagger: '2.0'", "Swagger 2"), ("a: 1", "is no OpenAPI 3"), ("openapi: [", "is no YAML or JSON"),
+            ("swagger: '2.0'", "Swagger 2"), ("a: 1", "is not an OpenAPI 3"), ("openapi: [", "is no YAML or JSON"),
             ("", "is empty"),
         ])
     func refused(text: String, reason: String) async throws {

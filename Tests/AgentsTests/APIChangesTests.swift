@@ -114,6 +114,6 @@ struct APIChangesTests {
         limits.web.schemaSteps = 2
         let cut = try await run(
             ChangesTool(), ["target": "new.yaml", "baseline": "old.yaml"], in: folder, limits: limits)
-        #expect(cut.notes == ["The documents are too large to be compared to the end."])
+        #expect(cut.notes == ["The documents are too large to compare completely."])
     }
 }

@@ -24,7 +24,7 @@ struct APIProbeTests {
             evidence.findings.first { $0.rule == "api.probe.body" }?.evidence.contains(
                 "/items/1/id is an integer, not string") == true)
         #expect(evidence.metric("probed_operations") == 9 && evidence.metric("fitting_answers") == 2)
-        #expect(evidence.notes == ["Not called, for want of an example for a required value: GET /coded/{code}."])
+        #expect(evidence.notes == ["Not called, because a required value has no example: GET /coded/{code}."])
         #expect(seen.events.allSatisfy { $0.hasPrefix("GET ") })
         #expect(seen.events.contains("GET /api/orders/A%2F1") && !seen.events.contains { $0.contains("elsewhere") })
     }

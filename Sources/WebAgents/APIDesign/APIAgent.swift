@@ -9,8 +9,8 @@ extension AgentDeclaration {
             id: "api_agent",
             name: "API design",
             description:
-                "Reviews an OpenAPI 3 document: faults, gaps in its documentation, changes that break clients, and "
-                + "answers of a running server that do not fit it. Or writes a document for a list of resources.",
+                "Reviews an OpenAPI 3 document: errors, documentation gaps, breaking changes, and responses "
+                + "of a running server that do not match it. Can also write a document for a list of resources.",
             taskTypes: ["api_design", "api_review"],
             tools: [APILintTool(), APIDocumentationTool(), ChangesTool(), ProbeTool(), DesignTool()],
             prompt: """
@@ -29,16 +29,17 @@ extension AgentDeclaration {
                     "an older document to compare with: a path in the workspace or a URL"),
                 ParameterDeclaration(
                     "server", .text(maximumBytes: limits.targetBytes),
-                    "the URL before the document's paths. It is asked, and the answers are held against the document. "
-                        + "Not needed where the target is a URL of the same server. For new documents: their server"),
+                    "the base URL of the API. It is called, and its responses are checked against the "
+                        + "document. Not needed if the target is a URL on the same server. For new documents: "
+                        + "their server URL"),
                 ParameterDeclaration(
                     "methods", .text(maximumBytes: limits.filenameBytes),
-                    "which operations of the server are tried, such as 'GET, HEAD, POST'; GET and HEAD if not given"),
+                    "the HTTP methods to call on the server, such as 'GET, HEAD, POST'; default: GET and HEAD"),
                 ParameterDeclaration(
                     "resources", .text(maximumBytes: limits.codeBytes),
                     "instead of a target: the resources of a new API as YAML or JSON, such as "
                         + "'orders: {number: string, total: number, note: text?, status: [open, paid]}'"),
-                ParameterDeclaration("title", .text(maximumBytes: limits.filenameBytes), "of the new API"),
+                ParameterDeclaration("title", .text(maximumBytes: limits.filenameBytes), "the title of the new API"),
             ],
             needsOneOf: ["target", "document", "resources"])
     }

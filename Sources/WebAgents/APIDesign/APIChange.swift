@@ -43,19 +43,19 @@ enum APIChange: String, CaseIterable, Sendable {
         case .operationRemoved: "An operation is gone"
         case .parameterRemoved: "A parameter is gone"
         case .inputRequired: "More input is required"
-        case .requestNarrowed: "Requests may hold less than before"
-        case .responseRemoved: "A successful answer is gone"
-        case .propertyRemoved: "A field of an answer is gone"
-        case .propertyOptional: "A field of an answer may be missing now"
-        case .responseChanged: "Answers may hold what they never held"
-        case .mediaTypeRemoved: "A media type is no longer spoken"
-        case .securityTightened: "Credentials that were enough are so no longer"
+        case .requestNarrowed: "Requests are more restricted"
+        case .responseRemoved: "A successful response was removed"
+        case .propertyRemoved: "A response field was removed"
+        case .propertyOptional: "A response field is now optional"
+        case .responseChanged: "Responses may contain new values"
+        case .mediaTypeRemoved: "A media type is no longer supported"
+        case .securityTightened: "Security requirements are stricter"
         case .operationAdded: "A new operation"
         case .inputAdded: "New input that may be left out"
         case .inputIgnored: "Input that is no longer read"
-        case .requestWidened: "Requests may hold more than before"
-        case .responseAdded: "Answers hold more than before"
-        case .responseNarrowed: "Answers hold less variety than before"
+        case .requestWidened: "Requests are less restricted"
+        case .responseAdded: "Responses contain more than before"
+        case .responseNarrowed: "Responses are more restricted"
         case .errorRemoved: "An error is no longer described"
         case .deprecated: "Marked as deprecated"
         case .operationRenamed: "An operation has another id"
@@ -138,7 +138,7 @@ struct ChangesTool: Tool {
                     }, limit: limits.tableRows)
             ]
         }
-        if comparison.isIncomplete { evidence.notes = ["The documents are too large to be compared to the end."] }
+        if comparison.isIncomplete { evidence.notes = ["The documents are too large to compare completely."] }
         return evidence
     }
 }

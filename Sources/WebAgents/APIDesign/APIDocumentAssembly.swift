@@ -49,7 +49,7 @@ struct APIDocumentAssembly: Sendable {
     mutating func leaveOut(_ file: String, for error: AgentError) {
         leftOut.insert(file)
         if case .targetNotFound = error { return }
-        notes.append("What stands in \(file) was not looked at: \(error)")
+        notes.append("\(file) was not read: \(error)")
         unread.insert(file)
     }
 
@@ -59,7 +59,8 @@ struct APIDocumentAssembly: Sendable {
         if root["swagger"] != nil {
             throw .unreadable(path: name, reason: "is written in Swagger 2; convert it to OpenAPI 3 first")
         }
-        throw .unreadable(path: name, reason: "is no OpenAPI 3 document: 'openapi: 3.1.0' or the like is missing")
+        throw .unreadable(
+            path: name, reason: "is not an OpenAPI 3 document: it has no version field such as 'openapi: 3.1.0'")
     }
 
     func document(_ interrupt: Interrupt) throws(AgentError) -> APIDocument {

@@ -120,7 +120,7 @@ extension ToolContext {
             let page = try await fetch(other ?? url)
             if page.status == 404, !file.isEmpty { throw .targetNotFound(path: file) }
             guard page.status == 200 else {
-                throw .unreachable(page.url.description, reason: "answers \(page.status), not with a document")
+                throw .unreachable(page.url.description, reason: "returned \(page.status) instead of a document")
             }
             return page.body
         }

@@ -5,11 +5,11 @@ import TextEncoding
 /// How much of an API is explained to the people who use it.
 struct APIDocumentationTool: APIDocumentTool {
     let name: ToolName = "documentation"
-    let summary = "Counts which operations, parameters, properties and answers of an OpenAPI document are explained."
+    let summary = "Counts which operations, parameters, properties and responses of an OpenAPI document are documented."
 
     private static let silent = Rule(
         id: "api.documentation.operation", severity: .low, certainty: .measured,
-        title: "An operation without a word on it",
+        title: "An operation without a summary or description",
         description: "What it does must be guessed from its path.",
         remediation: "Give every operation a summary.")
 

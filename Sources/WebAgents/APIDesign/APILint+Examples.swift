@@ -5,12 +5,12 @@ extension APILint {
     private static let example = Rule(
         id: "api.example.unfit", severity: .medium, certainty: .measured,
         title: "An example that does not fit its schema",
-        description: "People copy examples, and mock servers answer with them: one of the two is wrong.",
+        description: "People copy examples, and mock servers return them: one of the two is wrong.",
         remediation: "Correct the example or the schema.")
     private static let preset = Rule(
         id: "api.default.unfit", severity: .medium, certainty: .measured,
         title: "A default that does not fit its schema",
-        description: "Who leaves the value out gets one that the API itself refuses.",
+        description: "A client that omits the value gets one that the API itself rejects.",
         remediation: "Correct the default or the schema.")
 
     mutating func checkExamples() throws(AgentError) {

@@ -11,13 +11,13 @@ extension APILint {
         description: "One request can make as much work as its sender likes.",
         remediation: "Give arrays in request bodies a maxItems.", cwe: "CWE-770")
     private static let pages = Rule(
-        id: "api.limit.pagination", severity: .medium, certainty: .likely, title: "A list that comes all at once",
-        description: "The answer grows with the data until it is too slow or too large for server and client.",
-        remediation: "Answer lists in pages, with a parameter for the size of a page and one for the next.",
+        id: "api.limit.pagination", severity: .medium, certainty: .likely, title: "A list without pagination",
+        description: "The response grows with the data until it is too slow or too large for server and client.",
+        remediation: "Paginate lists, with a page size parameter and one for the next page.",
         cwe: "CWE-770")
     private static let pageSize = Rule(
         id: "api.limit.page-size", severity: .medium, certainty: .likely, title: "Pages of any size",
-        description: "Whoever asks for a page of a million gets around the pages.",
+        description: "A client can bypass pagination by requesting a huge page.",
         remediation: "Give the parameter for the size of a page a maximum.", cwe: "CWE-770")
 
     private static let sizes: Set<String> = [

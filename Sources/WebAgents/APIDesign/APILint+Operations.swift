@@ -12,8 +12,9 @@ extension APILint {
         description: "Generators fail, or one function takes the place of the other.",
         remediation: "Make every operationId unique.")
     private static let unanswered = Rule(
-        id: "api.response.missing", severity: .medium, certainty: .measured, title: "An operation without an answer",
-        description: "Nobody knows what a successful call looks like.",
+        id: "api.response.missing", severity: .medium, certainty: .measured,
+        title: "An operation without a successful response",
+        description: "Clients cannot know what a successful call returns.",
         remediation: "Describe the successful response of every operation.")
     private static let faultless = Rule(
         id: "api.response.no-errors", severity: .medium, certainty: .likely, title: "No error is described",
@@ -21,12 +22,12 @@ extension APILint {
         remediation: "Describe the errors that clients can act on, or one 'default' response for all.")
     private static let shapeless = Rule(
         id: "api.response.no-schema", severity: .low, certainty: .likely,
-        title: "An answer whose body is not described",
+        title: "A response whose body is not described",
         description: "Generated clients give back nothing, or anything.",
         remediation: "Give every response with a body a schema; use 204 for those without one.")
     private static let status = Rule(
         id: "api.response.status", severity: .medium, certainty: .measured, title: "A response under no known status",
-        description: "Responses stand under a status such as '404', a range such as '4XX', or 'default'.",
+        description: "Response keys must be a status such as '404', a range such as '4XX', or 'default'.",
         remediation: "Correct the status.")
     private static let body = Rule(
         id: "api.request.body", severity: .medium, certainty: .measured, title: "A body where none is expected",

@@ -5,10 +5,10 @@ extension APILint {
     private static let form = Rule(
         id: "api.path.form", severity: .medium, certainty: .measured, title: "A path that no request can have",
         description: "A path begins with a slash and has neither query nor fragment; each brace is closed.",
-        remediation: "Correct the path; describe what stands in a query as parameters.")
+        remediation: "Correct the path; describe the query string as parameters.")
     private static let ambiguous = Rule(
         id: "api.path.ambiguous", severity: .high, certainty: .measured, title: "Two paths that cannot be told apart",
-        description: "They differ only in the names of their parameters, so nobody knows which one a request means.",
+        description: "They differ only in the names of their parameters, so requests are ambiguous.",
         remediation: "Make one path of two that differ only in the names of their parameters.")
     private static let undeclared = Rule(
         id: "api.path-parameter.undeclared", severity: .high, certainty: .measured,
@@ -18,7 +18,7 @@ extension APILint {
     private static let unknown = Rule(
         id: "api.path-parameter.unknown", severity: .high, certainty: .measured,
         title: "A path parameter that the path does not have",
-        description: "Its value is asked for and goes nowhere: the name in the braces is probably another.",
+        description: "Its value is never used: the name in the braces probably differs.",
         remediation: "Give the parameter and the place in the path the same name.")
     private static let optional = Rule(
         id: "api.path-parameter.optional", severity: .medium, certainty: .measured,

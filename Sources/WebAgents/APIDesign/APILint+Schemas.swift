@@ -19,10 +19,10 @@ extension APILint {
         remediation: "Bring 'required' and 'properties' together.")
     private static let values = Rule(
         id: "api.schema.enum", severity: .medium, certainty: .measured, title: "A listed value that can never occur",
-        description: "It stands there twice, or the schema's own type rules it out.",
+        description: "The value is listed twice, or the schema's type excludes it.",
         remediation: "Correct the list; in YAML, values such as no, 1.0 or 08 need quotes to be text.")
     private static let items = Rule(
-        id: "api.schema.items", severity: .medium, certainty: .measured, title: "An array of nobody knows what",
+        id: "api.schema.items", severity: .medium, certainty: .measured, title: "An array without an item schema",
         description: "The document's version demands 'items' for every array.",
         remediation: "Describe the elements of every array.")
     private static let pattern = Rule(

@@ -3,7 +3,7 @@ import AnalysisKit
 // Who may call, and where credentials travel.
 extension APILint {
     private static let undecided = Rule(
-        id: "api.security.missing", severity: .medium, certainty: .likely, title: "Nothing is said about who may call",
+        id: "api.security.missing", severity: .medium, certainty: .likely, title: "No security requirement",
         description: "Either the operation is open to everyone, or clients do not learn how to authenticate.",
         remediation:
             "Name the schemes under 'security', for all or for the operation; 'security: []' says that it is open.",

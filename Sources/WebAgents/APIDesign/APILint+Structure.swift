@@ -10,11 +10,11 @@ extension APILint {
         id: "api.structure.unknown-member", severity: .medium, certainty: .measured,
         title: "A member that OpenAPI does not know",
         description:
-            "Tools pass over it without a word: it is misspelt, stands in the wrong place, or comes from Swagger 2.",
+            "Tools ignore it silently: it is misspelt, misplaced, or comes from Swagger 2.",
         remediation: "Correct the name or the place; what is your own begins with 'x-'.")
     private static let reference = Rule(
         id: "api.reference.unresolved", severity: .high, certainty: .measured, title: "A reference leads nowhere",
-        description: "What should stand here is missing for readers, generators and checks alike.",
+        description: "The referenced definition is missing for readers, generators and validators.",
         remediation: "Correct the reference, or add what it names.")
     private static let unused = Rule(
         id: "api.component.unused", severity: .low, certainty: .measured, title: "A component that nothing uses",

@@ -45,7 +45,7 @@ struct APILint {
 struct APILintTool: APIDocumentTool {
     let name: ToolName = "lint"
     let summary =
-        "Finds faults of an OpenAPI document: in references, paths, answers, security, limits, examples, names."
+        "Finds errors in an OpenAPI document: in references, paths, responses, security, limits, examples, names."
 
     func examine(_ document: APIDocument, limits: Limits, interrupt: Interrupt) throws(AgentError) -> Evidence {
         var evidence = document.evidence(name)

@@ -18,7 +18,7 @@ struct DesignTool: Tool {
                     "description": "YAML or JSON: an object of resources, each an object of fields with their types",
                 ],
                 "title": ["type": "string", "description": "of the API"],
-                "server": ["type": "string", "description": "the URL before the document's paths"],
+                "server": ["type": "string", "description": "the base URL of the API"],
             ],
         ]
     }
@@ -51,8 +51,8 @@ struct DesignTool: Tool {
         let size = (try? AgentJSON.encode(artifact).count) ?? .max
         guard size <= limits.artifactBytes else {
             let message =
-                "make one of \(Grouped.count(size)) bytes, and \(Grouped.count(limits.artifactBytes)) fit into a "
-                + "result: give fewer at a time"
+                "would produce a document of \(Grouped.count(size)) bytes; the limit for a result is "
+                + "\(Grouped.count(limits.artifactBytes)). Pass fewer resources at a time"
             throw .invalidInput([FieldError(field: "parameters.resources", message: message)])
         }
         // What is delivered is what the lint has read, not what was meant to be written.

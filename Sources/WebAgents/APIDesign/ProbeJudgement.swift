@@ -6,8 +6,8 @@ import JSON
 struct ProbeJudgement {
     private static let failure = Rule(
         id: "api.probe.server-error", severity: .high, certainty: .measured, title: "The server fails",
-        description: "A request made as the document describes it is answered with an error of the server.",
-        remediation: "Look for the cause in the server's log; answer wrong input with a 4xx.")
+        description: "A request that follows the document gets a server error.",
+        remediation: "Look for the cause in the server's log; return a 4xx for invalid input.")
     private static let absent = Rule(
         id: "api.probe.absent", severity: .high, certainty: .measured,
         title: "The server does not know a described operation",
@@ -15,7 +15,7 @@ struct ProbeJudgement {
         remediation: "Publish the document that belongs to the running version.")
     private static let open = Rule(
         id: "api.probe.unprotected", severity: .high, certainty: .likely,
-        title: "Answered without the credentials that are required",
+        title: "Required credentials are not enforced",
         description: "The document demands authentication, and the server gave its data to a request without any.",
         remediation: "Protect the operation on the server, or describe it as an open one.", cwe: "CWE-306")
     private static let closed = Rule(
@@ -25,15 +25,15 @@ struct ProbeJudgement {
         remediation: "Describe the security scheme and name it at the operation.")
     private static let status = Rule(
         id: "api.probe.status", severity: .medium, certainty: .measured, title: "A status that is not described",
-        description: "Clients meet an answer that they were not prepared for.",
-        remediation: "Describe every status that the operation answers with, or a 'default' response.")
+        description: "Clients get a response that they do not expect.",
+        remediation: "Describe every status that the operation returns, or a 'default' response.")
     private static let type = Rule(
         id: "api.probe.media-type", severity: .medium, certainty: .measured,
         title: "A media type that is not described",
         description: "Clients try to read the body as something else.",
         remediation: "Bring the header Content-Type and the document together.")
     private static let body = Rule(
-        id: "api.probe.body", severity: .high, certainty: .measured, title: "An answer that does not fit its schema",
+        id: "api.probe.body", severity: .high, certainty: .measured, title: "A response that does not match its schema",
         description: "Typed clients fail on it or lose data.",
         remediation: "Correct the schema or the server.")
 

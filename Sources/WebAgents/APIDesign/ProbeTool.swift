@@ -9,12 +9,13 @@ import JSON
 /// credentials.
 struct ProbeTool: Tool {
     let name: ToolName = "probe"
-    let summary = "Calls the operations of a running server and holds status, media type and body against the document."
+    let summary =
+        "Calls the operations of a running server and checks status, media type and body against the document."
 
     var inputSchema: JSONValue {
         APIDocumentOrigin.schema(and: [
-            "server": ["type": "string", "description": "the URL before the document's paths"],
-            "methods": ["type": "string", "description": "such as 'GET, POST'; GET and HEAD if not given"],
+            "server": ["type": "string", "description": "the base URL of the API"],
+            "methods": ["type": "string", "description": "such as 'GET, POST'; default: GET and HEAD"],
         ])
     }
 
@@ -38,7 +39,7 @@ struct ProbeTool: Tool {
         let methods = text.uppercased().split { $0 == "," || $0 == " " }.map(String.init)
         guard !methods.isEmpty, methods.allSatisfy({ HTTPMethod(rawValue: $0) != nil }) else {
             let known = HTTPMethod.allCases.map(\.rawValue).joined(separator: ", ")
-            throw .invalidInput([FieldError(field: "parameters.methods", message: "must be some of \(known)")])
+            throw .invalidInput([FieldError(field: "parameters.methods", message: "must be one or more of \(known)")])
         }
         return Set(methods)
     }
@@ -52,7 +53,7 @@ struct ProbeTool: Tool {
                 return try EgressURL(text)
             } catch {
                 throw .invalidInput([
-                    FieldError(field: "parameters.server", message: "is no address that can be asked: \(error)")
+                    FieldError(field: "parameters.server", message: "is not a valid URL: \(error)")
                 ])
             }
         }
@@ -72,7 +73,7 @@ struct ProbeTool: Tool {
         evidence.notes = probe.notes
         evidence.metrics = [
             Metric("probed_operations", "operations called", Double(probe.rows.count)),
-            Metric("fitting_answers", "answers as described", Double(probe.fitting)),
+            Metric("fitting_answers", "responses as described", Double(probe.fitting)),
         ]
         evidence.headline =
             probe.rows.isEmpty
@@ -81,7 +82,7 @@ struct ProbeTool: Tool {
                 + "\(probe.fitting == 1 ? "is" : "are") as described"
         evidence.tables = [
             EvidenceTable(
-                title: "Answers of \(server)",
+                title: "Responses of \(server)",
                 columns: [
                     .init("Operation"), .init("Status", isNumber: true), .init("Milliseconds", isNumber: true),
                     .init("Answer"),
@@ -125,7 +126,7 @@ private struct Probe {
                 continue
             }
             if page.status == 429 {
-                notes.append("The server asked for fewer requests, so the calls ended at \(operation.name).")
+                notes.append("The server rate limited the requests, so the calls stopped at \(operation.name).")
                 break
             }
             let judgement = try await context.threads.run(deadline: context.deadline) { _ throws(AgentError) in
@@ -142,7 +143,7 @@ private struct Probe {
         if !untold.isEmpty {
             let names = untold.prefix(5).joined(separator: ", ")
             notes.append(
-                "Not called, for want of an example for a required value: \(names)\(untold.count > 5 ? ", …" : "").")
+                "Not called, because a required value has no example: \(names)\(untold.count > 5 ? ", …" : "").")
         }
     }
 }

@@ -59,7 +59,7 @@ struct ResourceRequirement: Sendable {
                 one: ResourceWords.singular(words), many: ResourceWords.plural(words), fields: [])
         }
         if let empty = zip(members, resources).first(where: { $1.one.isEmpty }) {
-            throw refused("'\(empty.0.name)' is no name")
+            throw refused("'\(empty.0.name)' is not a valid name")
         }
         let names = Dictionary(resources.map { ($0.one, $0) }, uniquingKeysWith: { first, _ in first })
         guard names.count == resources.count else { throw refused("two resources have the same name") }
@@ -70,7 +70,7 @@ struct ResourceRequirement: Sendable {
                 if ownFields.contains(name) { continue }
                 let label = "\(member.name).\(part.name)"
                 guard !name.isEmpty, !fields.contains(where: { $0.name == name }) else {
-                    throw refused("'\(label)' is no name of its own")
+                    throw refused("'\(label)' is not a valid, unique name")
                 }
                 guard let field = field(name, part.value, resources: names) else {
                     let known = kinds.keys.sorted().joined(separator: ", ")

@@ -40,7 +40,7 @@ extension ToolContext {
     /// - Throws: `unreadable` where none is found; what `fetch` throws.
     func apiDocumentAddress(of endpoint: EgressURL) async throws(AgentError) -> EgressURL {
         let page = try await fetch(endpoint)
-        var reason = "answers \(page.status)"
+        var reason = "returned \(page.status)"
         if page.status == 200 {
             do throws(AgentError) {
                 _ = try await apiDocument(.address(endpoint))
@@ -62,7 +62,7 @@ extension ToolContext {
             }
         }
         let places = Self.usualPlaces.joined(separator: ", ")
-        throw .unreadable(path: "\(endpoint)", reason: "\(reason); nor is there a document at \(places)")
+        throw .unreadable(path: "\(endpoint)", reason: "\(reason); no document was found at \(places) either")
     }
 
     /// `</openapi.json>; rel="service-desc"`

@@ -32,34 +32,35 @@ extension AgentDeclaration {
                     "an OpenAPI document, instead of a target where one is found"),
                 ParameterDeclaration(
                     "server", .text(maximumBytes: limits.targetBytes),
-                    "the URL before the document's paths, where the document came from somewhere else"),
+                    "the base URL of the API, if the document came from elsewhere"),
                 ParameterDeclaration(
                     "platform", platforms,
-                    "who signs: makes a URL the receiver of test events, and a path a recorded request (headers, an "
-                        + "empty line, the body)"),
+                    "the signing platform. With it, a URL target receives test events, and a path target is "
+                        + "a recorded request (headers, an empty line, the body)"),
                 ParameterDeclaration(
                     "body", .text(maximumBytes: limits.codeBytes),
-                    "of a recorded request, as it came, instead of a path"),
+                    "the raw body of a recorded request, instead of a path"),
                 ParameterDeclaration(
                     "headers", .text(maximumBytes: limits.codeBytes),
-                    "of that request: lines of 'Name: value', or JSON"),
+                    "the headers of that request: lines of 'Name: value', or JSON"),
                 ParameterDeclaration(
                     "received_at", .text(maximumBytes: limits.filenameBytes),
-                    "when that request came, in ISO 8601 or seconds since 1970; now if not given"),
+                    "when that request arrived, in ISO 8601 or seconds since 1970; default: now"),
                 ParameterDeclaration(
                     "secret_file", .text(maximumBytes: limits.targetBytes),
-                    "a file with the signing secret, which any task can read; of Salesforce the organisation id"),
+                    "a file with the signing secret, which any task can read; for Salesforce, the organisation id"),
                 ParameterDeclaration(
                     "secret", .text(maximumBytes: limits.web.webhookSecretBytes),
                     "the secret itself. It is stored with the task, and never shown"),
                 ParameterDeclaration(
                     "object", .text(maximumBytes: limits.codeBytes),
-                    "what is translated: the JSON that the platform answers or sends; or a path as the target"),
+                    "the object to translate: the JSON that the platform returns or sends; or give a path as the target"
+                ),
                 ParameterDeclaration("from", platforms, "the platform of that object"),
-                ParameterDeclaration("to", platforms, "the platform for which a request is made"),
+                ParameterDeclaration("to", platforms, "the platform to create a request for"),
                 ParameterDeclaration(
                     "destination", .text(maximumBytes: limits.filenameBytes),
-                    "where it goes: owner/repository, channel, page, project key, or path of the webhook"),
+                    "the destination: owner/repository, channel, page, project key, or path of the webhook"),
             ],
             needsOneOf: ["target", "document", "body", "object"])
     }

@@ -8,8 +8,8 @@ extension AgentDeclaration {
             id: "research_agent",
             name: "Research",
             description:
-                "Reads the pages that it is given, searches arXiv, GitHub, npm and crates.io, and sums up what they "
-                + "say to a question, each sentence with its source.",
+                "Reads the given pages, searches arXiv, GitHub, npm and crates.io, and summarises what they "
+                + "say about a question, citing a source for each sentence.",
             taskTypes: ["research"],
             tools: [ResearchTool(), SearchTool()],
             prompt: """
@@ -21,7 +21,7 @@ extension AgentDeclaration {
             target: [.webAddress],
             parameters: [
                 ParameterDeclaration(
-                    "question", .text(maximumBytes: limits.web.questionBytes), "what is to be found out"),
+                    "question", .text(maximumBytes: limits.web.questionBytes), "the question to research"),
                 ParameterDeclaration(
                     "pages", .text(maximumBytes: limits.codeBytes), "URLs of pages to read, with spaces between them"),
                 ParameterDeclaration(
@@ -30,7 +30,7 @@ extension AgentDeclaration {
             ]
                 + SearchService.allCases.map {
                     ParameterDeclaration(
-                        $0.parameter, .text(maximumBytes: limits.targetBytes), "another address for \($0.title)")
+                        $0.parameter, .text(maximumBytes: limits.targetBytes), "an alternative URL for \($0.title)")
                 },
             needsOneOf: [], needsAnyOf: ["question", "pages", "target"])
     }

@@ -27,7 +27,7 @@ struct ResearchRequest: Sendable {
                 if !pages.contains(page) { pages.append(page) }
             } catch {
                 throw .invalidInput([
-                    FieldError(field: "parameters.pages", message: "'\(text)' cannot be asked: \(error)")
+                    FieldError(field: "parameters.pages", message: "'\(text)' is not a valid URL: \(error)")
                 ])
             }
         }
@@ -37,7 +37,7 @@ struct ResearchRequest: Sendable {
                 guard let service = SearchService(rawValue: String(name)) else {
                     let known = SearchService.allCases.map(\.rawValue).joined(separator: ", ")
                     throw .invalidInput([
-                        FieldError(field: "parameters.search", message: "'\(name)' is none of \(known)")
+                        FieldError(field: "parameters.search", message: "'\(name)' is not one of \(known)")
                     ])
                 }
                 if !services.contains(service) { services.append(service) }

@@ -50,7 +50,7 @@ struct ResearchTool: Tool {
             Metric("sources", "sources", Double(sources.count)), Metric("passages", "passages", Double(passages)),
         ]
         let read = "\(Grouped.many(sources.count, "source")) with \(Grouped.many(passages, "passage")) read"
-        evidence.headline = digest.quotes.isEmpty ? "\(read), none of them speaks of the question" : read
+        evidence.headline = digest.quotes.isEmpty ? "\(read), none of them relevant to the question" : read
         guard !digest.quotes.isEmpty else { return evidence }
         evidence.tables = [digest.table(limits), digest.sourceTable(limits)]
         evidence.artifacts = [Artifact("summary.md", mediaType: "text/markdown", content: digest.markdown)]

@@ -48,7 +48,7 @@ enum SearchService: String, CaseIterable, Sendable {
             return request
         } catch {
             throw .invalidInput([
-                FieldError(field: "parameters.\(parameter)", message: "is no address that can be asked: \(error)")
+                FieldError(field: "parameters.\(parameter)", message: "is not a valid URL: \(error)")
             ])
         }
     }

@@ -5,7 +5,7 @@ import JSON
 /// What arXiv, GitHub and the registries of packages have on a question.
 struct SearchTool: Tool {
     let name: ToolName = "search"
-    let summary = "Searches arXiv, GitHub, npm and crates.io by their public interfaces."
+    let summary = "Searches arXiv, GitHub, npm and crates.io through their public APIs."
     let inputSchema = ResearchTool.schema
 
     func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {

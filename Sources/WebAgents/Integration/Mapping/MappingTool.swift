@@ -7,13 +7,13 @@ import JSON
 struct MappingTool: Tool {
     let name: ToolName = "mapping"
     let summary =
-        "Translates an issue, message, page, lead or workflow run of one platform into a request to another, and lists "
-        + "the fields that get lost."
+        "Translates an issue, message, page, lead or workflow run of one platform into a request to another, "
+        + "and lists the fields that are lost."
     let inputSchema: JSONValue = [
         "type": "object", "required": ["from", "to"],
         "properties": [
             "from": IntegrationPlatform.schema, "to": IntegrationPlatform.schema,
-            "object": ["type": "string", "description": "the JSON that the platform answers or sends"],
+            "object": ["type": "string", "description": "the JSON that the platform returns or sends"],
             "target": ["type": "string", "description": "a file in the workspace that holds it, instead"],
             "destination": [
                 "type": "string", "description": "owner/repository, channel, page, project key, or path of the webhook",
@@ -98,8 +98,8 @@ struct MappingTool: Tool {
         evidence.setFindings(findings, limit: limits.findingsPerTool)
         evidence.artifacts = [artifact]
         evidence.metrics = [
-            Metric("mapped_fields", "fields with a place", Double(all - lost.count)),
-            Metric("lost_fields", "fields without one", Double(lost.count)),
+            Metric("mapped_fields", "mapped fields", Double(all - lost.count)),
+            Metric("lost_fields", "unmapped fields", Double(lost.count)),
         ]
         let article = "aeiou".contains(object.kind.prefix(1)) ? "an" : "a"
         evidence.headline =

@@ -30,8 +30,8 @@ extension PlatformObject {
         (self.platform, kind, self.fields) = (platform, layout.kind, fields)
         guard self[.title] != nil || self[.text] != nil || self[.lastName] != nil else {
             let message =
-                "holds no \(layout.kind) of \(platform.title): neither title nor text. Events that carry ids only name "
-                + "what must be fetched first"
+                "contains no \(layout.kind) of \(platform.title): it has neither title nor text. If the "
+                + "event carries only ids, fetch the object first"
             let field = name == "object" ? "parameters.object" : "target"
             throw .invalidInput([FieldError(field: field, message: message)])
         }

@@ -37,7 +37,7 @@ struct ReceiverSession {
                 continue
             }
             if page.status == 429 {
-                notes.append("The receiver asked for fewer requests, so nothing more was sent.")
+                notes.append("The receiver rate limited the requests, so nothing more was sent.")
                 return
             }
             let isTaken = try await takes(page, trial, event, in: context)
@@ -46,7 +46,8 @@ struct ReceiverSession {
                 try await context.effects.confirm(effect, outcome: isTaken ? "taken" : "refused with \(page.status)")
             }
             if trial == .delivery, !isTaken {
-                notes.append("Without a genuine event that is taken, what is refused says nothing: no other was sent.")
+                notes.append(
+                    "The genuine event was not accepted, so rejections would prove nothing: no other event was sent.")
                 return
             }
         }
@@ -100,7 +101,7 @@ struct ReceiverSession {
         }
         if trial.isGenuine, isTaken, let elapsed, elapsed > answerTime / 2 {
             var rule = ReceiverTrial.slow
-            if elapsed <= answerTime { (rule.severity, rule.title) = (.medium, "The answer comes late") }
+            if elapsed <= answerTime { (rule.severity, rule.title) = (.medium, "The response is slow") }
             verdict = "taken, but late"
             let limit = "\(platform.title) waits \(Self.milliseconds(answerTime)) ms"
             report(rule, "\(trial.title): \(Self.milliseconds(elapsed)) ms, and \(limit)")

@@ -12,8 +12,8 @@ struct ReceiverTool: Tool {
     let name: ToolName = "receiver"
     let hasEffects = true
     let summary =
-        "Sends signed test events to a receiver of webhooks, also a repeated, a forged and an old one, and judges "
-        + "the answers."
+        "Sends signed test events to a webhook receiver, including a repeated, a forged and a stale one, and "
+        + "checks the responses."
     let inputSchema: JSONValue = [
         "type": "object", "required": ["target", "platform"],
         "properties": [
@@ -48,7 +48,7 @@ struct ReceiverTool: Tool {
             && text.utf8.allSatisfy { Ascii.isName($0) && $0 != UInt8(ascii: "_") }
         guard isOne else {
             let message =
-                "is no id of a Salesforce organisation, which begins with 00D and has 15 or 18 letters and digits"
+                "is not a Salesforce organisation id, which begins with 00D and has 15 or 18 letters and digits"
             throw .invalidInput([FieldError(field: "parameters.secret", message: message)])
         }
     }
@@ -60,14 +60,14 @@ struct ReceiverTool: Tool {
         evidence.notes = session.notes
         evidence.metrics = [
             Metric("receiver_trials", "requests sent", Double(session.rows.count)),
-            Metric("receiver_fitting", "answers as they should be", Double(session.fitting)),
+            Metric("receiver_fitting", "correct responses", Double(session.fitting)),
         ]
         evidence.headline =
             "\(session.fitting) of \(Grouped.many(session.rows.count, "answer")) "
             + "\(session.fitting == 1 ? "is" : "are") what \(session.platform.title) and its safety demand"
         evidence.tables = [
             EvidenceTable(
-                title: "Answers of the receiver",
+                title: "Responses of the receiver",
                 columns: [
                     .init("Sent"), .init("Status", isNumber: true), .init("Milliseconds", isNumber: true),
                     .init("Verdict"),

@@ -39,38 +39,38 @@ enum ReceiverTrial: CaseIterable, Sendable {
         case .challenge:
             Rule(
                 id: "receiver.challenge", severity: .high, certainty: .measured,
-                title: "The challenge is not answered with itself",
-                description: "Slack takes the address only after an answer with the value of 'challenge'.",
-                remediation: "Answer url_verification with status 200 and the value of 'challenge'.")
+                title: "The challenge is not echoed",
+                description: "Slack accepts the URL only after a response with the value of 'challenge'.",
+                remediation: "Respond to url_verification with status 200 and the value of 'challenge'.")
         case .delivery:
             Rule(
                 id: "receiver.refuses", severity: .high, certainty: .measured,
-                title: "A genuine event is not taken",
+                title: "A genuine event is not accepted",
                 description: "The platform repeats it for a while, then drops it, and may turn the webhook off.",
                 remediation:
-                    "Compare the receiver's secret with the one of this task; check the raw body; answer 2xx at once.")
+                    "Compare the receiver's secret with the one of this task; check the raw body; return 2xx at once.")
         case .redelivery:
             Rule(
                 id: "receiver.redelivery", severity: .medium, certainty: .measured,
-                title: "An event that comes again is refused",
-                description: "The platform takes that for a failure and sends it once more, or gives the address up.",
-                remediation: "Answer 2xx to an event that is known already, and do nothing else.")
+                title: "A redelivered event is rejected",
+                description: "The platform treats that as a failure and retries, or disables the webhook.",
+                remediation: "Return 2xx for an event that is already known, and do nothing else.")
         case .forged:
             Rule(
                 id: "receiver.forged", severity: .critical, certainty: .measured,
-                title: "A forged event is taken", description: "Anybody who knows the address can send events.",
-                remediation: "Compare the signature over the raw body in constant time; answer 401 where it differs.",
+                title: "A forged event is accepted", description: "Anybody who knows the address can send events.",
+                remediation: "Compare the signature over the raw body in constant time; return 401 if it differs.",
                 cwe: "CWE-347")
         case .unsigned:
             Rule(
                 id: "receiver.unsigned", severity: .critical, certainty: .measured,
-                title: "An event without a signature is taken",
-                description: "A check that is left out where the header is missing protects from nobody.",
+                title: "An event without a signature is accepted",
+                description: "Skipping the check when the header is missing lets any sender bypass it.",
                 remediation: "Refuse requests without the signature header before anything else.", cwe: "CWE-306")
         case .stale:
             Rule(
                 id: "receiver.replay", severity: .high, certainty: .measured,
-                title: "An old event is taken", description: "Whoever has recorded a request can send it again.",
+                title: "An old event is accepted", description: "Anyone who has captured a request can replay it.",
                 remediation: "Refuse requests whose signed timestamp is more than five minutes off.", cwe: "CWE-294")
         }
     }
@@ -78,13 +78,13 @@ enum ReceiverTrial: CaseIterable, Sendable {
     static let fails = Rule(
         id: "receiver.fails", severity: .medium, certainty: .measured,
         title: "The receiver fails where it should refuse",
-        description: "Strangers can bring it into states that nobody has thought of.",
-        remediation: "Answer 401 to what is not signed well, before the body is parsed.", cwe: "CWE-755")
+        description: "Untrusted senders can trigger unhandled errors.",
+        remediation: "Return 401 for an invalid signature, before the body is parsed.", cwe: "CWE-755")
     static let slow = Rule(
         id: "receiver.slow", severity: .high, certainty: .measured,
-        title: "The answer comes too late",
+        title: "The response is too late",
         description: "The platform no longer waits for it, counts a failure and sends the event again.",
-        remediation: "Store the event, answer 2xx at once, and do the work afterwards.")
+        remediation: "Store the event, return 2xx at once, and do the work afterwards.")
 }
 
 extension IntegrationPlatform {

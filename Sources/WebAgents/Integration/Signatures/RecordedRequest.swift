@@ -52,7 +52,7 @@ struct RecordedRequest: Sendable {
         var fields: [Field] = []
         if text.trimmed.hasPrefix("{") {
             guard let members = (try? AgentJSON.decode(JSONValue.self, from: text.utf8))?.objectValue else {
-                throw .invalidInput([FieldError(field: name, message: "is neither lines of 'Name: value' nor JSON")])
+                throw .invalidInput([FieldError(field: name, message: "must be lines of 'Name: value', or JSON")])
             }
             for (name, value) in members.sorted(by: { $0.key < $1.key }) {
                 let text =

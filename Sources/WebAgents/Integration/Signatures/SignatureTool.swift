@@ -8,13 +8,13 @@ import JSON
 struct SignatureTool: Tool {
     let name: ToolName = "signature"
     let summary =
-        "Checks the signature and age of a recorded webhook request, and finds out why a signature does not fit."
+        "Checks the signature and age of a recorded webhook request, and finds out why a signature does not match."
     let inputSchema: JSONValue = [
         "type": "object", "required": ["platform"],
         "properties": [
             "platform": IntegrationPlatform.schema,
-            "target": ["type": "string", "description": "a file with headers, an empty line and the body as it came"],
-            "body": ["type": "string", "description": "the body as it came, instead of a target"],
+            "target": ["type": "string", "description": "a file with headers, an empty line and the raw body"],
+            "body": ["type": "string", "description": "the raw body, instead of a target"],
             "headers": ["type": "string", "description": "lines of 'Name: value', or a JSON object"],
             "secret_file": ["type": "string", "description": "a file with the signing secret"],
             "secret": ["type": "string"],
@@ -35,7 +35,7 @@ struct SignatureTool: Tool {
     func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {
         guard let platform = try IntegrationPlatform.named("platform", in: arguments) else {
             guard arguments["body"] == nil else {
-                let message = "is required: who has sent the request"
+                let message = "is required: the platform that sent the request"
                 throw AgentError.invalidInput([FieldError(field: "parameters.platform", message: message)])
             }
             return .nothingToDo(name)
@@ -71,7 +71,7 @@ struct SignatureTool: Tool {
     private static func arrival(_ arguments: JSONValue) throws(AgentError) -> Double? {
         guard let text = arguments["received_at"]?.stringValue else { return nil }
         guard let seconds = DataText.number(text) ?? DataText.seconds(text), seconds.isFinite else {
-            let message = "must be a moment such as 2026-01-31T12:00:00Z, or seconds since 1970"
+            let message = "must be a timestamp such as 2026-01-31T12:00:00Z, or seconds since 1970"
             throw .invalidInput([FieldError(field: "parameters.received_at", message: message)])
         }
         return seconds
