@@ -269,9 +269,10 @@ public final class APIServer: Sendable {
                 logger.warning("HTTP server stopped with an error", metadata: ["error": "\(error)"])
             }
         }
+        // Cancelling schedules work on an event loop, and stopping the hub shuts the loops down.
+        accessChecks.withLock { $0?.cancel() }
         hub.stop()
         rates.stop()
-        accessChecks.withLock { $0?.cancel() }
         do {
             try await group.shutdownGracefully()
         } catch {

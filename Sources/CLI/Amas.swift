@@ -14,7 +14,7 @@ struct Amas: AsyncParsableCommand {
 
             Exit codes: 0 ok, 1 failed, 2 usage, 3 degraded, 4 no quorum, 5 timeout, 6 access.
             """,
-        version: Version.text,
+        version: VersionCommand.text,
         subcommands: [
             RunCommand.self, DevCommand.self, InitCommand.self, ServeCommand.self, TaskCommand.self,
             DeadLettersCommand.self, AgentsCommand.self,
@@ -62,9 +62,10 @@ struct VersionCommand: ParsableCommand {
         commandName: "version", abstract: "Print the version and the commit.")
 
     @TaskLocal static var commit: String = "unknown"
+    static var text: String { "\(Version.text)\ncommit \(commit)" }
 
     func run() {
-        Terminal.output("\(Version.text)\ncommit \(Self.commit)")
+        Terminal.output(Self.text)
     }
 }
 

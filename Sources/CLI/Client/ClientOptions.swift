@@ -94,9 +94,11 @@ struct ClientOptions: ParsableArguments {
 }
 
 extension ClientOptions {
-    init(cluster url: String?, tokenFile: String? = nil, timeout: Int = 30) {
-        self.init()
-        (self.url, self.tokenFile, self.timeout, output) = (url, tokenFile, timeout, .table)
+    /// For a command that has other options than these.
+    static func with(url: String?, tokenFile: String? = nil, timeout: Int = 30) -> ClientOptions {
+        var options = ClientOptions()
+        (options.url, options.tokenFile, options.timeout, options.output) = (url, tokenFile, timeout, .table)
+        return options
     }
 }
 

@@ -46,16 +46,19 @@ struct DevCommand: AsyncParsableCommand {
 
     private func serve(_ node: LocalNode, workspace: String, signals: ProcessSignals) async throws {
         var published: FileLock?
+        var isDefaultCluster = false
         defer { withExtendedLifetime(published) {} }
-        try await node.run(signals: signals) { (url, configuration) throws(CommandFailure) in
+        let unusedVariables = try EnvironmentProvider.all().map(\.variable)
+        try await node.run(signals: signals) { url in
             let dev = DevNode(url: url, keyFile: node.keyFile, workspace: workspace)
             // Before publishing: opening the file again would release this process's lock on it.
-            let hasOtherCluster = ClientOptions(cluster: nil).namesCluster(otherThan: dev)
+            let hasOtherCluster = ClientOptions.with(url: nil).namesCluster(otherThan: dev)
             published = DevNodeFile.current?.publish(dev)
+            isDefaultCluster = published != nil && !hasOtherCluster
+        } ready: { url, configuration in
             let banner = DevBanner(
                 node: node, url: url, providers: configuration.providers.map(\.id.text),
-                unusedVariables: try EnvironmentProvider.all().map(\.variable), postgresIsDisabled: noPostgres,
-                isDefaultCluster: published != nil && !hasOtherCluster)
+                unusedVariables: unusedVariables, postgresIsDisabled: noPostgres, isDefaultCluster: isDefaultCluster)
             Terminal.output(banner.text)
         }
     }

@@ -61,7 +61,7 @@ struct RunCommand: AsyncParsableCommand {
 
     private func finishedTask() async throws -> JSONValue {
         let dev = DevNodeFile.current?.runningNode()
-        let options = ClientOptions(cluster: url, tokenFile: tokenFile, timeout: timeout)
+        let options = ClientOptions.with(url: url, tokenFile: tokenFile, timeout: timeout)
         if !isEmbedded, options.namesCluster(otherThan: dev) {
             if !RunTarget.isURL(target), !LocalNode.takesHostNames(type) {
                 Terminal.error("note: the cluster reads \(target) in its own workspace; add --local for this machine")
@@ -73,7 +73,7 @@ struct RunCommand: AsyncParsableCommand {
             return try await submit(resolved.name(relativeTo: dev.workspace), to: options.client())
         }
         return try await EmbeddedNode.run(embedded, workspaceRoots: resolved.workspaceRoots) { url, keyFile in
-            let options = ClientOptions(cluster: url, tokenFile: keyFile, timeout: timeout)
+            let options = ClientOptions.with(url: url, tokenFile: keyFile, timeout: timeout)
             return try await submit(resolved.name(relativeTo: resolved.workspaceRoots[0]), to: options.client())
         }
     }

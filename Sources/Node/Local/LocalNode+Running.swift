@@ -7,13 +7,17 @@ extension LocalNode {
     private static let pollInterval = Duration.milliseconds(5)
 
     /// Runs the node until `signals` asks it to stop.
-    /// - Parameter ready: called with the node's URL once it accepts tasks and logins.
+    /// - Parameters:
+    ///   - listening: called with the node's URL once its port is open.
+    ///   - ready: called with that URL once it accepts tasks and logins.
     public func run(
-        signals: ProcessSignals, ready: (String, NodeConfiguration) async throws(CommandFailure) -> Void
+        signals: ProcessSignals, listening: (String) -> Void = { _ in }, ready: (String, NodeConfiguration) -> Void
     ) async throws(CommandFailure) {
         let configuration = try configuration()
         let reload = { () throws(CommandFailure) in try self.configuration() }
         _ = try await RunningNode.run(configuration, signals: signals, reload: reload) { node throws(CommandFailure) in
+            let url = "http://127.0.0.1:\(node.server.port ?? port)"
+            listening(url)
             let deadline = ContinuousClock.now + Self.readinessTimeout
             while !isReady(node.cluster) {
                 if signals.isToldToEnd { return }
@@ -22,7 +26,7 @@ extension LocalNode {
                 }
                 try? await Task.sleep(for: Self.pollInterval)
             }
-            try await ready("http://127.0.0.1:\(node.server.port ?? port)", configuration)
+            ready(url, configuration)
         }
     }
 

@@ -6,12 +6,13 @@ import Testing
 struct FreshLoginTests {
     /// Runs a command at a terminal, gives the password when it is asked for once more, and prints what it has shown.
     private static let terminal = """
-        import os, pty, sys
+        import os, pty, signal, sys
         process, terminal = pty.fork()
         if process == 0:
             os.execv(sys.argv[1], sys.argv[1:])
+        signal.alarm(120)
         shown = b""
-        while b"once more: " not in shown:
+        while b"Re-enter the password for ann: " not in shown:
             shown += os.read(terminal, 1024)
         os.write(terminal, b"sesame\\n")
         try:

@@ -96,7 +96,9 @@ struct UsageTests {
         let flag = try await Binary.run("--version")
         let command = try await Binary.run("version")
         #expect(flag.output == command.output && flag.code == 0 && command.code == 0)
-        #expect(command.output == Version.text + "\n")
+        let lines = command.output.split(separator: "\n")
+        #expect(lines.count == 2 && lines.first == Version.text[...])
+        #expect(lines.last?.wholeMatch(of: /commit ([0-9a-f]{40}|unknown)/) != nil)
     }
 
     @Test("an endpoint that nobody listens on is exit code 1 and one line")

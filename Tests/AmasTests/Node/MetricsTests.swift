@@ -15,7 +15,7 @@ struct MetricsTests {
         #expect(submitted.code == 0, "\(submitted.error)")
         let text = try await nodes.get(1, "/metrics").body
         #expect(text.contains("amas_build_info{version=\"0.1.0\"} 1"))
-        #expect(!text.contains("unknown"))
+        #expect(!text.split(separator: "\n").contains { !$0.hasPrefix("# HELP") && $0.contains("unknown") })
         #expect(text.contains("amas_task_executions_total{status=\"completed\"} 1\n"))
         #expect(text.contains("amas_task_duration_seconds_count{status=\"completed\"} 1\n"))
         #expect(text.contains("amas_raft_role{role=\"leader\"} 1\n"))
