@@ -134,7 +134,7 @@ struct DeploymentManifestsTests {
         try folder.write(DeploymentFaults.shop)
         let evidence = try await run(ManifestsTool(), in: folder)
         #expect(evidence.artifacts.isEmpty)
-        #expect(evidence.notes.contains { $0.contains("for worker before") && $0.contains("A privileged container") })
+        #expect(evidence.notes.contains { $0.contains("for worker until") && $0.contains("A privileged container") })
     }
 
     @Test(

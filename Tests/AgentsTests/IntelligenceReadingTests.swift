@@ -66,7 +66,7 @@ struct IntelligenceReadingTests {
         let evidence = try await examine(tool, "www.old.example")
         #expect(evidence.findings.map(\.rule) == ["registration.expired", "registration.on-hold"])
         #expect(evidence.headline == "old.example is registered with Example Names, until 2020-02-03")
-        #expect(evidence.tables.first?.columns.last?.name == "As WHOIS has it")
+        #expect(evidence.tables.first?.columns.last?.name == "According to WHOIS")
 
         var limits = Limits()
         limits.security.whoisBytes = 20
