@@ -8,7 +8,12 @@ let settings: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .treatAllWarnings(as: .error),
+    // The packages are stripped anyway, and backtraces keep their function names.
+    .unsafeFlags(["-gnone"], .when(configuration: .release)),
 ]
+
+// For large modules off the request path: they compile faster this way.
+let optimizedForSize: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 let nio: [Target.Dependency] = [
     .product(name: "NIOCore", package: "swift-nio"),
@@ -141,12 +146,14 @@ let package = Package(
             "RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState"],
             also: [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
         // Features
-        room("CodeAgents", imports: agentBase + ["CCmark"]),
-        room("OpsAgents", imports: agentBase + ["SwiftCSV", yams]),
-        room("WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", yams]),
+        room("CodeAgents", imports: agentBase + ["CCmark"], also: optimizedForSize),
+        room("OpsAgents", imports: agentBase + ["SwiftCSV", yams], also: optimizedForSize),
+        room(
+            "WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", yams], also: optimizedForSize),
         room(
             "SecurityAgents",
-            imports: agentBase + ["CodeAgents", "OpsAgents", "WebAgents", "COpenSSL", "CPlatform", "CResolver"]),
+            imports: agentBase + ["CodeAgents", "OpsAgents", "WebAgents", "COpenSSL", "CPlatform", "CResolver"],
+            also: optimizedForSize),
         // Coordination
         room(
             "Orchestration",
@@ -195,7 +202,7 @@ let package = Package(
                 .product(name: "NIOWebSocket", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ] + nio),
+            ] + nio, also: optimizedForSize),
         // Executables
         .plugin(name: "EmbedCommit", capability: .buildTool(), path: "Sources/EmbedCommit"),
         .executableTarget(
