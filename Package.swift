@@ -8,11 +8,12 @@ let settings: [SwiftSetting] = [
     .enableUpcomingFeature("MemberImportVisibility"),
     .enableUpcomingFeature("InternalImportsByDefault"),
     .treatAllWarnings(as: .error),
-    // The packages are stripped anyway, and backtraces keep their function names.
-    .unsafeFlags(["-gnone"], .when(configuration: .release)),
+    // The packages are stripped anyway, and backtraces keep their function names. Passed to the frontend, because
+    // SwiftPM appends its own -g to the driver's flags.
+    .unsafeFlags(["-Xfrontend", "-gnone"], .when(configuration: .release)),
 ]
 
-// For large modules off the request path: they compile faster this way.
+// For large modules that are not performance-critical: they compile faster this way.
 let optimizedForSize: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 let nio: [Target.Dependency] = [
@@ -191,7 +192,7 @@ let package = Package(
                 "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
                 "JSON", "Orchestration", "Postgres", "Programs", "Providers", "Raft", "RaftServer", "SecurityAgents",
                 "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
-            ] + nio),
+            ] + nio, also: optimizedForSize),
         room(
             "CLI",
             imports: [

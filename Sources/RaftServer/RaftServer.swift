@@ -141,7 +141,8 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
         limits.inboundBytes = configuration.limits.inboundBytes
         return PeerTransport(
             configuration: .init(
-                listen: configuration.listen, advertised: configuration.advertised, limits: limits),
+                listen: configuration.listen, advertised: configuration.advertised, limits: limits,
+                acceptsPeers: configuration.acceptsPeers),
             identity: .init(
                 clusterID: configuration.clusterID, node: identity.node, incarnation: identity.incarnation,
                 boot: identity.boot, machineVersionMax: configuration.machineVersionMax,

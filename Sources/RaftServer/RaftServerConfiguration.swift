@@ -20,6 +20,8 @@ public struct RaftServerConfiguration: Sendable {
     public var peers: [NodeID: PeerAddress]
     public var listen: PeerAddress
     public var advertised: PeerAddress?
+    /// False for a node that stays alone: without TLS, any local process could connect as a member.
+    public var acceptsPeers = true
     /// Nil: plaintext. For tests on loopback.
     public var tls: PeerTransport.TLSFiles?
     public var raft: RaftSettings

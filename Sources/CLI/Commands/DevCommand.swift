@@ -30,7 +30,7 @@ struct DevCommand: AsyncParsableCommand {
         node.port = Int(port)
         try node.initialize()
 
-        let signals = ProcessSignals()
+        let signals = ProcessSignals(endsOnHangUp: true)
         let installation = noPostgres ? nil : PostgresInstallation.find(for: "\(directory)/postgres")
         var postgres: PrivatePostgres?
         if let installation { postgres = try await PrivatePostgres.start(installation, in: "\(directory)/postgres") }

@@ -1,4 +1,5 @@
 import ArgumentParser
+import Glibc
 import Node
 
 struct ServeCommand: AsyncParsableCommand {
@@ -32,7 +33,16 @@ struct ServeCommand: AsyncParsableCommand {
         var options = options
         if let compatVersion { options.set.append("cluster.compat_version=\(compatVersion)") }
         let final = options
-        let configuration = try options.load()
+        let configuration: NodeConfiguration
+        do throws(CommandFailure) {
+            configuration = try options.load()
+        } catch {
+            let hasSettings = Setting.all.contains { getenv($0.environmentName) != nil }
+            guard options.config == nil, options.set.isEmpty, !hasSettings else { throw error }
+            throw CommandFailure(
+                code: .usage,
+                message: "amas serve needs a configuration: pass --config FILE, or run amas dev for a local node")
+        }
         let enrolment = try enrol.map {
             try Enrolment(configuration, at: $0.split(separator: ",").map { String($0) }, asGateway: gateway)
         }

@@ -9,7 +9,7 @@ enum EmbeddedNode {
         _ options: LocalNodeOptions, workspaceRoots: [String],
         work: @escaping @Sendable (_ url: String, _ keyFile: String) async throws -> Value
     ) async throws -> Value {
-        let signals = ProcessSignals()
+        let signals = ProcessSignals(endsOnHangUp: true)
         let directory = FileManager.default.temporaryDirectory.appending(path: "amas-run-\(UUID().uuidString)").path
         try CommandFailure.reporting { try DurableFile.makeDirectory(directory) }
         defer { try? FileManager.default.removeItem(atPath: directory) }

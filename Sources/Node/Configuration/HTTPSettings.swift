@@ -14,8 +14,6 @@ public struct HTTPSettings: Sendable {
     /// Of other servers whose web pages may call this one.
     var allowedOrigins: [String]
     var rates: RateLimits
-    /// Not a setting: only `LocalNode` turns it on.
-    var requiresLoopbackHost = false
 }
 
 extension SettingReader {

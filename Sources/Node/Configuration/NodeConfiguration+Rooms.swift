@@ -26,6 +26,7 @@ extension NodeConfiguration {
             raft: raft, machineVersionMax: machineVersion, softwareVersion: Version.number)
         // Who dials "every address" reaches itself.
         if ["0.0.0.0", "::"].contains(peerListen.host) { server.advertised = members.first { $0.id == node }?.peer }
+        server.acceptsPeers = !isLocal
         server.realtimePriority = realtimePriority
         server.limits.outstandingProposalBytes = outstandingBytes
         server.limits.snapshotBytesPerSecond = snapshotBytesPerSecond
@@ -77,7 +78,7 @@ extension NodeConfiguration {
         api.forwardingHeader = http.forwardingHeader
         api.allowedOrigins = http.allowedOrigins
         api.rates = http.rates
-        api.requiresLoopbackHost = http.requiresLoopbackHost
+        api.requiresLoopbackHost = isLocal
         return api
     }
 

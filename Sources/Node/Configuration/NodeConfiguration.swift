@@ -92,6 +92,8 @@ public struct NodeConfiguration: Sendable {
     public var callsPerHost: Int
     public var privacy: PrivacyPolicy
     public var privacySaltFile: String
+    /// True for a `LocalNode`, which accepts no peers and only loopback `Host` headers. Not a setting.
+    var isLocal = false
     /// False: running tasks are cancelled at once when the node stops. Not a setting.
     var awaitsTasksOnStop = true
 

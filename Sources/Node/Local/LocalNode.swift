@@ -67,7 +67,7 @@ public struct LocalNode: Sendable {
             environment: ProcessInfo.processInfo.environment.filter { !fixedVariables.contains($0.key) },
             overrides: overrides)
         var configuration = try NodeConfiguration.load(sources)
-        configuration.http.requiresLoopbackHost = true
+        configuration.isLocal = true
         configuration.awaitsTasksOnStop = !isTemporary
         return configuration
     }

@@ -28,11 +28,14 @@ public final class ProcessSignals {
     /// Whether the process was told to end, also if nobody has read that request yet.
     public var isToldToEnd: Bool { endings.isAny }
 
-    public init() {
+    /// - Parameter endsOnHangUp: for a foreground command, which stops when its terminal closes, unless `nohup` ran it.
+    public init(endsOnHangUp: Bool = false) {
+        let wasIgnored = unsafeBitCast(signal(SIGHUP, SIG_IGN), to: Int.self) == unsafeBitCast(SIG_IGN, to: Int.self)
+        let hangUp: Request = endsOnHangUp && !wasIgnored ? .end : .reload
         let (requests, continuation) = AsyncStream<Request>.makeStream()
         (self.requests, self.continuation) = (requests, continuation)
         let endings = endings
-        sources = [(SIGTERM, Request.end), (SIGINT, .end), (SIGHUP, .reload)].map { number, request in
+        sources = [(SIGTERM, Request.end), (SIGINT, .end), (SIGHUP, hangUp)].map { number, request in
             // The default action would end the process before the source is asked.
             signal(number, SIG_IGN)
             let source = DispatchSource.makeSignalSource(signal: number)

@@ -36,8 +36,13 @@ extension PeerTransport {
         /// What the hello tells others to dial. Nil: the address that was bound.
         public var advertised: PeerAddress?
         public var limits: Limits
+        /// False: every incoming connection is closed unread.
+        public var acceptsPeers: Bool
 
-        public init(listen: PeerAddress, advertised: PeerAddress? = nil, limits: Limits = Limits()) {
+        public init(
+            listen: PeerAddress, advertised: PeerAddress? = nil, limits: Limits = Limits(), acceptsPeers: Bool = true
+        ) {
+            self.acceptsPeers = acceptsPeers
             self.listen = listen
             self.advertised = advertised
             self.limits = limits

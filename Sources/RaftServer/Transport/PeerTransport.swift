@@ -216,8 +216,9 @@ public final class PeerTransport: Sendable {
             .serverChannelInitializer { channel in
                 channel.eventLoop.makeCompletedFuture { try SocketOptions.closeOnExec(channel) }
             }
-            .childChannelInitializer { channel in
-                channel.eventLoop.makeCompletedFuture { try box.value?.prepare(channel, side: .accepted) }
+            .childChannelInitializer { [acceptsPeers = configuration.acceptsPeers] channel in
+                guard acceptsPeers else { return channel.close() }
+                return channel.eventLoop.makeCompletedFuture { try box.value?.prepare(channel, side: .accepted) }
             }
         let bootstrap = SocketOptions.apply(configuration.limits, to: plain)
         let listen = configuration.listen

@@ -71,6 +71,7 @@ struct DevCommandTests {
         let secret = try await user.amas(
             "task", "submit", "--type", "code_analysis", "--target", user.devData + "/api-key")
         #expect(secret.code == 2 && secret.error.contains("outside the workspace"), "\(secret.error)")
+        #expect(try await user.amas("serve").error.contains("amas dev"))
         let again = try await user.amas("dev", "--port", "0")
         #expect(again.code == 1 && again.error.contains("already running"), "\(again.error)")
     }

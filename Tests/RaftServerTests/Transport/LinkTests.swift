@@ -236,6 +236,16 @@ struct LinkTests {
         #expect(node.transport.links.isEmpty)
     }
 
+    @Test("a node that accepts no peers closes the connection without a hello", arguments: [true, false])
+    func acceptsPeers(_ accepts: Bool) async throws {
+        let node = TestNode(1, acceptsPeers: accepts)
+        let peer = try await RawPeer.dial(try await node.start())
+        await peer.send(.hello, RawPeer.helloBytes(2))
+        let reply = await peer.frame(.hello)
+        #expect((reply != nil) == accepts)
+        await node.transport.stop()
+    }
+
     @Test("an identity that no hello can carry does not start")
     func invalidIdentity() async throws {
         for node in [

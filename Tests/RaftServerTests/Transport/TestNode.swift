@@ -127,7 +127,7 @@ struct TestNode: Sendable {
     init(
         _ id: UInt64, boot: UInt64 = 1, incarnation: Incarnation = TestNode.incarnation,
         clusterID: String = TestNode.clusterID, listenPort: Int = 0, tls: PeerTransport.TLSFiles? = nil,
-        limits: PeerTransport.Limits = TestNode.patient,
+        limits: PeerTransport.Limits = TestNode.patient, acceptsPeers: Bool = true,
         isKnown: @escaping @Sendable (Hello) -> PeerTransport.Verdict = { _ in .accepted },
         receipt: PeerTransport.FrameReceipt = .done,
         onFrame: (@Sendable (NodeID, FrameKind, ByteBuffer) -> Void)? = nil
@@ -156,7 +156,8 @@ struct TestNode: Sendable {
             },
             bulkReady: { recorder.record(.bulkReady($0)) })
         transport = PeerTransport(
-            configuration: .init(listen: PeerAddress(host: "127.0.0.1", port: listenPort), limits: limits),
+            configuration: .init(
+                listen: PeerAddress(host: "127.0.0.1", port: listenPort), limits: limits, acceptsPeers: acceptsPeers),
             identity: .init(
                 clusterID: clusterID, node: NodeID(id), incarnation: incarnation, boot: BootID(boot),
                 machineVersionMax: 1, softwareVersion: "1.2.3"),
