@@ -258,7 +258,9 @@ public final class APIServer: Sendable {
     }
 
     /// Ends the requests under way (each has its own bound), closes all connections, and frees the threads.
-    public func stop() async {
+    /// - Parameter freesThreads: false for a process that is about to exit. Hummingbird may still use an event loop
+    ///   just after its server has returned, which NIO reports as an error if the loop has shut down.
+    public func stop(freesThreads: Bool = true) async {
         await drain()
         let running = running.withLock { $0 }
         for listener in running { await listener.group.triggerGracefulShutdown() }
@@ -269,10 +271,10 @@ public final class APIServer: Sendable {
                 logger.warning("HTTP server stopped with an error", metadata: ["error": "\(error)"])
             }
         }
-        // Cancelling schedules work on an event loop, and stopping the hub shuts the loops down.
-        accessChecks.withLock { $0?.cancel() }
         hub.stop()
         rates.stop()
+        accessChecks.withLock { $0?.cancel() }
+        guard freesThreads else { return }
         do {
             try await group.shutdownGracefully()
         } catch {

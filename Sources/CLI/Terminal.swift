@@ -1,9 +1,16 @@
 import Glibc
+import Node
 
 /// Results go to the standard output, everything said about them to the standard error.
 enum Terminal {
     static func output(_ text: String) { write(printable(text) + "\n", to: STDOUT_FILENO) }
     static func error(_ text: String) { write(printable(text) + "\n", to: STDERR_FILENO) }
+
+    /// Like `output`, but reports a failed write. A reader that stops early, such as `head`, is not a failure.
+    static func checkedOutput(_ text: String) throws(CommandFailure) {
+        guard !write(Array((printable(text) + "\n").utf8), to: STDOUT_FILENO), errno != EPIPE else { return }
+        throw CommandFailure(code: .failed, message: "cannot write the output: \(String(cString: strerror(errno)))")
+    }
 
     /// Replaces the last line of the standard error where a person watches it.
     static func progress(_ text: String) {

@@ -140,7 +140,8 @@ struct ResultTests {
         #expect(output.hasPrefix("**Warning:**\n\n- The input contains text that reads like an instruction"))
         #expect(
             output.hasSuffix(
-                "## Made\n\n- `openapi.yaml` (application/yaml, 15 bytes)\n- too large for this result: `big.md`\n"))
+                "## Generated files\n\n- `openapi.yaml` (application/yaml, 15 bytes)\n- too large for this result: `big.md`\n"
+            ))
     }
 
     @Test("a text is cut between characters and marked")

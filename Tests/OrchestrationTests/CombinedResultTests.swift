@@ -97,7 +97,9 @@ struct CombinedResultTests {
         let report = Aggregation.combine(parts).output
         #expect(report.hasPrefix("**Warning:**\n\n- The input contains"))
         #expect(report.ranges(of: "The input contains").count == 1)
-        #expect(report.hasSuffix("## Made\n\n- `first.csv` (text/csv, 1 byte)\n- `second.csv` (text/csv, 1 byte)\n"))
+        #expect(
+            report.hasSuffix(
+                "## Generated files\n\n- `first.csv` (text/csv, 1 byte)\n- `second.csv` (text/csv, 1 byte)\n"))
     }
 
     @Test("the report keeps what each agent says of its findings: doubts, weaknesses, explanations, notes")
@@ -109,7 +111,7 @@ struct CombinedResultTests {
         var second = Self.part("second", [doubtful])
         second.result?.notes = ["No history."]
         let report = Aggregation.combine([first, second]).output
-        let head = "1. **high** · perhaps · Trouble (CWE-95) — `a.swift:3` · found by first, second"
+        let head = "1. **high** · possible · Trouble (CWE-95) — `a.swift:3` · found by first, second"
         #expect(report.contains("\(head)\\\n   `x`\\\n   It may be run."))
         #expect(report.contains("2. **low** · Trouble — `a.swift:10` · found by first\\\n"))
         #expect(report.contains("\n\nand 12 more."))

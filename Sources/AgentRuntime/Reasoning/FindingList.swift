@@ -26,7 +26,7 @@ struct FindingList {
     }
 
     private func head(_ finding: Finding) -> String {
-        let doubt = finding.certainty == .possible ? " · perhaps" : ""
+        let doubt = finding.certainty == .possible ? " · possible" : ""
         let weakness = finding.cwe.map { " (\($0))" } ?? ""
         return "**\(finding.severity.rawValue)**\(doubt) · \(SafeMarkdown.text(finding.title))\(weakness) — "
             + SafeMarkdown.code("\(finding.location)") + origin(makers(finding))

@@ -47,6 +47,6 @@ struct ReportFrame {
         if !tooLarge.isEmpty {
             lines.append("- too large for this result: \(tooLarge.map(SafeMarkdown.code).joined(separator: ", "))")
         }
-        return "\n## Made\n\n\(lines.joined(separator: "\n"))\n"
+        return "\n## Generated files\n\n\(lines.joined(separator: "\n"))\n"
     }
 }

@@ -54,7 +54,10 @@ extension SourceTool {
         let limits = context.limits
         if try WebTool.address(arguments, limits) != nil { return .nothingToDo(name) }
         return try await context.examine(arguments) { tree, interrupt throws(AgentError) in
-            try examine(Sources(tree: tree, arguments: arguments, limits: limits, interrupt: interrupt))
+            var evidence = try examine(Sources(tree: tree, arguments: arguments, limits: limits, interrupt: interrupt))
+            // "No findings" must not hide that files were not read. The report shows each note once.
+            evidence.notes = tree.skipped.notes.filter { !evidence.notes.contains($0) } + evidence.notes
+            return evidence
         }
     }
 }

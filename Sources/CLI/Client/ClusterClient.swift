@@ -45,7 +45,9 @@ struct ClusterClient: Sendable {
             }
         }
         guard !endpoints.isEmpty else {
-            throw CommandFailure(code: .usage, message: "specify a cluster with --url or AMAS_URL")
+            throw CommandFailure(
+                code: .usage,
+                message: "specify a cluster with --url or AMAS_URL, or start amas dev and wait until it is ready")
         }
         var policy = EgressPolicy()
         policy.operatorEndpoints = Set(endpoints.map(\.endpoint))

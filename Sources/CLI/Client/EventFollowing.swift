@@ -50,6 +50,10 @@ struct EventFollowing: Sendable {
         }
     }
 
+    static func progressLine(_ event: JSONValue) -> String {
+        "\(TaskPrinting.plain(event["data"]?["percent"]))% \(TaskPrinting.plain(event["data"]?["step"]))"
+    }
+
     /// Without a socket one second passes, so that the task is read meanwhile.
     private static func feed(
         _ inputs: AsyncStream<EventWatch.Input>.Continuation, from socket: ClientSocket?
@@ -83,9 +87,7 @@ struct EventFollowing: Sendable {
                 case .show(let event): show(event)
                 case .progress(let event):
                     guard channel.hasPrefix("task:") else { continue }
-                    Terminal.progress(
-                        "\(TaskPrinting.plain(event["data"]?["progress"])) % \(TaskPrinting.plain(event["data"]?["current_step"]))"
-                    )
+                    Terminal.progress(Self.progressLine(event))
                 case .gap: Terminal.error("some events are too old to be shown")
                 case .readTask: pending += watch.step(.task(await readTask()))
                 case .disconnect: return false

@@ -12,16 +12,24 @@ enum TaskPrinting {
     }
 
     /// The report alone; the whole task where there is no report, or as JSON.
-    static func printReport(_ task: JSONValue, _ format: OutputFormat) {
+    /// - Throws: if it cannot be written, so that a CI step does not pass without its report.
+    static func printReport(_ task: JSONValue, _ format: OutputFormat) throws(CommandFailure) {
         let report = plain(task["output"])
-        guard format == .table, task["status"] == "completed", !report.isEmpty else { return print(task, format) }
-        Terminal.output(PlainReport.text(report))
+        switch format {
+        case .json: try Terminal.checkedOutput(json(task))
+        case .table:
+            let hasReport = task["status"] == "completed" && !report.isEmpty
+            try Terminal.checkedOutput(hasReport ? PlainReport.text(report) : text(task))
+        }
     }
 
     /// - Throws: with code 1 if the task has ended otherwise than well.
     static func checkSuccess(_ task: JSONValue) throws(CommandFailure) {
         let status = plain(task["status"])
-        guard status == "completed" else { throw CommandFailure(code: .failed, message: "the task is \(status)") }
+        guard status == "completed" else {
+            throw CommandFailure(
+                code: .failed, message: status == "failed" ? "the task failed" : "the task is \(status)")
+        }
     }
 
     static func printList(_ page: JSONValue, _ format: OutputFormat) {
@@ -36,9 +44,10 @@ enum TaskPrinting {
         Terminal.error("\(tasks.count) of \(total)\(next)")
     }
 
-    static func printJSON(_ value: JSONValue) {
-        let bytes = (try? AgentJSON.encode(value)) ?? []
-        Terminal.output(String(decoding: bytes, as: UTF8.self))
+    static func printJSON(_ value: JSONValue) { Terminal.output(json(value)) }
+
+    private static func json(_ value: JSONValue) -> String {
+        String(decoding: (try? AgentJSON.encode(value)) ?? [], as: UTF8.self)
     }
 
     static func plain(_ value: JSONValue?) -> String {

@@ -22,12 +22,14 @@ struct RunCommand: AsyncParsableCommand {
 
     @Argument(help: "The task type, such as code_analysis, security_scan, deployment or data_analysis.")
     var type: String
-    @Argument(help: "A file, directory or URL.")
-    var target: String
+    @Argument(help: "A file, directory or URL. Omit it if a parameter holds the input.")
+    var target: String?
     @Option(help: "A task parameter as name=value. Repeatable.")
     var parameter: [String] = []
     @Option(help: ArgumentHelp("Exit with 1 on a finding of this severity or higher.", valueName: "severity"))
     var failOn: SeverityThreshold?
+    @Option(help: ArgumentHelp("Write the files that the task generates to this directory.", valueName: "dir"))
+    var artifacts: String?
     @Flag(help: "Use an embedded node even if a cluster is configured. Implied by --providers-from-env and --set.")
     var local: Bool = false
     @OptionGroup var embedded: LocalNodeOptions
@@ -54,16 +56,24 @@ struct RunCommand: AsyncParsableCommand {
 
     func run() async throws {
         let task = try await finishedTask()
-        TaskPrinting.printReport(task, output)
+        try TaskPrinting.printReport(task, output)
         try TaskPrinting.checkSuccess(task)
+        try saveArtifacts(of: task)
         try failOn?.check(task)
+    }
+
+    private func saveArtifacts(of task: JSONValue) throws(CommandFailure) {
+        let generated = TaskArtifacts(task)
+        guard !generated.documents.isEmpty else { return }
+        guard let artifacts else { return Terminal.error("note: add --artifacts DIR to save the generated files") }
+        for path in try generated.write(to: artifacts) { Terminal.error("wrote \(path)") }
     }
 
     private func finishedTask() async throws -> JSONValue {
         let dev = DevNodeFile.current?.runningNode()
         let options = ClientOptions.with(url: url, tokenFile: tokenFile, timeout: timeout)
         if !isEmbedded, options.namesCluster(otherThan: dev) {
-            if !RunTarget.isURL(target), !LocalNode.takesHostNames(type) {
+            if let target, !RunTarget.isURL(target), !LocalNode.takesHostNames(type) {
                 Terminal.error("note: the cluster reads \(target) in its own workspace; add --local for this machine")
             }
             return try await submit(target, to: options.client())
@@ -74,15 +84,21 @@ struct RunCommand: AsyncParsableCommand {
         }
         return try await EmbeddedNode.run(embedded, workspaceRoots: resolved.workspaceRoots) { url, keyFile in
             let options = ClientOptions.with(url: url, tokenFile: keyFile, timeout: timeout)
-            return try await submit(resolved.name(relativeTo: resolved.workspaceRoots[0]), to: options.client())
+            do {
+                return try await submit(resolved.name(relativeTo: resolved.workspaceRoots[0]), to: options.client())
+            } catch let failure as CommandFailure where failure.code == .timeout {
+                // The task stops with the node, so it cannot be followed.
+                throw CommandFailure(code: .timeout, message: "no result within \(timeout) s; raise --timeout")
+            }
         }
     }
 
-    private func submit(_ target: String, to client: ClusterClient) async throws -> JSONValue {
-        let body: JSONValue = [
-            "task_type": .string(type), "title": .string("\(type) \(target)".cut(toBytes: Self.titleBytes)),
-            "target": .string(target), "parameters": JSONValue(members: try NewTask.parameters(parameter)),
-        ]
+    private func submit(_ target: String?, to client: ClusterClient) async throws -> JSONValue {
+        let title = [type, target].compactMap(\.self).joined(separator: " ").cut(toBytes: Self.titleBytes)
+        var members: [String: JSONValue] = ["task_type": .string(type), "title": .string(title)]
+        members["target"] = target.map(JSONValue.string)
+        members["parameters"] = JSONValue(members: try NewTask.parameters(parameter))
+        let body = JSONValue(members: members)
         let created = try await client.submit(task: body.written(), idempotencyKey: UUID().uuidString)
         let following = TaskFollowing(
             client: client, taskID: TaskPrinting.plain(created["task_id"]), notesEvents: false)

@@ -3,16 +3,16 @@ import Node
 
 /// The target of `amas run`, as this machine sees it.
 struct RunTarget: Sendable {
-    private let text: String
-    /// Nil for a URL or a host name.
+    private let text: String?
+    /// Nil for a URL, a host name or no target.
     private let path: String?
     /// For a node of its own: the current directory, and the target's directory if that is elsewhere.
     let workspaceRoots: [String]
 
-    init(_ text: String, taskType: String) throws(CommandFailure) {
+    init(_ text: String?, taskType: String) throws(CommandFailure) {
         self.text = text
         let current = try LocalPath.resolve(".")
-        guard !Self.isURL(text), !LocalNode.takesHostNames(taskType) else {
+        guard let text, !Self.isURL(text), !LocalNode.takesHostNames(taskType) else {
             (path, workspaceRoots) = (nil, [current])
             return
         }
@@ -26,7 +26,7 @@ struct RunTarget: Sendable {
     func isReadable(in workspace: String) -> Bool { path.map { LocalPath.isInside(workspace, $0) } ?? true }
 
     /// The task's `target` on a node whose first workspace root is `root`.
-    func name(relativeTo root: String) -> String {
+    func name(relativeTo root: String) -> String? {
         guard let path else { return text }
         return path == root ? "." : String(path.dropFirst(root == "/" ? 1 : root.count + 1))
     }

@@ -23,7 +23,6 @@ struct LanguagesTool: SourceTool {
         }
 
         var evidence = sources.evidence(name)
-        evidence.notes = sources.tree.skipped.notes
         evidence.metrics = [
             Metric("files", "files", Double(sources.files.count)),
             Metric("code_lines", "lines of code", Double(total.code), unit: .lines),

@@ -66,7 +66,7 @@ extension SettingReader {
             if let range = IPRange(text) {
                 ranges.append(range)
             } else {
-                report("http.trusted_proxies", "is not an address range: \(text)")
+                report("http.trusted_proxies", "is not an address range such as 10.0.0.0/8: \(text)")
             }
         }
         return ranges

@@ -130,7 +130,7 @@ extension NodeConfiguration {
             reader.report("log.format", "must be json or text, not \(logFormat)")
         }
         for range in allowPrivateRanges where IPRange(range) == nil {
-            reader.report("egress.allow_private", "is not an address range: \(range)")
+            reader.report("egress.allow_private", "is not an address range such as 10.0.0.0/8: \(range)")
         }
         for (key, hosts) in [("egress.allow_hosts", allowedHosts), ("egress.proxy_bypass", proxyBypass)] {
             for host in hosts where HostPattern(host) == nil { reader.report(key, "is not a host name: \(host)") }

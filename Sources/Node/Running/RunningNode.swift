@@ -46,7 +46,8 @@ public struct RunningNode: Sendable {
             try await server.start()
         } catch let error as ListenError {
             let reason = (error.cause as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error.cause)"
-            throw CommandFailure(code: .failed, message: "cannot listen on \(error.address): \(reason)")
+            let remedy = configuration.isLocal ? "; choose another port with --port" : ""
+            throw CommandFailure(code: .failed, message: "cannot listen on \(error.address): \(reason)\(remedy)")
         } catch {
             throw CommandFailure(code: .failed, message: "\(error)")
         }
@@ -103,7 +104,7 @@ public struct RunningNode: Sendable {
             let timeout = configuration.awaitsTasksOnStop ? departure.patience(of: step) - .seconds(1) : .zero
             await executor.stop(patience: timeout)
         case .closeClients:
-            await server.stop()
+            await server.stop(freesThreads: false)
             accounts.administrator.stop()
             // What the last clients did is written through the log, which is still there.
             await accounts.checkpoints.stop()

@@ -98,7 +98,7 @@ struct UsageTests {
         #expect(flag.output == command.output && flag.code == 0 && command.code == 0)
         let lines = command.output.split(separator: "\n")
         #expect(lines.count == 2 && lines.first == Version.text[...])
-        #expect(lines.last?.wholeMatch(of: /commit ([0-9a-f]{40}|unknown)/) != nil)
+        #expect(lines.last?.wholeMatch(of: /commit ([0-9a-f]{40}(-dirty)?|unknown)/) != nil)
     }
 
     @Test("an endpoint that nobody listens on is exit code 1 and one line")

@@ -99,7 +99,7 @@ struct ConfigurationTests {
             (["log:", "  format: xml"], "log.format (line 13): must be json or text, not xml"),
             (
                 ["egress:", "  allow_private: [everything]"],
-                "egress.allow_private (line 13): is not an address range: everything"
+                "egress.allow_private (line 13): is not an address range such as 10.0.0.0/8: everything"
             ),
             (
                 ["egress:", "  name_servers: [\"192.0.2.1:5353\", 192.0.2.1, \"ns.example.org\"]"],
@@ -202,7 +202,7 @@ struct ConfigurationTests {
             try configuration(Self.text(Self.lines), ["AMAS_HTTP_TRUSTED_PROXIES": ""]).http.trustedProxies.isEmpty)
         #expect(
             problems(overrides: ["http.trusted_proxies=10.0.0.0/8,balancer"])
-                == ["http.trusted_proxies (--set): is not an address range: balancer"])
+                == ["http.trusted_proxies (--set): is not an address range such as 10.0.0.0/8: balancer"])
         #expect(
             problems(overrides: ["http.trusted_header=Via"])
                 == ["http.trusted_header (--set): must be X-Forwarded-For or Forwarded, not Via"])

@@ -2,6 +2,8 @@ import Foundation
 import JSON
 import Testing
 
+@testable import CLI
+
 @Suite("amas run")
 struct RunCommandTests {
     @Test("without a cluster it prints the report and leaves nothing behind")
@@ -35,6 +37,38 @@ struct RunCommandTests {
             let outcome = try await user.amas("run", "security_scan", target, in: user.home)
             #expect(outcome.code == 0 && outcome.output.contains("app.py:2"), "\(outcome.error)")
         }
+    }
+
+    @Test("a scan reports the files that it skipped")
+    func skippedFiles() async throws {
+        let user = try LocalUser()
+        try String(repeating: "x = 1\n", count: 200_000).write(
+            toFile: user.project + "/large.py", atomically: true, encoding: .utf8)
+        let outcome = try await user.amas("run", "security_scan", ".")
+        #expect(outcome.output.ranges(of: "1 file above the size limit").count == 1, "\(outcome.output)")
+    }
+
+    @Test("the input may be a parameter, and generated files are saved on request")
+    func artifacts() async throws {
+        let user = try LocalUser()
+        let resources = "resources=orders: {total: number}"
+        #expect(try await user.amas("run", "api_design", "--parameter", resources).error.contains("--artifacts"))
+        let saved = try await user.amas("run", "api_design", "--parameter", resources, "--artifacts", "out")
+        #expect(saved.code == 0, "\(saved.error)")
+        #expect(try String(contentsOfFile: user.project + "/out/openapi.yaml", encoding: .utf8).contains("/orders:"))
+    }
+
+    @Test("a report that cannot be written fails the command")
+    func fullDisk() async throws {
+        let user = try LocalUser()
+        let shell = try BinaryProcess(
+            ["-c", #""$0" run code_analysis "$1" >/dev/full"#, Binary.path, user.project], executable: "/bin/sh")
+        #expect(await shell.wait() == 1 && shell.error.contains("cannot write the output"), "\(shell.error)")
+    }
+
+    @Test("progress shows the percentage and the step")
+    func progress() {
+        #expect(EventFollowing.progressLine(["data": ["percent": 40, "step": "secrets"]]) == "40% secrets")
     }
 
     @Test("usage errors name the value at fault")

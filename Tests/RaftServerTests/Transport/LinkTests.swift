@@ -1,10 +1,11 @@
 import Glibc
 import NIOCore
 import Raft
-import RaftServer
 import Synchronization
-import Testing
 import TestSupport
+import Testing
+
+@testable import RaftServer
 
 @Suite("Links between two nodes")
 struct LinkTests {
