@@ -25,17 +25,15 @@ extension AgentDeclaration {
                 ParameterDeclaration(
                     "code", .text(maximumBytes: limits.codeBytes), "source text, instead of a target"),
                 ParameterDeclaration(
-                    "language", .oneOf(Language.inputNames),
-                    "the language of the code, if it cannot be detected from the file name"),
+                    "language", .oneOf(Language.inputNames), "the language of the code, where its name does not tell"),
                 ParameterDeclaration(
-                    "filename", .text(maximumBytes: limits.filenameBytes),
-                    "the file name that findings show for the code"),
+                    "filename", .text(maximumBytes: limits.filenameBytes), "the name by which findings call the code"),
                 ParameterDeclaration(
                     "max_complexity", .wholeNumber(1...1_000),
-                    "report functions whose cyclomatic complexity is above this value", isOpenToModels: true),
+                    "the cyclomatic complexity above which a function is a finding", isOpenToModels: true),
                 ParameterDeclaration(
                     "max_function_lines", .wholeNumber(1...100_000),
-                    "report functions with more lines than this", isOpenToModels: true),
+                    "the number of lines above which a function is a finding", isOpenToModels: true),
             ],
             needsOneOf: ["target", "code"])
     }

@@ -4,7 +4,7 @@ import AnalysisKit
 /// Notes that programmers leave for later: the words of `MarkersTool.marks` in comments, with what is said behind them.
 struct MarkersTool: SourceTool {
     let name: ToolName = "markers"
-    let summary = "Lists TODO, FIXME and similar markers in comments."
+    let summary = "Lists the notes for later that stand in comments."
 
     /// In the order in which they are looked for at one place.
     static let marks: [(word: String, severity: Severity)] = [
