@@ -1,6 +1,9 @@
 # shellcheck shell=bash
 # Runs Swift test targets; sourced by `test`.
 
+# Arguments for every target, such as --skip.
+test_arguments=()
+
 # Replaces the current shell with one target's tests. Each target has its own process, so that its servers, signals and
 # exit tests cannot affect another, and a timeout, so that a hanging test cannot hide the other results.
 # usage: exec_target TARGET MINUTES [WRAPPER...]
@@ -8,7 +11,8 @@ exec_target() {
   # Starting all tests at once would make each last as long as the whole target, and servers' timeouts would expire.
   exec env NO_COLOR=1 SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=$((8 * $(nproc))) \
     timeout --foreground --kill-after=10 "$2m" "${@:3}" \
-    .build/debug/amasPackageTests.xctest --testing-library swift-testing --filter "^$1\\." >"$test_logs/$1" 2>&1
+    .build/debug/amasPackageTests.xctest --testing-library swift-testing --filter "^$1\\." "${test_arguments[@]}" \
+    >"$test_logs/$1" 2>&1
 }
 
 # usage: report_target TARGET EXIT_CODE
