@@ -205,10 +205,10 @@ let package = Package(
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ] + nio, also: optimizedForSize),
         // Executables
-        .plugin(name: "EmbedCommit", capability: .buildTool(), path: "Sources/EmbedCommit"),
+        .plugin(name: "EmbedBuildInputs", capability: .buildTool(), path: "Sources/EmbedBuildInputs"),
         .executableTarget(
             name: "amas", dependencies: ["CLI"], swiftSettings: settings, linkerSettings: staticRuntime,
-            plugins: ["EmbedCommit"]),
+            plugins: ["EmbedBuildInputs"]),
         .executableTarget(
             name: "amas-bench",
             dependencies: [

@@ -125,13 +125,22 @@ public final class APIServer: Sendable {
             version: configuration.version, clock: services.clock, logger: logger)
         rates = RateLimiter(
             configuration.rates, capacity: limits.countedRequests, cluster: services.cluster, loop: group.next())
+        let serviceLevels = ServiceLevels()
         let responder = Responder(
             table: RouteTable([]), access: services.access, trail: services.trail, limits: limits, metrics: metrics,
-            tracer: services.tracer, origins: origins, proxies: configuration.proxies, rates: rates,
+            serviceLevels: serviceLevels, tracer: services.tracer, origins: origins, proxies: configuration.proxies,
+            rates: rates,
             condition: condition, isSecure: configuration.tls != nil,
             nodeName: configuration.showsNode ? services.cluster.name(of: services.cluster.identity.node) : nil,
             clock: services.clock, logger: logger)
-        listeners = Self.listeners(configuration, handlers, responder)
+        let sessions = BrowserSessions(
+            cluster: services.cluster, accounts: services.accounts, trail: services.trail, origins: origins,
+            limits: limits, hasTLS: configuration.tls != nil)
+        let dashboard = DashboardFiles(
+            files: Dictionary(uniqueKeysWithValues: configuration.dashboard.map { ($0.path, $0.bytes) }))
+        let levels = serviceLevels.route(node: { handlers.nodeName }, clock: services.clock)
+        let routes = handlers.routes() + sessions.routes + dashboard.routes + [levels]
+        listeners = Self.listeners(configuration, routes, handlers, responder)
         certificate = configuration.tls.map { _ in ServerCertificate() }
         services.registry.gauge(
             "amas_http_certificate_expiry_timestamp_seconds",
@@ -142,7 +151,7 @@ public final class APIServer: Sendable {
     }
 
     private static func listeners(
-        _ configuration: APIConfiguration, _ handlers: Handlers, _ responder: Responder
+        _ configuration: APIConfiguration, _ routes: [Route], _ handlers: Handlers, _ responder: Responder
     ) -> [Listener] {
         func listener(_ address: PeerAddress, _ routes: [Route]) -> Listener {
             var responder = responder
@@ -150,7 +159,6 @@ public final class APIServer: Sendable {
             responder.table = RouteTable(all.map(handlers.guarded))
             return Listener(address: address, responder: responder)
         }
-        let routes = handlers.routes()
         let address = PeerAddress(host: configuration.host, port: configuration.port)
         guard let administration = configuration.administration else { return [listener(address, routes)] }
         return [listener(address, routes.filter { !$0.isAdministrative }), listener(administration, routes)]

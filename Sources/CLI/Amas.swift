@@ -1,3 +1,4 @@
+import API
 import ArgumentParser
 import ClusterState
 import Glibc
@@ -16,7 +17,8 @@ struct Amas: AsyncParsableCommand {
             """,
         version: VersionCommand.text,
         subcommands: [
-            RunCommand.self, DevCommand.self, InitCommand.self, ServeCommand.self, TaskCommand.self,
+            RunCommand.self, DevCommand.self, DashboardCommand.self, InitCommand.self, ServeCommand.self,
+            TaskCommand.self,
             DeadLettersCommand.self, AgentsCommand.self,
             ClusterCommand.self, ProvidersCommand.self,
             BreakersCommand.self, LoginCommand.self, LogoutCommand.self, UsersCommand.self, KeysCommand.self,
@@ -70,7 +72,9 @@ struct VersionCommand: ParsableCommand {
 }
 
 /// Runs the command that the process's arguments name, then exits.
-/// - Parameter commit: passed in by the executable, so that a new commit does not rebuild this module.
-public func runCommandLine(commit: String) async {
-    await VersionCommand.$commit.withValue(commit) { await Amas.main() }
+/// The executable passes the arguments in, so that a new commit or dashboard does not rebuild this module.
+public func runCommandLine(commit: String, dashboard: [(path: String, base64: StaticString)]) async {
+    await BundledDashboard.$files.withValue(dashboard.map(EmbeddedFile.init)) {
+        await VersionCommand.$commit.withValue(commit) { await Amas.main() }
+    }
 }

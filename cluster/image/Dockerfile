@@ -6,11 +6,13 @@ FROM docker.io/library/swift:6.3.1-bookworm AS build
 WORKDIR /amas
 COPY cluster/lib/packages.sh cluster/lib/
 RUN . ./cluster/lib/packages.sh && apt-get update && \
-    apt-get install -y --no-install-recommends $swift_packages $image_packages && rm -rf /var/lib/apt/lists/*
+    apt-get install -y --no-install-recommends $swift_packages $dashboard_packages $image_packages && rm -rf /var/lib/apt/lists/*
 COPY Package.swift ./
 COPY Tests Tests
 COPY Sources Sources
-RUN swift build -c release --product amas
+COPY cluster/dashboard cluster/
+COPY cluster/lib/common.sh cluster/lib/
+RUN cluster/dashboard && swift build -c release --product amas
 COPY cluster/image/make-root cluster/image/
 # /usr/bin/git lets agents read the history of a workspace.
 ARG DEBIAN_PROGRAMS=""

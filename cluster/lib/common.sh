@@ -192,6 +192,7 @@ build_amas() {
   require_swift
   # shellcheck disable=SC2086
   require_packages $swift_packages
+  [ "$product" != amas ] || [ ! -x "$1/cluster/dashboard" ] || "$1/cluster/dashboard" || exit
   step "building $product in $1 ($2); the first build takes several minutes"
   (cd "$1" && swift build -c "$2" --product "$product" 2>&1) | "$project/cluster/lib/progress" >&2 ||
     fail "the build failed; run: cd $1 && swift build -c $2 --product $product"

@@ -2,6 +2,7 @@
 
 swift_packages="libpq-dev libcurl4-openssl-dev libssl-dev liblz4-dev libpcre2-dev libcmark-dev libexpat1-dev libxml2-dev libarchive-dev pkg-config"
 server_packages="postgresql haproxy curl openssl"
+dashboard_packages="esbuild node-react node-react-dom node-chart.js node-marked"
 image_packages="binutils ca-certificates tzdata python3"
 
 require_swift() {

@@ -25,3 +25,10 @@ install_test_python() {
   install_python tests --constraint "$pins" openai websockets 'PyJWT[crypto]' 'canaille[front,oidc]' oidc-provider-mock regopy \
     schemathesis PyYAML opentelemetry-proto
 }
+
+# Chromium, and what the dashboard's tests, benchmark and screenshots drive it with.
+install_browser() {
+  require_packages chromium fonts-liberation fonts-dejavu-core
+  install_python browser --constraint "$project/cluster/lib/python-constraints.txt" playwright axe-playwright-python pytest \
+    oidc-provider-mock
+}

@@ -5,35 +5,59 @@ import TextEncoding
 
 extension Handlers {
     private static let cookieName = "amas_login"
+    /// Precedes the ticket in the cookie if the dashboard started the login.
+    private static let dashboardPrefix = "dashboard:"
 
     /// `GET /api/v1/auth/oidc/login`
     func beginProviderLogin(_ call: Call) async throws(Problem) -> Answer {
+        let prefix = try call.flag("dashboard") ? Self.dashboardPrefix : ""
         let login: ProviderLogin
         do throws(AccessFailure) {
             login = try await accounts.beginProviderLogin()
         } catch {
             throw Problem(error)
         }
-        var answer = Answer(status: 302)
-        answer.headers[.location] = login.url
+        var answer = Answer.redirect(to: login.url)
         answer.headers[.setCookie] = Self.cookie(
-            login.ticket, seconds: login.lifetimeSeconds, isSecure: login.isSecure)
+            prefix + login.ticket, seconds: login.lifetimeSeconds, isSecure: accounts.providerRedirectsToTLS)
         return answer
     }
 
-    /// `GET /api/v1/auth/oidc/callback`: sends nobody anywhere, whatever the query says.
+    /// `GET /api/v1/auth/oidc/callback`: redirects only to the dashboard, whatever the query says.
     func finishProviderLogin(_ call: Call) async throws(Problem) -> Answer {
-        guard let code = call.query["code"], let state = call.query["state"],
-            let ticket = call.cookie(Self.cookieName)
-        else {
+        let cookie = call.cookie(Self.cookieName)
+        var answer: Answer
+        if let cookie, cookie.hasPrefix(Self.dashboardPrefix) {
+            answer = await returnToDashboard(call, ticket: String(cookie.dropFirst(Self.dashboardPrefix.count)))
+        } else {
+            let tokens = try await providerTokens(call, ticket: cookie)
+            answer = call.accepts("text/html") ? page(for: tokens) : self.answer(tokens)
+        }
+        answer.headers.append(HTTPField(name: .setCookie, value: Self.cookie("", seconds: 0, isSecure: false)))
+        return answer
+    }
+
+    private func returnToDashboard(_ call: Call, ticket: String) async -> Answer {
+        do throws(Problem) {
+            let tokens = try await providerTokens(call, ticket: ticket)
+            let cookie = SessionCookie(clusterID: cluster.state.clusterID, isSecure: accounts.providerRedirectsToTLS)
+            var answer = Answer.redirect(to: "\(DashboardFiles.path)login")
+            answer.headers[.setCookie] = cookie.storing(tokens.refreshToken, seconds: accounts.idleLoginSeconds)
+            return answer
+        } catch {
+            return .redirect(to: "\(DashboardFiles.path)login?oidc_error=\(error.code.rawValue)")
+        }
+    }
+
+    private func providerTokens(_ call: Call, ticket: String?) async throws(Problem) -> TokenPair {
+        guard let code = call.query["code"], let state = call.query["state"], let ticket else {
             let isRefused = call.query["error"] != nil
             throw isRefused
                 ? Problem(.unauthenticated, "the identity provider did not authenticate the user")
                 : Problem(.badRequest, "log in at \(Self.providerPath)/login")
         }
-        let tokens: TokenPair
         do throws(AccessFailure) {
-            tokens = try await accounts.finishProviderLogin(
+            return try await accounts.finishProviderLogin(
                 ProviderAnswer(code: code, state: state, issuer: call.query["iss"]), ticket: ticket, from: call.origin)
         } catch {
             if case .refused = error { note(.refused, "", call) }
@@ -44,9 +68,6 @@ extension Handlers {
             }
             throw problem
         }
-        var answer = call.accepts("text/html") ? page(for: tokens) : answer(tokens)
-        answer.headers[.setCookie] = Self.cookie("", seconds: 0, isSecure: false)
-        return answer
     }
 
     /// Lax, because it is the identity provider that sends the browser back.
@@ -69,16 +90,5 @@ extension Handlers {
                 <pre>\(tokens.accessToken)</pre>
                 </body></html>
                 """))
-    }
-}
-
-extension Call {
-    /// Nil for one that the browser has not sent.
-    fileprivate func cookie(_ name: String) -> String? {
-        for pair in (header(.cookie) ?? "").split(separator: ";") {
-            let parts = pair.split(separator: "=", maxSplits: 1)
-            if parts.count == 2, parts[0].trimmed == name { return parts[1].trimmed }
-        }
-        return nil
     }
 }

@@ -8,17 +8,7 @@ import Telemetry
 extension Handlers {
     /// `POST /api/v1/auth/login`
     func logIn(_ call: Call) async throws(Problem) -> Answer {
-        var fields = try fields(of: call, known: ["name", "password"])
-        let name = fields.requiredText("name", 1...limits.userNameBytes)
-        let password = fields.requiredText("password", 1...limits.passwordBytes)
-        try fields.check()
-        do throws(AccessFailure) {
-            return answer(try await accounts.logIn(name: name, password: password, from: call.origin))
-        } catch {
-            var problem = Problem(error)
-            if case .refused(.invalid) = error { problem.detail = "wrong user name or password" }
-            throw problem
-        }
+        answer(try await accounts.logIn(call, limits))
     }
 
     /// `POST /api/v1/auth/refresh`
@@ -91,5 +81,22 @@ extension Handlers {
         var answer = Answer(status: 204)
         answer.headers[.amasIndex] = cluster.state.revision.position
         return answer
+    }
+}
+
+extension AccessControl {
+    /// Logs in with the name and password in the request's body.
+    func logIn(_ call: Call, _ limits: APILimits) async throws(Problem) -> TokenPair {
+        var fields = try BodyFields(of: call, known: ["name", "password"], limits)
+        let name = fields.requiredText("name", 1...limits.userNameBytes)
+        let password = fields.requiredText("password", 1...limits.passwordBytes)
+        try fields.check()
+        do throws(AccessFailure) {
+            return try await logIn(name: name, password: password, from: call.origin)
+        } catch {
+            var problem = Problem(error)
+            if case .refused(.invalid) = error { problem.detail = "wrong user name or password" }
+            throw problem
+        }
     }
 }

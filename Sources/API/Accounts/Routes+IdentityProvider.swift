@@ -9,6 +9,7 @@ extension Handlers {
             Route(
                 method: .get, path: "\(Self.providerPath)/login", access: .open, operation: "begin_oidc_login",
                 summary: "Start an OIDC login: redirect the browser to the identity provider.",
+                query: [.init("dashboard", "End the login with a session cookie, at the dashboard.", Schemas.boolean)],
                 responses: [.init(302, "Redirect to the identity provider.")], handler: beginProviderLogin),
             Route(
                 method: .get, path: "\(Self.providerPath)/callback", access: .open, takesOtherQuery: true,
@@ -22,6 +23,7 @@ extension Handlers {
                 ],
                 responses: [
                     .init(200, "An access token and a refresh token.", schema: "Tokens"),
+                    .init(302, "Redirect to the dashboard, if it started the login."),
                     .init(401, "Authentication failed.", schema: "Problem"),
                     .init(409, "The user cannot be created, or cannot be created yet.", schema: "Problem"),
                 ], handler: finishProviderLogin),

@@ -44,7 +44,7 @@ extension Schemas {
                 ["old_password": oldPassword, "password": newPassword], required: ["old_password", "password"],
                 isClosed: true)
         ),
-        ("Role", object(["role": string, "permissions": list(of: string), "reaches_all_tasks": boolean])),
+        ("Role", record(["role": string, "permissions": list(of: string), "reaches_all_tasks": boolean])),
         ("RoleList", page("roles", of: "Role")),
         ("Ticket", object(["ticket": string], required: ["ticket"])),
         (

@@ -46,12 +46,12 @@ extension Schemas {
             "agent_id": string, "name": string, "description": string, "built_in": boolean,
             "task_types": list(of: string),
             "behind": [
-                "type": "array", "items": object(["task_type": string, "agent_id": string]),
+                "type": "array", "items": record(["task_type": string, "agent_id": string]),
                 "description": "Task types for which another agent is the default.",
             ],
-            "tools": list(of: object(["name": string, "description": string])),
+            "tools": list(of: record(["name": string, "description": string])),
             "target": list(of: string),
-            "parameters": list(of: object(["name": string, "description": string, "schema": ["type": "object"]])),
+            "parameters": list(of: record(["name": string, "description": string, "schema": ["type": "object"]])),
             "needs_one_of": [
                 "type": "array", "items": string,
                 "description": "A task must set exactly one of these. Empty: none is required.",

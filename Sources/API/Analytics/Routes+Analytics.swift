@@ -9,7 +9,7 @@ extension Handlers {
             Route(
                 method: .get, path: "/api/v1/analytics/tasks", access: .needs(.readAnalytics),
                 operation: "read_task_figures",
-                summary: "Task statistics by creation time: totals, and per hour, day or week.",
+                summary: "Task statistics by creation time: totals, and per minute, hour, day or week.",
                 query: Self.figuresParameters, responses: [.init(200, "The statistics.", schema: "TaskFigures")],
                 handler: readTaskFigures),
             Route(
@@ -51,7 +51,7 @@ extension Schemas {
                             ["agent_id": string].merging(series) { $1 }, required: ["agent_id", "totals", "buckets"])),
                     "total": integer, "next_cursor": nullable(string),
                 ], required: ["from", "to", "bucket", "agents", "total", "next_cursor"])
-        ), ("RunFigures", object(figures)),
+        ), ("RunFigures", record(figures)),
     ]
 
     static let bucket: JSONValue = [
@@ -61,7 +61,7 @@ extension Schemas {
     private static let series: [String: JSONValue] = [
         "totals": reference("RunFigures"),
         "buckets": [
-            "type": "array", "items": object(["start": time].merging(figures) { $1 }, required: ["start"]),
+            "type": "array", "items": record(["start": time].merging(figures) { $1 }),
             "description": "Non-empty buckets in chronological order.",
         ],
     ]
@@ -74,11 +74,12 @@ extension Schemas {
         ],
         "duration_seconds": [
             "type": "object", "properties": ["p50": nullable(number), "p95": nullable(number)],
+            "required": ["p50", "p95"],
             "description": "Duration percentiles of completed runs.",
         ],
         "quality_score": [
             "type": ["number", "null"], "minimum": 0, "maximum": 1, "description": "Mean score of completed runs.",
         ],
-        "tokens": object(["input": integer, "output": integer]), "cost_usd": number,
+        "tokens": tokens, "cost_usd": number,
     ]
 }

@@ -17,7 +17,7 @@ extension Call {
         case "metrics", "system_metrics": "metrics.read"
         case "openapi": "contract.read"
         case "socket", "socket_v1": "socket.open"
-        case "log_in", "finish_oidc_login": "auth.login"
+        case "log_in", "create_session", "finish_oidc_login": "auth.login"
         case "log_out": "auth.logout"
         default:
             if let verb = operation.firstIndex(of: "_") {

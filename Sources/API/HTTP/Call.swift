@@ -40,6 +40,15 @@ struct Call: Sendable {
 
     func header(_ name: HTTPField.Name) -> String? { head.headerFields[name] }
 
+    /// A boolean query parameter; false if absent.
+    func flag(_ name: String) throws(Problem) -> Bool {
+        switch query[name] {
+        case nil, "false": return false
+        case "true": return true
+        default: throw .badRequest(name, "must be true or false")
+        }
+    }
+
     /// The seconds of `Prefer: wait=N` (RFC 7240), cut to the limit; nil without that preference.
     func wait(limits: APILimits) throws(Problem) -> UInt64? {
         for preference in (header(.prefer) ?? "").split(separator: ",") {

@@ -16,6 +16,7 @@ struct Responder: Sendable {
     let trail: AuditTrail
     let limits: APILimits
     let metrics: APIMetrics
+    let serviceLevels: ServiceLevels
     let tracer: NodeTracer?
     let origins: CrossOrigin
     let proxies: TrustedProxies
@@ -263,6 +264,7 @@ struct Responder: Sendable {
     private func tell(_ call: Call, _ answer: Answer, since start: ContinuousClock.Instant) {
         let elapsed = ContinuousClock.now - start
         metrics.observe(call, answer.status, elapsed)
+        serviceLevels.record(call.requestClass, status: answer.status, elapsed: elapsed, at: clock())
         endSpan(call, answer)
         log(call, answer, elapsed)
     }

@@ -9,6 +9,12 @@ struct BodyFields {
         self.body = body
     }
 
+    /// An unknown field is rejected, and a missing body has no fields.
+    init(of call: Call, known: [String], _ limits: APILimits) throws(Problem) {
+        let isEmpty = call.body.isEmpty
+        self.init(isEmpty ? JSONNode(value: .object([]), range: 0..<0) : try .object(call.body, fields: known, limits))
+    }
+
     /// Nil for a field that is not there, or is wrong.
     mutating func text(_ field: String, _ bytes: ClosedRange<Int>) -> String? {
         guard let value = body[field] else { return nil }
@@ -65,12 +71,23 @@ struct BodyFields {
 extension Handlers {
     /// The fields of a body; an unknown one is refused, and a missing body has none.
     func fields(of call: Call, known: [String]) throws(Problem) -> BodyFields {
-        if call.body.isEmpty { return BodyFields(JSONNode(value: .object([]), range: 0..<0)) }
-        return BodyFields(try object(call.body, fields: known))
+        try BodyFields(of: call, known: known, limits)
     }
 }
 
 extension JSONNode {
+    /// Reads a request body that may have only these fields.
+    static func object(_ text: [UInt8], fields: [String], _ limits: APILimits) throws(Problem) -> JSONNode {
+        let (node, members) = try JSONNode.body(text, limits)
+        let known =
+            fields.isEmpty ? "this request accepts no fields" : "valid fields: \(fields.joined(separator: ", "))"
+        let unknown = members.filter { !fields.contains($0.name) }
+        guard unknown.isEmpty else {
+            throw Problem(.invalid, fields: unknown.map { FieldProblem($0.name, "unknown; \(known)") })
+        }
+        return node
+    }
+
     /// Reads what a client has sent, which must be an object.
     static func body(_ text: [UInt8], _ limits: APILimits) throws(Problem) -> (node: JSONNode, members: [JSONMember]) {
         let node: JSONNode

@@ -66,16 +66,6 @@ extension Handlers {
     private var noNotification: Problem { Problem(.notFound, "notification not found") }
 }
 
-extension Call {
-    fileprivate func flag(_ name: String) throws(Problem) -> Bool {
-        switch query[name] {
-        case nil, "false": return false
-        case "true": return true
-        default: throw .badRequest(name, "must be true or false")
-        }
-    }
-}
-
 extension StoredNotification {
     fileprivate func write(to json: inout JSONWriter) {
         let record = event.record

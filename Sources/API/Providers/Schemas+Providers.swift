@@ -10,7 +10,8 @@ extension Schemas {
                 [
                     "providers": list(of: reference("Provider")), "total": integer, "next_cursor": nullable(string),
                     "strategy": string,
-                ], required: ["providers", "total", "next_cursor", "strategy"])
+                    "node": ["type": "string", "description": "The node whose calls the statistics count."],
+                ], required: ["providers", "total", "next_cursor", "strategy", "node"])
         ),
         ("Reason", object(["reason": text(0...limits.providerReasonBytes)], isClosed: true)),
     ]
@@ -24,10 +25,10 @@ extension Schemas {
             ],
             "enabled": boolean, "breaker": breaker, "keys": list(of: key), "requests_completed": integer,
             "requests_failed": integer, "error_rate": share, "in_flight": integer,
-            "latency": object([
+            "latency": record([
                 "p50_seconds": nullable(number), "p95_seconds": nullable(number),
                 "first_content_p50_seconds": nullable(number), "first_content_p95_seconds": nullable(number),
-            ]), "tokens": object(["input": integer, "output": integer]), "cost_usd": number,
+            ]), "tokens": tokens, "cost_usd": number,
             "prices": object(["input_usd_per_million_tokens": number, "output_usd_per_million_tokens": number]),
             "limits": object([
                 "requests_per_minute": nullable(integer), "tokens_per_minute": nullable(integer),
@@ -35,7 +36,7 @@ extension Schemas {
             ]), "deprecated_after": nullable(time), "deprecated": boolean,
         ], required: ["provider_id", "tier", "dialect", "model", "configured"])
 
-    private static let breaker = object([
+    private static let breaker = record([
         "state": ["type": "string", "enum": .array(BreakerState.allCases.map { .string($0.name) })], "epoch": integer,
         "cause": nullable(string), "message": nullable(string), "changed_at": nullable(time),
         "requested_by": nullable(string),
@@ -45,7 +46,7 @@ extension Schemas {
         ], "probe_node": nullable(string),
     ])
 
-    private static let key = object([
+    private static let key = record([
         "key": [
             "type": "string", "description": "Prefix of the key's fingerprint. The key cannot be derived from it.",
         ],

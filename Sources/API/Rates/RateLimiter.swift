@@ -96,13 +96,16 @@ final class RateLimiter: Sendable {
 }
 
 extension RateKey {
+    /// Open routes that check no password.
+    private static let notLogins: Set = ["refresh_login", "refresh_session", "delete_session", "read_login_methods"]
+
     /// Nil for what is not counted: probes, and what the operator's own key asks.
     init?(_ call: Call, to route: Route) {
         guard !route.isProbe, let caller = Self.caller(call.principal, at: call.origin.network) else { return nil }
         self.route = route.operation
         self.caller = caller
         // Nobody guesses a refresh token, and all who are behind one address need a new one every quarter of an hour.
-        if call.principal == nil, route.path.hasPrefix("/api/v1/auth/"), route.operation != "refresh_login" {
+        if call.principal == nil, route.path.hasPrefix("/api/v1/auth/"), !Self.notLogins.contains(route.operation) {
             policy = .logins
         } else if route.asksModels {
             policy = .models

@@ -46,7 +46,8 @@ extension Handlers {
             <dt>State</dt><dd>\(isReady ? "ready" : Self.escaped(status?.unreadyReason ?? "not ready"))</dd>
             <dt>Leader</dt><dd>\(Self.escaped(leader))</dd>
             <dt>Version</dt><dd>\(Self.escaped(version))</dd></dl>
-            <ul><li><a href="/api/v1/health">Component health</a></li>
+            <ul><li><a href="\(DashboardFiles.path)">Dashboard</a></li>
+            <li><a href="/api/v1/health">Component health</a></li>
             <li><a href="/docs">API reference</a> and <a href="/openapi.json">OpenAPI 3.1</a>: use any user name, and \
             an API key
             as the password</li>

@@ -7,6 +7,7 @@ import Orchestration
 enum Schemas {
     static let all: [(name: String, schema: JSONValue)] = [
         general, models, providers, agents, deadLetters, accounts, audit, events, analytics, notifications,
+        sessions, serviceLevels,
     ].flatMap { $0 }
 
     private static let general: [(name: String, schema: JSONValue)] = [
@@ -43,6 +44,7 @@ enum Schemas {
         ("Step", step),
         ("Task", task),
         ("TaskList", taskList),
+        ("Waiting", waitingReason),
         ("Trace", object(["resourceSpans": list(of: ["type": "object"])], required: ["resourceSpans"])),
     ]
 
@@ -113,6 +115,13 @@ enum Schemas {
         return JSONValue(members: schema)
     }
 
+    /// An object that always has all these properties, and may have the optional ones.
+    static func record(_ properties: [String: JSONValue], optional: [String: JSONValue] = [:]) -> JSONValue {
+        object(properties.merging(optional) { $1 }, required: properties.keys.sorted())
+    }
+
+    static let tokens = record(["input": integer, "output": integer])
+
     private static let reason = text(0...limits.cancelReasonBytes)
     private static let stepID = text(1...limits.stepIDBytes)
     private static let taskIDs = set(
@@ -165,7 +174,7 @@ enum Schemas {
             "parameters": ["type": "object"], "requires_approval": boolean,
         ], required: ["id", "agent"], isClosed: true)
 
-    private static let task = object(
+    private static let task = record(
         [
             "task_id": string, "title": string, "description": string, "task_type": string,
             "target": nullable(string), "parameters": ["type": "object"], "priority": integer, "status": statuses,
@@ -174,41 +183,63 @@ enum Schemas {
             "agent_results": ["type": "object", "additionalProperties": AgentResult.schema], "result": anything,
             "output": nullable(string), "summary": nullable(string), "quality_score": share, "success_rate": share,
             "duration_seconds": nullable(number), "execution_metadata": metadata,
-            "error_details": nullable(
-                object(["reason": string, "message": nullable(string), "subject": nullable(string)])),
+            "error_details": failure,
             "created_at": time, "updated_at": time, "started_at": nullable(time), "completed_at": nullable(time),
             "created_by": string, "revision": integer,
-        ], required: ["task_id", "title", "task_type", "status", "created_at", "revision"])
+        ], optional: ["waiting": waiting])
 
-    private static let metadata = object([
+    private static let failure = nullable(
+        record(["reason": string, "message": nullable(string), "subject": nullable(string)]))
+
+    private static let waiting: JSONValue = [
+        "anyOf": [reference("Waiting"), ["type": "null"]],
+        "description": "Why the task or one of its steps is not running. Returned in lists and with the progress.",
+    ]
+
+    private static let waitingReason = record([
+        "reason": word(WaitingReason.Kind.allCases.map(\.rawValue)), "message": string, "task_ids": strings,
+        "until": nullable(time),
+    ])
+
+    private static let metadata = record([
         "node": nullable(string), "attempt": integer, "epoch": nullable(integer), "providers": strings,
-        "tokens": object(["input": integer, "output": integer]), "cost_usd": number, "model_version": nullable(string),
+        "tokens": tokens, "cost_usd": number, "model_version": nullable(string),
         "selection": [
             "type": "array", "items": string, "description": "Why these agents were selected, if AMAS selected them.",
         ],
     ])
 
-    private static let execution = object([
+    private static let execution = record([
         "step": string, "agent": string, "attempt": integer, "status": string,
         "epoch": ["type": ["integer", "null"], "description": "Log index of the assignment."], "node": nullable(string),
         "summary": nullable(string), "provider": nullable(string), "model": nullable(string),
-        "tokens": object(["input": integer, "output": integer]), "cost_usd": number, "started_at": nullable(time),
+        "tokens": tokens, "cost_usd": number, "started_at": nullable(time),
         "completed_at": nullable(time), "duration_seconds": nullable(number),
-        "error_details": nullable(["type": "object"]),
-        "tools": list(of: ["type": "object"]), "provider_attempts": list(of: ["type": "object"]),
+        "error_details": failure,
+        "tools": list(
+            of: record(["name": string, "ok": boolean, "duration_seconds": number], optional: ["error": string])),
+        "provider_attempts": list(
+            of: record(
+                ["provider": string, "outcome": string, "elapsed_ms": integer],
+                optional: ["tokens": tokens, "cost_usd": number, "error": string])),
     ])
 
     private static let taskList = object(
         [
             "tasks": list(of: reference("Task")), "total": integer, "next_cursor": nullable(string),
             "partial": ["type": "boolean", "description": "PostgreSQL is unavailable: only live tasks are listed."],
+            "status_counts": [
+                "type": "object", "additionalProperties": integer,
+                "description": "With `counts=true`: the tasks that match all filters except `status`, by status.",
+            ],
         ], required: ["tasks", "total", "next_cursor", "partial"])
 
-    private static let step = object([
-        "id": string, "agent": string, "status": string, "attempt": nullable(integer), "started_at": nullable(time),
+    private static let step = record([
+        "id": string, "agent": string, "needs": strings, "status": string, "attempt": nullable(integer),
+        "started_at": nullable(time),
         "completed_at": nullable(time),
         "approval": nullable(
-            object([
+            record([
                 "state": ["type": "string", "enum": ["awaited", "approved", "rejected"]], "subject": nullable(string),
                 "parameters": [
                     "type": ["object", "null"],
@@ -220,29 +251,34 @@ enum Schemas {
             ])),
     ])
 
-    private static let progress = object([
+    private static let progress = record([
         "task_id": string, "status": statuses, "progress": ["type": "integer", "minimum": 0, "maximum": 100],
         "current_step": nullable(string), "steps": list(of: reference("Step")), "elapsed_seconds": nullable(number),
         "estimated_remaining_seconds": nullable(number), "node": nullable(string), "attempt": integer,
+        "depends_on": strings, "waiting": waiting,
+        "first_attempt": [
+            "type": "integer",
+            "description": "The first attempt of the current run; lower ones belong to earlier runs.",
+        ],
     ])
 
     private static let problem = object(
         [
             "type": string, "title": string, "status": integer, "detail": string, "instance": string,
-            "request_id": string, "errors": list(of: object(["field": string, "message": string])),
+            "request_id": string, "errors": list(of: record(["field": string, "message": string])),
             "error": [
                 "type": "object", "description": "Only under /v1, for OpenAI API clients.",
                 "properties": ["message": string, "type": string, "code": string, "param": nullable(string)],
             ],
         ], required: ["type", "title", "status", "request_id"])
 
-    private static let health = object([
+    private static let health = record([
         "status": ["type": "string", "enum": ["ok", "degraded", "down"]], "node": nullable(string), "version": string,
         "time": time, "draining": boolean,
-        "components": list(of: object(["name": string, "status": string, "detail": nullable(string)])),
+        "components": list(of: record(["name": string, "status": string, "detail": nullable(string)])),
     ])
 
-    private static let cluster = object([
+    private static let cluster = record([
         "cluster_id": nullable(string), "generation": integer, "machine_version": integer, "term": integer,
         "leader": nullable(string), "node": string, "role": string, "ready": boolean,
         "unready_reason": nullable(string), "has_quorum": boolean, "failure_tolerance": integer,
@@ -254,8 +290,9 @@ enum Schemas {
         "changing": [
             "type": "array", "items": integer, "description": "Members that have not reached their target role.",
         ],
-        "waits_for": nullable(string), "alarms": list(of: object(["alarm": string, "member": string])),
-        "indices": ["type": "object"], "state_hash": string, "tasks": ["type": "object"],
+        "waits_for": nullable(string), "alarms": list(of: record(["alarm": string, "member": string])),
+        "indices": ["type": "object"], "state_hash": string,
+        "tasks": ["type": "object", "additionalProperties": integer],
     ])
 
     private static let newMemberFields: [String: JSONValue] = [
@@ -292,7 +329,7 @@ enum Schemas {
         ],
     ])
 
-    private static let member = object([
+    private static let member = record([
         "member_id": integer, "name": string,
         "role": ["type": "string", "enum": .array(MemberStatus.Role.allCases.map { .string("\($0)") })],
         "leader": boolean, "self": boolean,

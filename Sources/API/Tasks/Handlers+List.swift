@@ -21,6 +21,10 @@ extension Handlers {
         .init("created_before", "Created before this time.", ["type": "string", "format": "date-time"]),
         .init("q", "Words in title or description.", ["type": "string"]),
         .init("sort", "Sort order. Only one is supported.", ["type": "string", "enum": ["-created_at"]]),
+        .init(
+            "detail", "`summary` leaves `parameters`, `agent_results`, `result` and `output` empty.",
+            ["type": "string", "enum": ["full", "summary"], "default": "full"]),
+        .init("counts", "Also return `status_counts`.", Schemas.boolean),
     ]
 
     /// `GET /api/v1/tasks`: PostgreSQL merged with the live state, or the live state alone with `partial`.
@@ -28,14 +32,27 @@ extension Handlers {
         let query = try TaskListQuery(call, limits)
         let state = try await state(for: call)
         let (listing, isPartial) = try await visibleListing(query, state, call)
+        let now = moment(in: state)
         var answer = Answer.json(
             JSONWriter.document(capacity: 1 << 14) { json in
                 json.object { json in
                     json.name("tasks")
-                    json.array(of: listing.tasks) { $1.write(to: &$0) }
+                    json.array(of: listing.tasks) { json, task in
+                        let view = task.status.isTerminal ? nil : state.task(task.key)
+                        task.write(to: &json) { $0.waiting(view.flatMap { WaitingReason($0, in: state, now: now) }) }
+                    }
                     json.field("total", listing.total)
                     json.field("next_cursor", listing.next?.text)
                     json.field("partial", isPartial)
+                    guard query.countsStatuses else { return }
+                    json.field(
+                        "status_counts",
+                        object: { json in
+                            for status in TaskStatus.allCases {
+                                json.name(status.name)
+                                json.integer(listing.statusCounts[status.name] ?? 0)
+                            }
+                        })
                 }
             })
         answer.headers[.amasIndex] = state.revision.position
@@ -141,6 +158,9 @@ extension TaskListQuery {
                 Int(digits: text).flatMap { range.contains($0) ? $0 : nil }
             } ?? limit
         _ = reader.read("sort", "must be -created_at") { $0 == "-created_at" ? true : nil }
+        detail =
+            reader.read("detail", "must be full or summary") { ["full": .full, "summary": .summary][$0] } ?? detail
+        countsStatuses = reader.read("counts", "must be true or false") { Bool($0) } ?? false
         let offsets = 0...limits.pageOffset
         let offset = reader.read("offset", "must be a whole number from 0 to \(limits.pageOffset)") { text in
             Int(digits: text).flatMap { offsets.contains($0) ? $0 : nil }

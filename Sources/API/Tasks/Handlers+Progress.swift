@@ -23,14 +23,20 @@ extension Handlers {
             json.field("current_step", currentStep(steps, state.task(key), tick))
             json.name("steps")
             let record = state.task(key)?.record
-            json.array(of: steps) { json, step in
-                step.write(
-                    to: &json, approval: record?.approval(ofStep: step.ordinal), parameters: parameters[step.ordinal])
+            let executions = document.currentExecutions
+            json.array(of: document.plan.enumerated()) { json, element in
+                let ordinal = UInt32(element.offset)
+                element.element.write(
+                    to: &json, in: document, execution: executions.first { $0.step == ordinal },
+                    approval: record?.approval(ofStep: ordinal), parameters: parameters[ordinal])
             }
+            json.field("depends_on", strings: document.dependsOn)
+            json.waiting(state.task(key).flatMap { WaitingReason($0, in: state, now: moment(in: state)) })
             json.field("elapsed_seconds", decimal: elapsed, digits: 3)
             json.field("estimated_remaining_seconds", decimal: remaining(document, percent, elapsed), digits: 3)
             json.field("node", document.execution.node)
             json.field("attempt", document.execution.attempt)
+            json.field("first_attempt", document.execution.runAttempt)
         }
         answer.headers[.amasIndex] = state.revision.position
         return answer
@@ -80,21 +86,23 @@ extension Handlers {
     }
 }
 
-extension StepView {
-    /// - Parameter parameters: its own, as JSON, while somebody has to decide on them.
-    func write(to json: inout JSONWriter, approval: ApprovalRecord?, parameters: [UInt8]?) {
+extension StoredTask.PlannedStep {
+    /// - Parameters:
+    ///   - execution: its newest attempt in the current run.
+    ///   - parameters: its own, as JSON, while somebody has to decide on them.
+    fileprivate func write(
+        to json: inout JSONWriter, in task: StoredTask, execution: StoredExecution?, approval: ApprovalRecord?,
+        parameters: [UInt8]?
+    ) {
         json.object { json in
-            json.field("id", plan.id)
-            json.field("agent", plan.agent)
+            json.field("id", id)
+            json.field("agent", agent)
+            json.field("needs", strings: needs.map { task.plan[Int($0)].id })
             let isWaiting = approval?.code == .awaited
-            json.field("status", isWaiting ? TaskStatus.waitingApproval.name : status?.name ?? "pending")
-            json.field("attempt", attempt)
-            json.field(
-                "started_at", record.flatMap { $0.startedWall == 0 ? nil : WallTime(unsigned: $0.startedWall) }?.rfc3339
-            )
-            json.field(
-                "completed_at",
-                record.flatMap { $0.completedWall == 0 ? nil : WallTime(unsigned: $0.completedWall) }?.rfc3339)
+            json.field("status", isWaiting ? TaskStatus.waitingApproval.name : execution?.status.name ?? "pending")
+            json.field("attempt", execution?.attempt)
+            json.field("started_at", execution?.startedAt?.rfc3339)
+            json.field("completed_at", execution?.completedAt?.rfc3339)
             json.name("approval")
             if let approval { json.object { approval.write(to: &$0, parameters) } } else { json.null() }
         }

@@ -86,14 +86,7 @@ extension Handlers {
     // MARK: Small bodies
 
     func object(_ text: [UInt8], fields: [String]) throws(Problem) -> JSONNode {
-        let (node, members) = try JSONNode.body(text, limits)
-        let known =
-            fields.isEmpty ? "this request accepts no fields" : "valid fields: \(fields.joined(separator: ", "))"
-        let unknown = members.filter { !fields.contains($0.name) }
-        guard unknown.isEmpty else {
-            throw Problem(.invalid, fields: unknown.map { FieldProblem($0.name, "unknown; \(known)") })
-        }
-        return node
+        try JSONNode.object(text, fields: fields, limits)
     }
 
     /// Why the caller does it; empty for one that does not say.

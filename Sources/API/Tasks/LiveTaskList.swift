@@ -9,11 +9,13 @@ struct TaskListing {
     var total: UInt64
     /// Where the next page begins; nil at the end.
     var next: TaskListCursor?
+    /// By status name; empty unless the query asked for them.
+    var statusCounts: [String: UInt64] = [:]
 }
 
 extension TaskListing {
     init(_ list: TaskList) {
-        self.init(tasks: list.tasks, total: list.total, next: list.next)
+        self.init(tasks: list.tasks, total: list.total, next: list.next, statusCounts: list.statusCounts)
     }
 }
 
@@ -26,7 +28,11 @@ enum LiveTaskList {
         _ query: TaskListQuery, of state: ClusterState, byteLimit: Int
     ) throws(PayloadError) -> TaskListing {
         var places: [TaskListCursor] = []
+        var statusCounts: [String: UInt64] = [:]
+        var anyStatus = query.filter
+        anyStatus.status = nil
         _ = state.tasks(tenant: query.filter.tenant, limit: 1) { task in
+            if query.countsStatuses, anyStatus.matches(task) { statusCounts[task.status.name, default: 0] += 1 }
             if query.filter.matches(task) {
                 places.append(
                     TaskListCursor(createdAt: WallTime(unsigned: task.record.createdWall), taskID: task.key.id))
@@ -40,7 +46,7 @@ enum LiveTaskList {
         case .offset(let offset): rest = places.dropFirst(offset)
         case .after(let cursor): rest = places.drop { !precedes(cursor, $0) }
         }
-        var page = TaskListing(tasks: [], total: UInt64(places.count), next: nil)
+        var page = TaskListing(tasks: [], total: UInt64(places.count), next: nil, statusCounts: statusCounts)
         var bytes = 0
         for place in rest {
             guard page.tasks.count < query.limit, bytes < byteLimit else {
@@ -49,7 +55,7 @@ enum LiveTaskList {
             }
             guard let key = TaskKey(tenant: query.filter.tenant, id: place.taskID), let view = state.task(key)
             else { preconditionFailure("the pass found the task in this very state") }
-            let task = try StoredTask(view, in: state)
+            let task = try StoredTask(view, in: state).with(query.detail)
             bytes += task.contentBytes
             page.tasks.append(task)
         }

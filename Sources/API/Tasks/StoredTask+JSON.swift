@@ -15,7 +15,8 @@ extension StoredTask {
     static let ownLimits = JSONLimits(depth: 64, stringBytes: .max, values: .max, takesNUL: true)
 
     /// In the order in which the contract lists the fields.
-    func write(to json: inout JSONWriter) {
+    /// - Parameter more: writes further fields.
+    func write(to json: inout JSONWriter, more: (inout JSONWriter) -> Void = { _ in }) {
         json.object { json in
             json.field("task_id", key.id)
             json.field("title", title)
@@ -54,6 +55,7 @@ extension StoredTask {
             json.field("completed_at", completedAt?.rfc3339)
             json.field("created_by", createdBy)
             json.field("revision", revision.rawValue)
+            more(&json)
         }
     }
 }

@@ -65,6 +65,18 @@ extension AccessControl {
         try await commit(.credentialsRemoved(.with { $0.ids = [login.id] }), act: act)
     }
 
+    /// How long a login stays valid without a refresh.
+    public var idleLoginSeconds: UInt64 { configuration.idleLoginSeconds }
+
+    /// Revokes the login that issued a refresh token. Does nothing if there is no such login.
+    public func logOut(_ refreshToken: String, from origin: Origin) async throws(AccessFailure) {
+        guard let id = RefreshToken(refreshToken)?.loginID else { return }
+        if log.state.credential(tenant: tenant, id: id) == nil { try await catchUp() }
+        guard let login = log.state.credential(tenant: tenant, id: id) else { return }
+        let act = Act(by: login.record.spec.owner, "auth.logout", from: origin)
+        try await commit(.credentialsRemoved(.with { $0.ids = [id] }), act: act)
+    }
+
     /// Ends the caller's login, or all logins of its user. Tokens, and whatever was opened with them, end with it on
     /// every node.
     ///

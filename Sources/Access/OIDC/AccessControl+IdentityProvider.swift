@@ -6,8 +6,6 @@ public struct ProviderLogin: Sendable {
     /// To be kept by the browser, in a cookie that no page can read.
     public let ticket: String
     public let lifetimeSeconds: UInt64
-    /// Whether browsers know this cluster by an address with TLS.
-    public let isSecure: Bool
 }
 
 /// With what a browser comes back from the identity provider.
@@ -27,14 +25,16 @@ public struct ProviderAnswer: Sendable {
 extension AccessControl {
     public var hasIdentityProvider: Bool { identityProvider != nil }
 
+    /// Whether the identity provider redirects browsers to an address with TLS.
+    public var providerRedirectsToTLS: Bool { identityProvider?.settings.redirectURL.hasPrefix("https:") ?? false }
+
     /// - Throws: `refused(unavailable)` without an identity provider, or while nobody knows where it is.
     public func beginProviderLogin() async throws(AccessFailure) -> ProviderLogin {
         guard let identityProvider else { throw .refused(.unavailable) }
         let claims = claims(for: "", with: "", seconds: configuration.providerLoginSeconds)
         return ProviderLogin(
             url: try await identityProvider.address(for: PendingLogin(id: claims.id)),
-            ticket: try signer.sign(claims, for: .providerLogin), lifetimeSeconds: configuration.providerLoginSeconds,
-            isSecure: identityProvider.settings.redirectURL.hasPrefix("https:"))
+            ticket: try signer.sign(claims, for: .providerLogin), lifetimeSeconds: configuration.providerLoginSeconds)
     }
 
     /// Logs in whom the identity provider has sent back, on any node, once.

@@ -76,6 +76,8 @@ extension AgentResult {
 }
 
 extension Finding {
+    private static let text: JSONValue = ["type": "string"]
+
     /// The JSON schema of a finding.
     static let schema: JSONValue = [
         "type": "object",
@@ -85,7 +87,12 @@ extension Finding {
         "properties": [
             "severity": ["type": "string", "enum": .array(Severity.allCases.map { .string($0.rawValue) })],
             "certainty": ["type": "string", "enum": .array(Certainty.allCases.map { .string($0.rawValue) })],
-            "location": ["type": "object", "required": ["path", "line"]],
+            "location": [
+                "type": "object", "required": ["path", "line"],
+                "properties": ["path": text, "line": ["type": "integer"], "pointer": text],
+            ],
+            "id": text, "rule": text, "title": text, "description": text, "evidence": text, "remediation": text,
+            "cwe": text,
         ],
     ]
 }

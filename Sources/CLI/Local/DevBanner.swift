@@ -14,7 +14,8 @@ struct DevBanner {
 
     var text: String {
         let rows = [
-            ["Data", node.directory], ["Workspace", node.workspaceRoots.joined(separator: ", ")],
+            ["Dashboard", "\(url)/ui/"], ["Data", node.directory],
+            ["Workspace", node.workspaceRoots.joined(separator: ", ")],
             ["API key", node.keyFile], ["Login", "admin; the password is in \(node.passwordFile)"],
             ["PostgreSQL", postgres], ["Providers", providerNote],
         ]

@@ -79,6 +79,7 @@ extension NodeConfiguration {
         api.allowedOrigins = http.allowedOrigins
         api.rates = http.rates
         api.requiresLoopbackHost = isLocal
+        api.dashboard = BundledDashboard.files
         return api
     }
 

@@ -4,10 +4,11 @@ public import Telemetry
 public struct FiguresQuery: Sendable, Equatable {
     /// A stretch of UTC; a week begins on Monday.
     public enum Bucket: String, CaseIterable, Sendable {
-        case hour, day, week
+        case minute, hour, day, week
 
         public var seconds: Int64 {
             switch self {
+            case .minute: 60
             case .hour: 3_600
             case .day: 86_400
             case .week: 604_800

@@ -20,6 +20,14 @@ enum ListSQL {
         return PostgresStatement("SELECT count(*) AS total FROM tasks t WHERE \(conditions)", sql.values)
     }
 
+    /// The same as `count`, by status.
+    static func statusCounts(_ filter: TaskFilter, without covered: [String]) -> PostgresStatement {
+        var sql = BoundSQL()
+        let conditions = filter.conditions(&sql) + exclusion(of: covered, &sql)
+        return PostgresStatement(
+            "SELECT t.status, count(*) AS total FROM tasks t WHERE \(conditions) GROUP BY t.status", sql.values)
+    }
+
     /// The places of the rows of a page, in order.
     static func places(
         _ query: TaskListQuery, without covered: [String], window: (skipped: Int, count: Int)

@@ -19,6 +19,8 @@ public struct TaskListQuery: Sendable, Equatable {
     public var limit: Int
     public var start: Start
     public var detail: Detail
+    /// Also count the matching tasks by status, ignoring the filter's status.
+    public var countsStatuses: Bool = false
 
     public init(_ filter: TaskFilter, limit: Int = 100, start: Start = .offset(0), detail: Detail = .full) {
         self.filter = filter
@@ -60,4 +62,6 @@ public struct TaskList: Sendable {
     public var total: UInt64
     /// Where the next page begins; nil at the end.
     public var next: TaskListCursor?
+    /// By status name, if the query asked for them. Statuses without a task are absent.
+    public var statusCounts: [String: UInt64] = [:]
 }

@@ -69,8 +69,33 @@ public struct TaskQueries: Sendable {
                 case .live(let match): tasks.append(try await document(match.view, in: live).with(query.detail))
                 }
             }
-            return TaskList(tasks: tasks, total: count + UInt64(overlay.matches.count), next: page.next)
+            var list = TaskList(tasks: tasks, total: count + UInt64(overlay.matches.count), next: page.next)
+            if query.countsStatuses {
+                list.statusCounts = try await statusCounts(query.filter, overlay.ids, of: live, connection)
+            }
+            return list
         }
+    }
+
+    /// - Parameter covered: the tasks whose newest revision is in the live state.
+    private func statusCounts(
+        _ filter: TaskFilter, _ covered: [String], of live: ClusterState, _ connection: PostgresConnection
+    ) async throws(StorageError) -> [String: UInt64] {
+        var filter = filter
+        filter.status = nil
+        let rows = try await ask([ListSQL.statusCounts(filter, without: covered)], "tasks_count", connection)
+        var counts = try Self.decode { () throws(PostgresError) in
+            var counts: [String: UInt64] = [:]
+            for row in rows[0] { counts[try row.decode("status", as: String.self)] = try row.unsigned("total") }
+            return counts
+        }
+        for id in covered {
+            guard let view = TaskKey(tenant: filter.tenant, id: id).flatMap(live.task), filter.matches(view) else {
+                continue
+            }
+            counts[view.status.name, default: 0] += 1
+        }
+        return counts
     }
 
     private func document(_ view: TaskView, in live: ClusterState) async throws(StorageError) -> StoredTask {
@@ -171,7 +196,7 @@ public struct TaskQueries: Sendable {
 }
 
 extension StoredTask {
-    fileprivate func with(_ detail: TaskListQuery.Detail) -> StoredTask {
+    public func with(_ detail: TaskListQuery.Detail) -> StoredTask {
         switch detail {
         case .full: return self
         case .summary:

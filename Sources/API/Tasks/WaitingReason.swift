@@ -1,0 +1,65 @@
+import ClusterState
+import JSON
+import Telemetry
+
+/// Why a task, or one of its steps, is not running.
+struct WaitingReason: Equatable {
+    enum Kind: String, CaseIterable {
+        case approval, held, dependencies, retry, limit, capacity
+    }
+
+    let kind: Kind
+    let message: String
+    /// The dependencies that have not completed.
+    private(set) var taskIDs: [String] = []
+    /// When the next attempt may start.
+    private(set) var until: WallTime?
+
+    /// Nil for a task that waits for nothing.
+    init?(_ task: TaskView, in state: ClusterState, now: ClusterMoment) {
+        let record = task.record
+        guard !task.status.isTerminal, task.status != .cancelling else { return nil }
+        let awaited = record.approvals.filter { $0.code == .awaited }
+        if !awaited.isEmpty {
+            let steps = awaited.map { task.spec.steps[Int($0.step)].id }.joined(separator: ", ")
+            (kind, message) = (.approval, "Waiting for approval of \(awaited.count == 1 ? "step" : "steps") \(steps).")
+        } else if task.status != .pending {
+            return nil
+        } else if record.held {
+            (kind, message) = (.held, "Held until a user starts it, because auto_execute is false.")
+        } else if !record.unmet.isEmpty {
+            let count = record.unmet.count
+            (kind, message) = (
+                .dependencies, "Waiting for \(count) other \(count == 1 ? "task" : "tasks") to complete."
+            )
+            taskIDs = record.unmet
+        } else if record.resumeAt != 0 {
+            (kind, message) = (.retry, "Backing off before attempt \(record.attempt).")
+            until = now.wall(at: ClusterTime(microseconds: record.resumeAt))
+        } else if !record.awaitedPermit.isEmpty {
+            let setting = record.awaitedPermit.hasPrefix("user:") ? "tasks_per_user" : "type_limits"
+            let subject = record.awaitedPermit.replacing(":", with: " ", maxReplacements: 1)
+            (kind, message) = (.limit, "The concurrency limit of \(subject) is reached (cluster setting \(setting)).")
+        } else {
+            let hasSlots = state.nodes.contains { $0.status == .available && $0.record.slots > 0 }
+            kind = .capacity
+            message =
+                hasSlots
+                ? "Waiting for a free slot; the queue length is \(state.counts.queued)."
+                : "No node is available to run tasks."
+        }
+    }
+}
+
+extension JSONWriter {
+    mutating func waiting(_ reason: WaitingReason?) {
+        name("waiting")
+        guard let reason else { return null() }
+        object { json in
+            json.field("reason", reason.kind.rawValue)
+            json.field("message", reason.message)
+            json.field("task_ids", strings: reason.taskIDs)
+            json.field("until", reason.until?.rfc3339)
+        }
+    }
+}

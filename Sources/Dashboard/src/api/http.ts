@@ -1,0 +1,98 @@
+import type { Operations, Schemas } from "./schema";
+
+export type Operation = keyof Operations;
+export type Options<O extends Operation> = Operations[O]["options"];
+export type Reply<O extends Operation> = Operations[O]["response"];
+
+interface AnyOptions {
+  path?: Record<string, string | number>;
+  query?: Record<string, string | number | boolean | undefined>;
+  body?: unknown;
+  idempotencyKey?: string;
+  ifMatch?: string;
+}
+
+/** Longer than a node holds a request during an election, plus the load balancer's retry. */
+const timeoutMilliseconds = 20_000;
+
+/** A problem response, or status 0 if there was no response. */
+export class ApiError extends Error {
+  constructor(
+    readonly status: number,
+    readonly code: string,
+    message: string,
+    readonly fields: NonNullable<Schemas["Problem"]["errors"]> = [],
+  ) {
+    super(message);
+  }
+
+  /** Whether the same request may succeed later. */
+  get isTemporary(): boolean {
+    return this.status === 0 || this.status === 429 || this.status >= 502;
+  }
+}
+
+export function asApiError(error: unknown): ApiError {
+  return error instanceof ApiError ? error : new ApiError(-1, "client", error instanceof Error ? error.message : "");
+}
+
+/** `crypto.randomUUID` is missing on pages without TLS. */
+export function newIdempotencyKey(): string {
+  return Array.from(crypto.getRandomValues(new Uint8Array(16)), (byte) => byte.toString(16).padStart(2, "0")).join("");
+}
+
+function address(template: string, { path = {}, query = {} }: AnyOptions): string {
+  const filled = template.replace(/\{(\w+)\}/g, (_, name: string) => encodeURIComponent(path[name] ?? ""));
+  const items = Object.entries(query).filter(([, value]) => value !== undefined && value !== "");
+  return items.length ? `${filled}?${new URLSearchParams(items.map(([name, value]) => [name, `${value}`]))}` : filled;
+}
+
+function problemError(status: number, text: string): ApiError {
+  try {
+    const problem: Schemas["Problem"] = JSON.parse(text);
+    return new ApiError(
+      status,
+      problem.type.replace("/problems/", ""),
+      problem.detail ?? problem.title,
+      problem.errors,
+    );
+  } catch {
+    return new ApiError(status, "unreachable", `No node responded (HTTP ${status} from the load balancer)`);
+  }
+}
+
+/** Sends one request. Pages use `api`, which adds the credential. */
+export async function send<O extends Operation>(operation: O, options: Options<O>, token?: string): Promise<Reply<O>> {
+  const [method, template = ""] = operation.split(" ");
+  const { body, idempotencyKey, ifMatch } = options as AnyOptions;
+  const headers: Record<string, string> = { Accept: "application/json" };
+  if (token) headers.Authorization = `Bearer ${token}`;
+  if (body !== undefined) headers["Content-Type"] = "application/json";
+  if (idempotencyKey) headers["Idempotency-Key"] = idempotencyKey;
+  if (ifMatch) headers["If-Match"] = ifMatch;
+  const abort = new AbortController();
+  const timer = setTimeout(() => abort.abort(), timeoutMilliseconds);
+  let response: Response;
+  let text: string;
+  try {
+    response = await fetch(address(template, options as AnyOptions), {
+      method,
+      headers,
+      body: JSON.stringify(body),
+      cache: "no-store",
+      signal: abort.signal,
+    });
+    text = await response.text();
+  } catch {
+    throw new ApiError(0, "unreachable", "The cluster is not reachable");
+  } finally {
+    clearTimeout(timer);
+  }
+  if (!response.ok) throw problemError(response.status, text);
+  return JSON.parse(text || "null");
+}
+
+/** The `If-Match` value for a version of an agent or a user. */
+export function entityTag({ revision }: { revision?: number }): string {
+  return `"${revision}"`;
+}

@@ -1,0 +1,34 @@
+import { allPages, read } from "./client";
+import type { Schemas } from "./schema";
+import { useAccount } from "./session";
+import { type Resource, useResource } from "./useResource";
+
+export type Task = Schemas["Task"];
+export type Agent = Schemas["Agent"];
+export type Execution = Schemas["Execution"];
+export type Progress = Schemas["Progress"];
+export type AgentResult = Task["agent_results"][string];
+
+export function isFinished(status: Task["status"]): boolean {
+  return status === "completed" || status === "failed" || status === "cancelled";
+}
+
+export function useAgents(): Resource<Agent[]> {
+  const { may } = useAccount();
+  return useResource(may("agent:read") ? "agents" : undefined, () =>
+    allPages(
+      (query) => read("GET /api/v1/agents", { query }),
+      (page) => page.agents,
+    ),
+  );
+}
+
+/** Returns whether the caller has a permission for the tasks of a user. */
+export function useTaskPermission(): (
+  permission: "task:cancel" | "task:execute" | "task:approve",
+  creator?: string,
+) => boolean {
+  const account = useAccount();
+  return (permission, creator) =>
+    account.may(permission) && (account.reaches_all_tasks === true || creator === account.name);
+}

@@ -1,0 +1,1466 @@
+// Generated from /openapi.json by ./cluster/dashboard --types. Do not edit.
+
+export interface Schemas {
+  "Cancellation": {
+    "reason"?: string;
+  };
+  "Cluster": {
+    "alarms": Array<{
+      "alarm": string;
+      "member": string;
+    }>;
+    "changing": Array<number>;
+    "cluster_id": string | null;
+    "failure_tolerance": number;
+    "generation": number;
+    "has_quorum": boolean;
+    "indices": Record<string, unknown>;
+    "leader": string | null;
+    "machine_version": number;
+    "members": Array<{
+      "availability": string | null;
+      "boot_id": number | null;
+      "http_address": string | null;
+      "lag_entries": number | null;
+      "last_contact_seconds": number | null;
+      "leader": boolean;
+      "machine_version_max": number | null;
+      "match_index": number | null;
+      "member_id": number;
+      "name": string;
+      "peer_address": string | null;
+      "reachable": boolean;
+      "role": "voter" | "joining" | "gateway";
+      "round_trip_seconds": number | null;
+      "self": boolean;
+      "slots": number | null;
+      "status": "available" | "suspended" | "left" | "joining" | "lagging" | "unreachable";
+      "used_slots": number | null;
+      "version": string | null;
+      "waits_for": string | null;
+    }>;
+    "next_cursor": string | null;
+    "node": string;
+    "ready": boolean;
+    "role": string;
+    "seen_by": string;
+    "seen_seconds_ago": number;
+    "state_hash": string;
+    "tasks": Record<string, number>;
+    "term": number;
+    "total": number;
+    "unready_reason": string | null;
+    "waits_for": string | null;
+  };
+  "Decision": {
+    "reason"?: string;
+    "step"?: string;
+  };
+  "Drain": {
+    "drain"?: boolean;
+  };
+  "Execution": {
+    "agent": string;
+    "attempt": number;
+    "completed_at": string | null;
+    "cost_usd": number;
+    "duration_seconds": number | null;
+    "epoch": number | null;
+    "error_details": {
+      "message": string | null;
+      "reason": string;
+      "subject": string | null;
+    } | null;
+    "model": string | null;
+    "node": string | null;
+    "provider": string | null;
+    "provider_attempts": Array<{
+      "cost_usd"?: number;
+      "elapsed_ms": number;
+      "error"?: string;
+      "outcome": string;
+      "provider": string;
+      "tokens"?: {
+        "input": number;
+        "output": number;
+      };
+    }>;
+    "started_at": string | null;
+    "status": string;
+    "step": string;
+    "summary": string | null;
+    "tokens": {
+      "input": number;
+      "output": number;
+    };
+    "tools": Array<{
+      "duration_seconds": number;
+      "error"?: string;
+      "name": string;
+      "ok": boolean;
+    }>;
+  };
+  "ExecutionList": {
+    "executions": Array<Schemas["Execution"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "Health": {
+    "components": Array<{
+      "detail": string | null;
+      "name": string;
+      "status": string;
+    }>;
+    "draining": boolean;
+    "node": string | null;
+    "status": "ok" | "degraded" | "down";
+    "time": string;
+    "version": string;
+  };
+  "LeadershipTransfer": {
+    "member_id"?: number;
+  };
+  "ClusterSettings": {
+    "admission_limit_bytes"?: number;
+    "admission_limit_tasks"?: number;
+    "cancel_timeout_milliseconds"?: number;
+    "default_max_attempts"?: number;
+    "event_window_bytes"?: number;
+    "event_window_count"?: number;
+    "eviction_grace_milliseconds"?: number;
+    "idempotency_limit"?: number;
+    "idempotency_milliseconds"?: number;
+    "poison_node_deaths"?: number;
+    "result_limit_bytes"?: number;
+    "retained_limit_bytes"?: number;
+    "tasks_per_user"?: number;
+    "tombstone_limit"?: number;
+    "tombstone_milliseconds"?: number;
+    "type_limits"?: Record<string, number>;
+  };
+  "ClusterSettingsChange": {
+    "admission_limit_bytes"?: number | null;
+    "admission_limit_tasks"?: number | null;
+    "cancel_timeout_milliseconds"?: number | null;
+    "default_max_attempts"?: number | null;
+    "event_window_bytes"?: number | null;
+    "event_window_count"?: number | null;
+    "eviction_grace_milliseconds"?: number | null;
+    "idempotency_limit"?: number | null;
+    "idempotency_milliseconds"?: number | null;
+    "poison_node_deaths"?: number | null;
+    "result_limit_bytes"?: number | null;
+    "retained_limit_bytes"?: number | null;
+    "tasks_per_user"?: number | null;
+    "tombstone_limit"?: number | null;
+    "tombstone_milliseconds"?: number | null;
+    "type_limits"?: Record<string, number | null>;
+  };
+  "MemberChange": {
+    "done"?: boolean;
+    "member_ids"?: Array<number>;
+    "tolerance"?: number;
+    "tolerance_before"?: number;
+    "voters"?: number;
+    "waits_for"?: string | null;
+  };
+  "NewMember": {
+    "member_id": number;
+    "name"?: string;
+    "peer_address": string;
+    "role"?: "voter" | "gateway";
+  };
+  "NewTask": {
+    "agents"?: Array<string>;
+    "auto_execute"?: boolean;
+    "budget_usd"?: number;
+    "deadline_seconds"?: number;
+    "depends_on"?: Array<string>;
+    "description"?: string;
+    "max_attempts"?: number;
+    "parameters"?: Record<string, unknown>;
+    "plan"?: {
+      "steps": Array<{
+        "agent": string;
+        "id": string;
+        "needs"?: Array<string>;
+        "parameters"?: Record<string, unknown>;
+        "requires_approval"?: boolean;
+      }>;
+    };
+    "priority"?: number;
+    "strategy"?: "auto" | "parallel" | "sequential";
+    "target"?: string | null;
+    "task_type": string;
+    "title": string;
+  };
+  "Nothing": Record<string, never>;
+  "Problem": {
+    "detail"?: string;
+    "error"?: {
+      "code"?: string;
+      "message"?: string;
+      "param"?: string | null;
+      "type"?: string;
+    };
+    "errors"?: Array<{
+      "field": string;
+      "message": string;
+    }>;
+    "instance"?: string;
+    "request_id": string;
+    "status": number;
+    "title": string;
+    "type": string;
+  };
+  "ProblemKind": {
+    "retry_after_seconds"?: number | null;
+    "status"?: number;
+    "title"?: string;
+    "type"?: string;
+  };
+  "Progress": {
+    "attempt": number;
+    "current_step": string | null;
+    "depends_on": Array<string>;
+    "elapsed_seconds": number | null;
+    "estimated_remaining_seconds": number | null;
+    "first_attempt": number;
+    "node": string | null;
+    "progress": number;
+    "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
+    "steps": Array<Schemas["Step"]>;
+    "task_id": string;
+    "waiting": Schemas["Waiting"] | null;
+  };
+  "Replacement": {
+    "member_id": number;
+    "name"?: string;
+    "peer_address": string;
+  } | {
+    "incarnation": string;
+  };
+  "Status": {
+    "status"?: string;
+  };
+  "Step": {
+    "agent": string;
+    "approval": {
+      "asked_at": string | null;
+      "decided_at": string | null;
+      "decided_by": string | null;
+      "parameters": Record<string, unknown> | null;
+      "reason": string | null;
+      "state": "awaited" | "approved" | "rejected";
+      "subject": string | null;
+    } | null;
+    "attempt": number | null;
+    "completed_at": string | null;
+    "id": string;
+    "needs": Array<string>;
+    "started_at": string | null;
+    "status": string;
+  };
+  "Task": {
+    "agent_results": Record<string, {
+      "artifacts"?: Array<{
+        "content": string;
+        "media_type": string;
+        "name": string;
+      }>;
+      "attempts": Array<Record<string, unknown>>;
+      "confidence": number;
+      "cost_usd": number;
+      "duration_seconds": number;
+      "finding_counts": Record<string, number>;
+      "findings": Array<{
+        "certainty": "measured" | "likely" | "possible";
+        "cwe"?: string;
+        "description": string;
+        "evidence": string;
+        "id": string;
+        "location": {
+          "line": number;
+          "path": string;
+          "pointer"?: string;
+        };
+        "remediation": string;
+        "rule": string;
+        "severity": "critical" | "high" | "medium" | "low" | "info";
+        "title": string;
+      }>;
+      "model": string;
+      "notes"?: Array<string>;
+      "omitted_findings": number;
+      "output": string;
+      "provider": string;
+      "quality_score": number;
+      "recommendations": Array<string>;
+      "safety": Record<string, unknown>;
+      "success": boolean;
+      "summary": string;
+      "tokens": Record<string, unknown>;
+      "tools": Array<Record<string, unknown>>;
+    }>;
+    "assigned_agents": Array<string>;
+    "completed_at": string | null;
+    "created_at": string;
+    "created_by": string;
+    "description": string;
+    "duration_seconds": number | null;
+    "error_details": {
+      "message": string | null;
+      "reason": string;
+      "subject": string | null;
+    } | null;
+    "execution_metadata": {
+      "attempt": number;
+      "cost_usd": number;
+      "epoch": number | null;
+      "model_version": string | null;
+      "node": string | null;
+      "providers": Array<string>;
+      "selection": Array<string>;
+      "tokens": {
+        "input": number;
+        "output": number;
+      };
+    };
+    "output": string | null;
+    "parameters": Record<string, unknown>;
+    "prediction": Record<string, unknown> | null;
+    "priority": number;
+    "quality_score": number | null;
+    "result": unknown;
+    "revision": number;
+    "started_at": string | null;
+    "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
+    "strategy": "auto" | "parallel" | "sequential" | "plan";
+    "success_rate": number | null;
+    "summary": string | null;
+    "target": string | null;
+    "task_id": string;
+    "task_type": string;
+    "title": string;
+    "updated_at": string;
+    "waiting"?: Schemas["Waiting"] | null;
+  };
+  "TaskList": {
+    "next_cursor": string | null;
+    "partial": boolean;
+    "status_counts"?: Record<string, number>;
+    "tasks": Array<Schemas["Task"]>;
+    "total": number;
+  };
+  "Waiting": {
+    "message": string;
+    "reason": "approval" | "held" | "dependencies" | "retry" | "limit" | "capacity";
+    "task_ids": Array<string>;
+    "until": string | null;
+  };
+  "Trace": {
+    "resourceSpans": Array<Record<string, unknown>>;
+  };
+  "ChatCompletion": {
+    "choices"?: Array<{
+      "finish_reason"?: string;
+      "index"?: number;
+      "message"?: {
+        "content"?: string | null;
+        "role"?: string;
+        "tool_calls"?: Array<unknown>;
+      };
+    }>;
+    "created"?: number;
+    "id"?: string;
+    "model"?: string;
+    "object"?: string;
+    "usage"?: {
+      "completion_tokens"?: number;
+      "prompt_tokens"?: number;
+      "total_tokens"?: number;
+    };
+  };
+  "ChatRequest": {
+    "audio"?: never | null;
+    "function_call"?: never | null;
+    "functions"?: never | null;
+    "logprobs"?: false | null;
+    "max_completion_tokens"?: number | null;
+    "max_tokens"?: number | null;
+    "messages": Array<{
+      "content": string | Array<{
+        "text": string;
+      }>;
+      "role": "system" | "developer" | "user" | "assistant";
+    } | {
+      "content"?: string | Array<{
+        "text": string;
+      }> | null;
+      "role": "assistant";
+      "tool_calls": Array<{
+        "function": {
+          "arguments": string;
+          "name": string;
+        };
+        "id": string;
+      }>;
+    } | {
+      "content": string | Array<{
+        "text": string;
+      }>;
+      "role": "tool";
+      "tool_call_id": string;
+    }>;
+    "modalities"?: ["text"] | null;
+    "model"?: string | null;
+    "n"?: 1 | null;
+    "parallel_tool_calls"?: boolean | null;
+    "response_format"?: {
+      "type": "text" | "json_object";
+    } | {
+      "json_schema": {
+        "name": string;
+        "schema"?: unknown;
+        "strict"?: boolean | null;
+      };
+      "type": "json_schema";
+    } | null;
+    "seed"?: number | null;
+    "stop"?: string | Array<string> | null;
+    "stream"?: boolean | null;
+    "stream_options"?: {
+      "include_usage"?: boolean | null;
+    } | null;
+    "temperature"?: number | null;
+    "tool_choice"?: "auto" | "none" | "required" | {
+      "function": {
+        "name": string;
+      };
+    } | null;
+    "tools"?: Array<{
+      "function": {
+        "description"?: string | null;
+        "name": string;
+        "parameters"?: unknown;
+        "strict"?: boolean | null;
+      };
+      "type": "function";
+    }> | null;
+    "top_p"?: number | null;
+    "web_search_options"?: never | null;
+  };
+  "EmbeddingRequest": {
+    "dimensions"?: number | null;
+    "encoding_format"?: "float" | "base64" | null;
+    "input": string | Array<string>;
+    "model"?: string | null;
+  };
+  "Embeddings": {
+    "data"?: Array<{
+      "embedding"?: unknown;
+      "index"?: number;
+      "object"?: string;
+    }>;
+    "model"?: string;
+    "object"?: string;
+    "usage"?: {
+      "completion_tokens"?: number;
+      "prompt_tokens"?: number;
+      "total_tokens"?: number;
+    };
+  };
+  "Model": {
+    "created"?: number;
+    "id"?: string;
+    "object"?: string;
+    "owned_by"?: string;
+  };
+  "ModelList": {
+    "data"?: Array<Schemas["Model"]>;
+    "object"?: string;
+  };
+  "Provider": {
+    "breaker"?: {
+      "cause": string | null;
+      "changed_at": string | null;
+      "due_at": string | null;
+      "epoch": number;
+      "message": string | null;
+      "probe_node": string | null;
+      "requested_by": string | null;
+      "state": "closed" | "open" | "half_open";
+    };
+    "configured": boolean;
+    "cost_usd"?: number;
+    "deprecated"?: boolean;
+    "deprecated_after"?: string | null;
+    "dialect": string;
+    "enabled"?: boolean;
+    "error_rate"?: number | null;
+    "in_flight"?: number;
+    "keys"?: Array<{
+      "key": string;
+      "limited_until": string | null;
+      "problem": string | null;
+      "state": "ok" | "limited" | "disabled";
+    }>;
+    "latency"?: {
+      "first_content_p50_seconds": number | null;
+      "first_content_p95_seconds": number | null;
+      "p50_seconds": number | null;
+      "p95_seconds": number | null;
+    };
+    "limits"?: {
+      "concurrent_requests"?: number | null;
+      "requests_per_minute"?: number | null;
+      "tokens_per_minute"?: number | null;
+    };
+    "model": string;
+    "prices"?: {
+      "input_usd_per_million_tokens"?: number;
+      "output_usd_per_million_tokens"?: number;
+    };
+    "provider_id": string;
+    "requests_completed"?: number;
+    "requests_failed"?: number;
+    "tier": number;
+    "tokens"?: {
+      "input": number;
+      "output": number;
+    };
+  };
+  "ProviderList": {
+    "next_cursor": string | null;
+    "node": string;
+    "providers": Array<Schemas["Provider"]>;
+    "strategy": string;
+    "total": number;
+  };
+  "Reason": {
+    "reason"?: string;
+  };
+  "Agent": {
+    "agent_id": string;
+    "behind"?: Array<{
+      "agent_id": string;
+      "task_type": string;
+    }>;
+    "built_in": boolean;
+    "created_at"?: string;
+    "created_by"?: string;
+    "description"?: string;
+    "figures"?: Schemas["RunFigures"] | null;
+    "model"?: string | null;
+    "name": string;
+    "needs_any_of"?: Array<string>;
+    "needs_one_of"?: Array<string>;
+    "parameters"?: Array<{
+      "description": string;
+      "name": string;
+      "schema": Record<string, unknown>;
+    }>;
+    "prompt"?: string;
+    "revision"?: number;
+    "target"?: Array<string>;
+    "task_types": Array<string>;
+    "tools": Array<{
+      "description": string;
+      "name": string;
+    }>;
+    "updated_at"?: string;
+    "updated_by"?: string;
+    "version"?: number;
+  };
+  "AgentChange": {
+    "description"?: string;
+    "model"?: string;
+    "name"?: string;
+    "prompt"?: string;
+    "task_types"?: Array<string>;
+    "tools"?: Array<string>;
+  };
+  "AgentList": {
+    "agents": Array<Schemas["Agent"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "NewAgent": {
+    "agent_id"?: string;
+    "description"?: string;
+    "model"?: string;
+    "name": string;
+    "prompt": string;
+    "task_types": Array<string>;
+    "tools": Array<string>;
+  };
+  "DeadLetter": {
+    "attempts"?: number;
+    "created_by"?: string;
+    "failed_at": string;
+    "message"?: string;
+    "reason": "deadline" | "max_attempts" | "poison";
+    "task_id": string;
+    "task_type"?: string;
+    "title"?: string;
+  };
+  "DeadLetterList": {
+    "dead_letters": Array<Schemas["DeadLetter"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "Account": {
+    "credential": {
+      "id"?: string;
+      "kind": "operator_key" | "login" | "api_key" | "identity_provider";
+    };
+    "expires_at"?: string | null;
+    "name": string;
+    "permissions": Array<string>;
+    "reaches_all_tasks"?: boolean;
+    "user": Schemas["User"] | null;
+  };
+  "APIKey": {
+    "created_at"?: string;
+    "expires_at"?: string | null;
+    "key_id": string;
+    "last_used_at"?: string | null;
+    "scopes": Array<string>;
+    "title": string;
+  };
+  "APIKeyList": {
+    "api_keys": Array<Schemas["APIKey"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "CreatedAPIKey": {
+    "created_at"?: string;
+    "expires_at"?: string | null;
+    "key": string | null;
+    "key_id": string;
+    "last_used_at"?: string | null;
+    "scopes": Array<string>;
+    "title": string;
+  };
+  "KeySet": {
+    "keys": Array<Record<string, unknown>>;
+  };
+  "Login": {
+    "name": string;
+    "password": string;
+  };
+  "Logout": {
+    "everywhere"?: boolean;
+  };
+  "NewAPIKey": {
+    "lifetime_seconds"?: number;
+    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:approve" | "agent:read" | "agent:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
+    "title": string;
+  };
+  "NewUser": {
+    "disabled"?: boolean;
+    "display_name"?: string;
+    "email"?: string;
+    "name": string;
+    "password"?: string;
+    "roles": Array<"viewer" | "user" | "analyst" | "manager" | "admin" | "cluster_admin">;
+  };
+  "PasswordChange": {
+    "old_password": string;
+    "password": string;
+  };
+  "Role": {
+    "permissions": Array<string>;
+    "reaches_all_tasks": boolean;
+    "role": string;
+  };
+  "RoleList": {
+    "next_cursor": string | null;
+    "roles": Array<Schemas["Role"]>;
+    "total": number;
+  };
+  "Ticket": {
+    "ticket": string;
+  };
+  "TokenRefresh": {
+    "refresh_token": string;
+  };
+  "Tokens": {
+    "access_token": string;
+    "expires_in": number;
+    "refresh_token": string;
+    "token_type": string;
+    "user": Schemas["User"];
+  };
+  "User": {
+    "created_at"?: string;
+    "created_by"?: string;
+    "disabled": boolean;
+    "display_name"?: string;
+    "email"?: string | null;
+    "has_password"?: boolean;
+    "identity_provider"?: string | null;
+    "name": string;
+    "revision": number;
+    "roles": Array<string>;
+    "updated_at"?: string;
+    "updated_by"?: string;
+  };
+  "UserChange": {
+    "disabled"?: boolean;
+    "display_name"?: string;
+    "email"?: string;
+    "password"?: string;
+    "roles"?: Array<"viewer" | "user" | "analyst" | "manager" | "admin" | "cluster_admin">;
+  };
+  "UserList": {
+    "next_cursor": string | null;
+    "total": number;
+    "users": Array<Schemas["User"]>;
+  };
+  "AuditRecord": {
+    "action": string;
+    "actor": string;
+    "address"?: string;
+    "count"?: number;
+    "details"?: string;
+    "hash": string;
+    "number": number;
+    "occurred_at"?: string;
+    "request_id"?: string;
+    "resource"?: string;
+    "result": "done" | "refused" | "failed";
+    "revision"?: number;
+    "tenant"?: string;
+    "time_us"?: number;
+  };
+  "AuditList": {
+    "next_cursor": string | null;
+    "partial"?: boolean;
+    "records": Array<Schemas["AuditRecord"]>;
+    "total": number;
+  };
+  "AuditVerdict": {
+    "checkpoints"?: number;
+    "detail"?: string | null;
+    "first_broken": number | null;
+    "next_present"?: number | null;
+    "reason"?: string | null;
+    "sound": boolean;
+    "sound_records": number;
+  };
+  "Event": {
+    "channel": string;
+    "data": Record<string, unknown>;
+    "epoch": string;
+    "event": string;
+    "occurred_at": string;
+    "offset": string;
+    "task_id"?: string | null;
+    "traceparent"?: string | null;
+    "type": "event";
+  };
+  "EventList": {
+    "events": Array<Schemas["Event"]>;
+    "next_cursor": string | null;
+    "partial": boolean;
+    "total": number;
+  };
+  "TaskFigures": {
+    "bucket": "minute" | "hour" | "day" | "week";
+    "buckets": Array<{
+      "cost_usd": number;
+      "count": number;
+      "duration_seconds": {
+        "p50": number | null;
+        "p95": number | null;
+      };
+      "quality_score": number | null;
+      "start": string;
+      "statuses": Record<string, number>;
+      "success_rate": number | null;
+      "tokens": {
+        "input": number;
+        "output": number;
+      };
+    }>;
+    "from": string;
+    "to": string;
+    "totals": Schemas["RunFigures"];
+  };
+  "AgentFiguresList": {
+    "agents": Array<{
+      "agent_id": string;
+      "buckets": Array<{
+        "cost_usd": number;
+        "count": number;
+        "duration_seconds": {
+          "p50": number | null;
+          "p95": number | null;
+        };
+        "quality_score": number | null;
+        "start": string;
+        "statuses": Record<string, number>;
+        "success_rate": number | null;
+        "tokens": {
+          "input": number;
+          "output": number;
+        };
+      }>;
+      "totals": Schemas["RunFigures"];
+    }>;
+    "bucket": "minute" | "hour" | "day" | "week";
+    "from": string;
+    "next_cursor": string | null;
+    "to": string;
+    "total": number;
+  };
+  "RunFigures": {
+    "cost_usd": number;
+    "count": number;
+    "duration_seconds": {
+      "p50": number | null;
+      "p95": number | null;
+    };
+    "quality_score": number | null;
+    "statuses": Record<string, number>;
+    "success_rate": number | null;
+    "tokens": {
+      "input": number;
+      "output": number;
+    };
+  };
+  "Notification": {
+    "agent"?: string | null;
+    "created_by"?: string;
+    "event": "task_completed" | "task_failed" | "approval_required";
+    "message"?: string | null;
+    "notification_id": string;
+    "occurred_at": string;
+    "read_at": string | null;
+    "reason"?: string | null;
+    "step"?: string | null;
+    "summary"?: string | null;
+    "task_id": string;
+    "title"?: string | null;
+  };
+  "NotificationList": {
+    "next_cursor": string | null;
+    "notifications": Array<Schemas["Notification"]>;
+    "total": number;
+  };
+  "LoginMethods": {
+    "oidc": boolean;
+  };
+  "Session": {
+    "access_token": string;
+    "expires_in": number;
+    "token_type": string;
+    "user": Schemas["User"];
+  };
+  "ServiceLevel": {
+    "objective": number;
+    "requests": number;
+    "violations": number;
+  };
+  "ServiceLevels": {
+    "availability": Schemas["ServiceLevel"];
+    "latency": Schemas["ServiceLevel"];
+    "latency_limit_seconds": number;
+    "node": string;
+    "window_seconds": number;
+  };
+}
+
+export interface Operations {
+  "GET /api/v1/ready": {
+    "options": Record<string, unknown>;
+    "response": Schemas["Status"];
+  };
+  "GET /api/v1/health": {
+    "options": Record<string, unknown>;
+    "response": Schemas["Health"];
+  };
+  "POST /api/v1/tasks": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewTask"];
+    };
+    "response": Schemas["Task"];
+  };
+  "GET /api/v1/tasks": {
+    "options": {
+      "query"?: {
+        "status"?: "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
+        "task_type"?: string;
+        "created_by"?: string;
+        "agent"?: string;
+        "priority"?: number;
+        "created_after"?: string;
+        "created_before"?: string;
+        "q"?: string;
+        "sort"?: "-created_at";
+        "detail"?: "full" | "summary";
+        "counts"?: boolean;
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["TaskList"];
+  };
+  "GET /api/v1/tasks/{task_id}": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["Task"];
+  };
+  "GET /api/v1/tasks/{task_id}/progress": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["Progress"];
+  };
+  "POST /api/v1/tasks/{task_id}/execute": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["Task"];
+  };
+  "POST /api/v1/tasks/{task_id}/cancel": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Cancellation"];
+    };
+    "response": Schemas["Task"];
+  };
+  "GET /api/v1/tasks/{task_id}/events": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "after"?: string;
+        "cursor"?: string;
+        "limit"?: number;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["EventList"];
+  };
+  "POST /api/v1/tasks/{task_id}/approve": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Decision"];
+    };
+    "response": Schemas["Task"];
+  };
+  "POST /api/v1/tasks/{task_id}/reject": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Decision"];
+    };
+    "response": Schemas["Task"];
+  };
+  "GET /api/v1/tasks/{task_id}/executions": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["ExecutionList"];
+  };
+  "GET /api/v1/dead-letters": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["DeadLetterList"];
+  };
+  "POST /api/v1/dead-letters/{task_id}/replay": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["Task"];
+  };
+  "DELETE /api/v1/dead-letters/{task_id}": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "GET /api/v1/agents/ai-providers": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["ProviderList"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/enable": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Reason"];
+    };
+    "response": Schemas["Provider"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/disable": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Reason"];
+    };
+    "response": Schemas["Provider"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/breaker/open": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Reason"];
+    };
+    "response": Schemas["Provider"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/breaker/close": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Reason"];
+    };
+    "response": Schemas["Provider"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/breaker/reset": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Reason"];
+    };
+    "response": Schemas["Provider"];
+  };
+  "GET /api/v1/agents": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["AgentList"];
+  };
+  "POST /api/v1/agents": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewAgent"];
+    };
+    "response": Schemas["Agent"];
+  };
+  "GET /api/v1/agents/{agent_id}": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+      };
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["Agent"];
+  };
+  "PATCH /api/v1/agents/{agent_id}": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+      };
+      "ifMatch"?: string;
+      "body": Schemas["AgentChange"];
+    };
+    "response": Schemas["Agent"];
+  };
+  "DELETE /api/v1/agents/{agent_id}": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+      };
+      "ifMatch"?: string;
+    };
+    "response": null;
+  };
+  "GET /api/v1/system/metrics": {
+    "options": Record<string, unknown>;
+    "response": null;
+  };
+  "GET /api/v1/cluster": {
+    "options": Record<string, unknown>;
+    "response": Schemas["Cluster"];
+  };
+  "GET /api/v1/cluster/settings": {
+    "options": {
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["ClusterSettings"];
+  };
+  "PATCH /api/v1/cluster/settings": {
+    "options": {
+      "body": Schemas["ClusterSettingsChange"];
+    };
+    "response": Schemas["ClusterSettings"];
+  };
+  "POST /api/v1/cluster/members": {
+    "options": {
+      "body": Schemas["NewMember"];
+    };
+    "response": Schemas["MemberChange"];
+  };
+  "DELETE /api/v1/cluster/members/{member_id}": {
+    "options": {
+      "path": {
+        "member_id": string | number;
+      };
+    };
+    "response": Schemas["MemberChange"];
+  };
+  "POST /api/v1/cluster/members/{member_id}/promote": {
+    "options": {
+      "path": {
+        "member_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["MemberChange"];
+  };
+  "POST /api/v1/cluster/members/{member_id}/replace": {
+    "options": {
+      "path": {
+        "member_id": string | number;
+      };
+      "body": Schemas["Replacement"];
+    };
+    "response": Schemas["MemberChange"];
+  };
+  "POST /api/v1/cluster/members/{member_id}/drain": {
+    "options": {
+      "path": {
+        "member_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Drain"];
+    };
+    "response": Schemas["MemberChange"];
+  };
+  "POST /api/v1/cluster/transfer-leadership": {
+    "options": {
+      "body"?: Schemas["LeadershipTransfer"];
+    };
+    "response": Schemas["Cluster"] | Schemas["MemberChange"];
+  };
+  "GET /api/v1/ws": {
+    "options": {
+      "query"?: {
+        "ticket"?: string;
+      };
+    };
+    "response": unknown;
+  };
+  "POST /api/v1/auth/login": {
+    "options": {
+      "body": Schemas["Login"];
+    };
+    "response": Schemas["Tokens"];
+  };
+  "POST /api/v1/auth/refresh": {
+    "options": {
+      "body": Schemas["TokenRefresh"];
+    };
+    "response": Schemas["Tokens"];
+  };
+  "POST /api/v1/auth/logout": {
+    "options": {
+      "body"?: Schemas["Logout"];
+    };
+    "response": null;
+  };
+  "GET /api/v1/auth/me": {
+    "options": {
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["Account"];
+  };
+  "PATCH /api/v1/auth/me": {
+    "options": {
+      "body": Schemas["PasswordChange"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/auth/ws-ticket": {
+    "options": {
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["Ticket"];
+  };
+  "GET /api/v1/auth/api-keys": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["APIKeyList"];
+  };
+  "POST /api/v1/auth/api-keys": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewAPIKey"];
+    };
+    "response": Schemas["CreatedAPIKey"];
+  };
+  "DELETE /api/v1/auth/api-keys/{key_id}": {
+    "options": {
+      "path": {
+        "key_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "GET /api/v1/users": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["UserList"];
+  };
+  "POST /api/v1/users": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewUser"];
+    };
+    "response": Schemas["User"];
+  };
+  "GET /api/v1/users/{name}": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["User"];
+  };
+  "PATCH /api/v1/users/{name}": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "ifMatch"?: string;
+      "body": Schemas["UserChange"];
+    };
+    "response": Schemas["User"];
+  };
+  "DELETE /api/v1/users/{name}": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "ifMatch"?: string;
+    };
+    "response": null;
+  };
+  "GET /api/v1/users/{name}/api-keys": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["APIKeyList"];
+  };
+  "DELETE /api/v1/users/{name}/api-keys/{key_id}": {
+    "options": {
+      "path": {
+        "name": string | number;
+        "key_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "GET /api/v1/roles": {
+    "options": Record<string, unknown>;
+    "response": Schemas["RoleList"];
+  };
+  "GET /api/v1/audit": {
+    "options": {
+      "query"?: {
+        "actor"?: string;
+        "action"?: string;
+        "resource"?: string;
+        "result"?: "done" | "refused" | "failed";
+        "occurred_after"?: string;
+        "occurred_before"?: string;
+        "limit"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["AuditList"];
+  };
+  "GET /api/v1/audit/verify": {
+    "options": {
+      "query"?: {
+        "after"?: number;
+      };
+    };
+    "response": Schemas["AuditVerdict"];
+  };
+  "GET /api/v1/analytics/tasks": {
+    "options": {
+      "query"?: {
+        "from"?: string;
+        "to"?: string;
+        "task_type"?: string;
+        "agent"?: string;
+        "bucket"?: "minute" | "hour" | "day" | "week";
+      };
+    };
+    "response": Schemas["TaskFigures"];
+  };
+  "GET /api/v1/analytics/agents": {
+    "options": {
+      "query"?: {
+        "from"?: string;
+        "to"?: string;
+        "task_type"?: string;
+        "agent"?: string;
+        "bucket"?: "minute" | "hour" | "day" | "week";
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["AgentFiguresList"];
+  };
+  "GET /api/v1/notifications": {
+    "options": {
+      "query"?: {
+        "unread"?: boolean;
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["NotificationList"];
+  };
+  "POST /api/v1/notifications/{notification_id}/read": {
+    "options": {
+      "path": {
+        "notification_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Nothing"];
+    };
+    "response": null;
+  };
+  "GET /api/v1/system/traces/{trace_id}": {
+    "options": {
+      "path": {
+        "trace_id": string | number;
+      };
+    };
+    "response": Schemas["Trace"];
+  };
+  "GET /api/v1/system/backup": {
+    "options": Record<string, unknown>;
+    "response": null;
+  };
+  "GET /api/v1/auth/methods": {
+    "options": Record<string, unknown>;
+    "response": Schemas["LoginMethods"];
+  };
+  "POST /api/v1/auth/session": {
+    "options": {
+      "body": Schemas["Login"];
+    };
+    "response": Schemas["Session"];
+  };
+  "DELETE /api/v1/auth/session": {
+    "options": Record<string, unknown>;
+    "response": null;
+  };
+  "POST /api/v1/auth/session/refresh": {
+    "options": {
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["Session"] | null;
+  };
+  "GET /api/v1/system/service-levels": {
+    "options": Record<string, unknown>;
+    "response": Schemas["ServiceLevels"];
+  };
+}

@@ -1,0 +1,62 @@
+import { type ReactElement, useEffect } from "react";
+import { createRoot } from "react-dom/client";
+import { restoreSession, session, useAccount } from "./api/session";
+import { Empty } from "./components/Feedback";
+import { Page } from "./components/Layout";
+import { Shell } from "./components/Shell";
+import { Login } from "./pages/Login";
+import { Link, navigate, useLocation } from "./router";
+import { findRoute, sections } from "./routes";
+import { useStore } from "./store";
+import "./styles/index.css";
+
+function Redirect({ to }: { to: string }): null {
+  useEffect(() => navigate(to, { replace: true }), [to]);
+  return null;
+}
+
+function CurrentPage(): ReactElement {
+  const { may } = useAccount();
+  const route = findRoute(useLocation().path);
+  const home = sections.find((section) => may(section.permission))?.path ?? "/access";
+  if (route && may(route.permission)) return route.page;
+  if (route?.path === "/") return <Redirect to={home} />;
+  return (
+    <Page title={route ? "Not permitted" : "Page not found"}>
+      <Empty>
+        {route && `This page needs the permission ${route.permission}, which you do not have. `}
+        <Link to={home}>Go to the start page</Link>
+      </Empty>
+    </Page>
+  );
+}
+
+/** Where the user was going before the login; it survives the round trip to an identity provider. */
+const destinationItem = "amas.destination";
+
+function App(): ReactElement | null {
+  const current = useStore(session);
+  const { path } = useLocation();
+  const isAtLogin = path === "/login";
+  useEffect(() => {
+    if (current.state === "anonymous" && !isAtLogin) {
+      sessionStorage.setItem(destinationItem, path + location.search);
+      navigate("/login", { replace: true });
+    } else if (current.state === "active" && isAtLogin) {
+      navigate(sessionStorage.getItem(destinationItem) ?? "/", { replace: true });
+      sessionStorage.removeItem(destinationItem);
+    }
+  }, [current.state, isAtLogin, path]);
+
+  if (current.state === "anonymous") return <Login notice={current.notice} />;
+  if (current.state === "loading" || isAtLogin) return <p className="boot">Loading…</p>;
+  return (
+    <Shell key={current.account.name}>
+      <CurrentPage />
+    </Shell>
+  );
+}
+
+const root = document.getElementById("root");
+if (root) createRoot(root).render(<App />);
+void restoreSession();

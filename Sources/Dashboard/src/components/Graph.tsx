@@ -1,0 +1,97 @@
+import { type ReactElement, useId } from "react";
+import { sum } from "../format";
+import type { Tone } from "./Feedback";
+
+export interface GraphNode {
+  id: string;
+  label: string;
+  detail?: string;
+  tone?: Tone;
+  /** The nodes with an edge to this one. */
+  from: string[];
+}
+
+const [width, height, columnGap, rowGap] = [184, 46, 48, 14];
+
+/** Puts each node one column right of its deepest predecessor. An edge that closes a cycle is ignored. */
+function arrange(nodes: GraphNode[]): GraphNode[][] {
+  const byID = new Map(nodes.map((node) => [node.id, node]));
+  const depths = new Map<string, number>();
+  function depth(id: string): number {
+    const known = depths.get(id);
+    if (known !== undefined) return known;
+    depths.set(id, -1);
+    const own = 1 + Math.max(-1, ...(byID.get(id)?.from ?? []).filter((other) => byID.has(other)).map(depth));
+    depths.set(id, own);
+    return own;
+  }
+  const columns: GraphNode[][] = [];
+  for (const node of nodes) columns[depth(node.id)] = [...(columns[depth(node.id)] ?? []), node];
+  // Sorting by the mean row of the predecessors avoids most crossings.
+  const rows = new Map<string, number>();
+  const meanRow = (node: GraphNode): number => sum(node.from, (id) => rows.get(id)) / (node.from.length || 1);
+  for (const column of columns) {
+    for (const [row, node] of column.sort((a, b) => meanRow(a) - meanRow(b)).entries()) rows.set(node.id, row);
+  }
+  return columns;
+}
+
+function shorten(text: string, length: number): string {
+  const characters = [...text];
+  return characters.length > length ? `${characters.slice(0, length - 1).join("")}…` : text;
+}
+
+/** A directed graph, drawn from left to right. */
+export function Graph({ title, nodes }: { title: string; nodes: GraphNode[] }): ReactElement {
+  const arrow = `arrow${useId().replaceAll(":", "")}`;
+  const columns = arrange(nodes);
+  const rowCount = Math.max(1, ...columns.map((column) => column.length));
+  const placed = new Map(
+    columns.flatMap((column, x) =>
+      column.map((node, y) => {
+        const row = y + (rowCount - column.length) / 2;
+        return [node.id, { ...node, x: 1 + x * (width + columnGap), y: 1 + row * (height + rowGap) }] as const;
+      }),
+    ),
+  );
+  const description = nodes.map(({ label, detail, from }) => {
+    const after = from.map((id) => placed.get(id)?.label).join(", ");
+    return `${label}${detail ? ` (${detail})` : ""}${after && `, after ${after}`}`;
+  });
+  return (
+    // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it
+    <figure className="graph" tabIndex={0} aria-label={title}>
+      <svg
+        role="img"
+        aria-label={description.join("; ")}
+        width={columns.length * (width + columnGap) - columnGap + 2}
+        height={rowCount * (height + rowGap) - rowGap + 2}
+      >
+        <marker id={arrow} viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
+          <path className="arrow" d="M0 0l8 4-8 4z" />
+        </marker>
+        {[...placed.values()].flatMap((to) =>
+          to.from.map((id) => {
+            const from = placed.get(id);
+            if (!from) return null;
+            const [x1, y1, x2, y2] = [from.x + width, from.y + height / 2, to.x, to.y + height / 2];
+            const curve = `M${x1} ${y1}C${x1 + columnGap / 2} ${y1} ${x2 - columnGap / 2} ${y2} ${x2} ${y2}`;
+            return <path key={`${id} ${to.id}`} className="edge" d={curve} markerEnd={`url(#${arrow})`} />;
+          }),
+        )}
+        {[...placed.values()].map(({ id, label, detail, tone = "neutral", x, y }) => (
+          <g key={id} className={tone} transform={`translate(${x} ${y})`}>
+            <title>{detail ? `${label}: ${detail}` : label}</title>
+            <rect width={width} height={height} rx="8" />
+            <text x="12" y={detail ? 19 : 28} className="strong">
+              {shorten(label, 20)}
+            </text>
+            <text x="12" y="36" className="detail">
+              {shorten(detail ?? "", 26)}
+            </text>
+          </g>
+        ))}
+      </svg>
+    </figure>
+  );
+}

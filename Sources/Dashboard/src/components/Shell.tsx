@@ -1,0 +1,189 @@
+import { createContext, type ReactElement, type ReactNode, useContext, useEffect, useRef } from "react";
+import { hasQuorum, passwordRequest, read } from "../api/client";
+import { type Channel, connection, followEvents, subscribe } from "../api/events";
+import { send } from "../api/http";
+import type { Schemas } from "../api/schema";
+import { logIn, logOut, useAccount } from "../api/session";
+import { type Resource, useResource } from "../api/useResource";
+import { sentence } from "../format";
+import { Link, useLocation } from "../router";
+import { sections } from "../routes";
+import { useStore } from "../store";
+import { theme, toggleTheme } from "../theme";
+import { ActionButton, Dialog } from "./Dialog";
+import { ErrorBoundary, Notice, Toast } from "./Feedback";
+import { Field } from "./Form";
+import { Logo } from "./Values";
+
+const HealthContext = createContext<Resource<Schemas["Health"]>>({ reload: () => undefined });
+
+export function useHealth(): Resource<Schemas["Health"]> {
+  return useContext(HealthContext);
+}
+
+/** The frame around every page of a logged-in user. It owns the WebSocket and the health check. */
+export function Shell({ children }: { children: ReactNode }): ReactElement {
+  const { may } = useAccount();
+  const { path } = useLocation();
+  const health = useResource("health", () => send("GET /api/v1/health", {}), { pollSeconds: 3 });
+  useEffect(() => hasQuorum.set(health.data?.status !== "down"), [health.data]);
+
+  // The server closes a socket without a subscription, so hold the quietest permitted channel.
+  const channel: Channel | false = may("provider:read")
+    ? "providers"
+    : may("cluster:read")
+      ? "cluster"
+      : may("task:read") && "tasks";
+  useEffect(() => {
+    if (!channel) return;
+    const stop = new AbortController();
+    stop.signal.addEventListener(
+      "abort",
+      subscribe(channel, () => undefined),
+    );
+    void followEvents(stop.signal);
+    return () => stop.abort();
+  }, [channel]);
+
+  const main = useRef<HTMLElement>(null);
+  const shownPath = useRef(path);
+  useEffect(() => {
+    if (shownPath.current === path) return;
+    shownPath.current = path;
+    main.current?.focus({ preventScroll: true });
+    scrollTo(0, 0);
+  }, [path]);
+
+  return (
+    <div className="shell">
+      <header className="sidebar">
+        <a className="skip" href="#main">
+          Skip to content
+        </a>
+        <div className="brand">
+          <Logo /> AMAS {channel && <ConnectionState />}
+        </div>
+        <Navigation />
+        <AccountMenu />
+      </header>
+      <main id="main" ref={main} tabIndex={-1}>
+        <Outages health={health} />
+        <HealthContext.Provider value={health}>
+          <ErrorBoundary key={path}>{children}</ErrorBoundary>
+        </HealthContext.Provider>
+        <PasswordPrompt />
+        <Toast />
+      </main>
+    </div>
+  );
+}
+
+function ConnectionState(): ReactElement {
+  const state = useStore(connection);
+  return (
+    <output
+      aria-label="Connection"
+      className={`badge dot ${{ live: "good", connecting: "neutral", reconnecting: "warning" }[state]}`}
+    >
+      {state}
+    </output>
+  );
+}
+
+function Navigation(): ReactElement {
+  const { may } = useAccount();
+  const { path } = useLocation();
+  const approvals = useResource(
+    may("task:approve") && may("task:read") ? "approvals" : undefined,
+    () => read("GET /api/v1/tasks", { query: { status: "waiting_approval", detail: "summary", limit: 1 } }),
+    { pollSeconds: 5 },
+  ).data?.total;
+  return (
+    <nav aria-label="Main">
+      {sections
+        .filter((section) => may(section.permission))
+        .map((section) => (
+          <Link
+            key={section.path}
+            to={section.path}
+            aria-current={`/${path.split("/")[1]}` === section.path ? "page" : undefined}
+          >
+            <svg viewBox="0 0 24 24" aria-hidden="true">
+              <path d={section.icon} />
+            </svg>
+            {section.label}
+            {section.path === "/inbox" && !!approvals && (
+              <span className="count" title="Tasks awaiting approval">
+                {approvals}
+              </span>
+            )}
+          </Link>
+        ))}
+    </nav>
+  );
+}
+
+function AccountMenu(): ReactElement {
+  const { name, credential, user } = useAccount();
+  return (
+    <div className="account">
+      <div className="identity">
+        <span className="strong">{name}</span>
+        <span className="muted small block">{credential.kind === "login" ? user?.roles.join(", ") : "API key"}</span>
+      </div>
+      <button type="button" className="small" onClick={toggleTheme}>
+        {useStore(theme) === "dark" ? "Light theme" : "Dark theme"}
+      </button>
+      <ActionButton className="small" label="Log out" onClick={() => logOut().then(() => undefined)} />
+    </div>
+  );
+}
+
+function Outages({ health }: { health: Resource<Schemas["Health"]> }): ReactElement {
+  const store = health.data?.components.find((component) => component.name === "postgresql");
+  if (health.error)
+    return <Notice tone="bad">No node is reachable. The page shows the last data and keeps retrying.</Notice>;
+  return (
+    <>
+      {health.data?.status === "down" && (
+        <Notice tone="bad">
+          <strong>The cluster has no quorum.</strong> Changes and live updates are unavailable until a majority of the
+          voters elects a leader. The page shows the last state of {health.data.node ?? "this node"}.
+        </Notice>
+      )}
+      {store && store.status !== "ok" && (
+        <Notice>
+          <strong>PostgreSQL is {store.status === "down" ? "unavailable" : "degraded"}.</strong> Tasks still run.
+          Statistics, notifications and older tasks may be missing. {store.detail && sentence(store.detail)}
+        </Notice>
+      )}
+    </>
+  );
+}
+
+/** Some operations need a login from the last few minutes. */
+function PasswordPrompt(): ReactElement | null {
+  const reply = useStore(passwordRequest);
+  const { name, user } = useAccount();
+  if (!reply) return null;
+  const hasPassword = user?.has_password !== false;
+  return (
+    <Dialog
+      title="Confirm that it is you"
+      confirmLabel={hasPassword ? "Confirm" : "Log in again"}
+      onClose={() => reply(false)}
+      onConfirm={async (values) => {
+        if (!hasPassword) return void location.assign("/api/v1/auth/oidc/login?dashboard=true");
+        await logIn(name, values("password"));
+        reply(true);
+      }}
+    >
+      <p>This change needs a recent login.</p>
+      {hasPassword && (
+        <Field label="Your password">
+          <input name="password" type="password" autoComplete="current-password" required />
+        </Field>
+      )}
+    </Dialog>
+  );
+}

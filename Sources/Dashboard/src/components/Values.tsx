@@ -1,0 +1,85 @@
+import type { ReactElement } from "react";
+import type { Schemas } from "../api/schema";
+import { dateTime, none, relativeTime, words } from "../format";
+import { Link, taskPath } from "../router";
+import { Store, useStore } from "../store";
+import { announce, toneOf } from "./Feedback";
+
+export function Badge({ status, label }: { status: string; label?: string }): ReactElement {
+  return <span className={`badge ${toneOf(status)}`}>{label ?? words(status)}</span>;
+}
+
+const clock = new Store(0);
+setInterval(() => clock.set(Date.now()), 1000);
+
+/** The current time; the component renders again every second. */
+export function useNow(): number {
+  useStore(clock);
+  return Date.now();
+}
+
+export function Time({ value }: { value?: string | null }): ReactElement {
+  const now = useNow();
+  if (!value) return <>{none}</>;
+  return (
+    <time dateTime={value} title={dateTime(value)}>
+      {relativeTime(value, now)}
+    </time>
+  );
+}
+
+export function TaskLink({ task }: { task: { task_id: string; title?: string | null } }): ReactElement {
+  return (
+    <Link to={taskPath(task.task_id)} className="strong clamp">
+      {task.title || task.task_id}
+    </Link>
+  );
+}
+
+export function WaitingReason({ waiting }: { waiting: Schemas["Waiting"] }): ReactElement {
+  return (
+    <>
+      {waiting.message}{" "}
+      {waiting.until && (
+        <>
+          Next attempt: <Time value={waiting.until} />.
+        </>
+      )}
+      {waiting.task_ids.map((id) => (
+        <span key={id}>
+          <Link to={taskPath(id)}>{id}</Link>{" "}
+        </span>
+      ))}
+    </>
+  );
+}
+
+/** Text to copy. Browsers have a clipboard API only on pages with TLS or on loopback. */
+export function CodeBlock({ text, label }: { text: string; label: string }): ReactElement {
+  const copy = (): Promise<void> =>
+    navigator.clipboard.writeText(text).then(
+      () => announce(`Copied the ${label}.`),
+      () => announce("The browser denied access to the clipboard."),
+    );
+  return (
+    <div className="code-block">
+      <pre>{text}</pre>
+      {navigator.clipboard && (
+        <button type="button" className="small" aria-label={`Copy the ${label}`} onClick={copy}>
+          Copy
+        </button>
+      )}
+    </div>
+  );
+}
+
+export function Logo(): ReactElement {
+  return (
+    <svg className="logo" viewBox="0 0 32 32" aria-hidden="true">
+      <path d="M16 7 6 24h20z" />
+      <circle cx="16" cy="7" r="4" />
+      <circle cx="6" cy="24" r="4" />
+      <circle cx="26" cy="24" r="4" />
+    </svg>
+  );
+}

@@ -1,0 +1,109 @@
+import type { ReactElement } from "react";
+import { api, read } from "../api/client";
+import type { Agent } from "../api/resources";
+import { useAccount } from "../api/session";
+import { useResource } from "../api/useResource";
+import { DialogButton } from "../components/Dialog";
+import { Empty, Loaded, Notice } from "../components/Feedback";
+import { Card, Facts, Page, Stat, Stats } from "../components/Layout";
+import { Time } from "../components/Values";
+import { count, dollars, duration, percent } from "../format";
+import { Link, navigate } from "../router";
+import { agentPath } from "./Agents";
+
+export function AgentPage({ id }: { id: string }): ReactElement {
+  const agent = useResource(id, () => read("GET /api/v1/agents/{agent_id}", { path: { agent_id: id } }), {
+    pollSeconds: 15,
+  });
+  return (
+    <Page
+      title={agent.data?.name ?? "Agent"}
+      subtitle={agent.data?.description}
+      actions={agent.data && <Actions agent={agent.data} />}
+    >
+      <Loaded resource={agent}>{(data) => <Details agent={data} />}</Loaded>
+    </Page>
+  );
+}
+
+function Actions({ agent }: { agent: Agent }): ReactElement {
+  const { may } = useAccount();
+  const query = new URLSearchParams({ agent: agent.agent_id });
+  async function remove(): Promise<string> {
+    await api("DELETE /api/v1/agents/{agent_id}", { path: { agent_id: agent.agent_id } });
+    navigate("/agents");
+    return `Deleted ${agent.name}.`;
+  }
+  return (
+    <>
+      {may("task:read") && (
+        <Link className="button" to={`/tasks?${query}`}>
+          Its tasks
+        </Link>
+      )}
+      {may("agent:admin") && !agent.built_in && (
+        <>
+          <Link className="button" to={`${agentPath(agent.agent_id)}/edit`}>
+            Edit
+          </Link>
+          <DialogButton label="Delete" title={`Delete ${agent.name}?`} isDestructive onConfirm={remove}>
+            <p>New tasks can no longer use this agent. Finished tasks keep their results.</p>
+          </DialogButton>
+        </>
+      )}
+      {may("task:create") && (
+        <Link className="button primary" to={`/tasks/new?${query}`}>
+          New task
+        </Link>
+      )}
+    </>
+  );
+}
+
+function Details({ agent }: { agent: Agent }): ReactElement {
+  const { figures, parameters = [] } = agent;
+  const described = (items: Array<{ name: string; description: string }>): ReactElement => (
+    <Facts items={Object.fromEntries(items.map(({ name, description }) => [name, description]))} />
+  );
+  return (
+    <>
+      {figures ? (
+        <Stats>
+          <Stat label="Runs" value={count(figures.count)} note="the newest 10,000 of 30 days" />
+          <Stat label="Success rate" value={percent(figures.success_rate)} />
+          <Stat
+            label="Median duration"
+            value={duration(figures.duration_seconds.p50)}
+            note={`p95 ${duration(figures.duration_seconds.p95)}`}
+          />
+          <Stat label="Quality score" value={percent(figures.quality_score, 0)} />
+          <Stat label="Model spend" value={dollars(figures.cost_usd)} />
+        </Stats>
+      ) : (
+        <Notice>Statistics are unavailable: they need PostgreSQL and the permission analytics:read.</Notice>
+      )}
+      <Card title="Definition">
+        <Facts
+          items={{
+            ID: <code>{agent.agent_id}</code>,
+            "Task types": agent.task_types.join(", "),
+            "Not the default for": agent.behind?.map((one) => `${one.task_type} (${one.agent_id} is)`).join(", "),
+            Model: agent.model,
+            Prompt: agent.prompt && <pre>{agent.prompt}</pre>,
+            Changed: agent.updated_at && (
+              <>
+                <Time value={agent.updated_at} /> by {agent.updated_by} (version {agent.version})
+              </>
+            ),
+          }}
+        />
+      </Card>
+      <div className="columns">
+        <Card title="Tools">{described(agent.tools)}</Card>
+        <Card title="Parameters">
+          {parameters.length ? described(parameters) : <Empty>This agent takes no parameters.</Empty>}
+        </Card>
+      </div>
+    </>
+  );
+}

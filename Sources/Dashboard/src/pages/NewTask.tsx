@@ -1,0 +1,228 @@
+import { type ReactElement, useRef, useState } from "react";
+import { api } from "../api/client";
+import { newIdempotencyKey } from "../api/http";
+import { type Agent, useAgents } from "../api/resources";
+import type { Schemas } from "../api/schema";
+import { useAccount } from "../api/session";
+import { useAction } from "../api/useAction";
+import { ErrorNotice, Loaded, Notice } from "../components/Feedback";
+import { Field, onSubmit } from "../components/Form";
+import { Card, Page } from "../components/Layout";
+import { CodeBlock } from "../components/Values";
+import { navigate, taskPath, useLocation, withQuery } from "../router";
+import { amasCommand, curlCommand } from "./taskCommands";
+
+/** The form's text by field. The names are those in the API's validation errors. */
+type Draft = Record<string, string | undefined>;
+type Parameter = NonNullable<Agent["parameters"]>[number];
+
+const targetKinds: Record<string, string> = {
+  workspace_path: "a path in the cluster's workspace, such as . for all of it",
+  web_address: "a URL",
+  host: "a host name",
+};
+
+export function NewTask(): ReactElement {
+  const agents = useAgents();
+  const { may } = useAccount();
+  return (
+    <Page title="New task">
+      {may("agent:read") ? (
+        <Loaded resource={agents}>{(all) => <TaskForm agents={all} />}</Loaded>
+      ) : (
+        <Notice>The form needs the permission agent:read.</Notice>
+      )}
+    </Page>
+  );
+}
+
+function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
+  const number = (name: string): number | undefined => (draft[name] ? Number(draft[name]) : undefined);
+  const type = agent.task_types.find((one) => one === draft.task_type) ?? agent.task_types[0] ?? "";
+  const target = (agent.target?.length && draft.target?.trim()) || undefined;
+  const parameters = (agent.parameters ?? []).flatMap(({ name, schema }) => {
+    const text = draft[`parameters.${name}`];
+    if (!text) return [];
+    return [
+      [
+        name,
+        schema.type === "boolean"
+          ? text === "true"
+          : schema.type === "integer" || schema.type === "number"
+            ? Number(text)
+            : text,
+      ],
+    ];
+  });
+  const id = agent.agent_id;
+  return {
+    title: draft.title?.trim() || [type, target].filter(Boolean).join(" of ").slice(0, 200),
+    task_type: type,
+    description: draft.description || undefined,
+    target,
+    parameters: parameters.length ? Object.fromEntries(parameters) : undefined,
+    agents: agent.built_in || draft.approval ? undefined : [id],
+    plan: draft.approval ? { steps: [{ id, agent: id, requires_approval: true }] } : undefined,
+    priority: number("priority"),
+    deadline_seconds: number("deadline_seconds"),
+    max_attempts: number("max_attempts"),
+    budget_usd: number("budget_usd"),
+    auto_execute: draft.hold ? false : undefined,
+  };
+}
+
+function TaskForm({ agents }: { agents: Agent[] }): ReactElement | null {
+  const { query } = useLocation();
+  const [draft, setDraft] = useState<Draft>({ target: query.get("target") ?? "" });
+  const action = useAction();
+  const lastSent = useRef({ body: "", key: "" });
+  const agent = agents.find((one) => one.agent_id === (query.get("agent") ?? "code_analysis")) ?? agents[0];
+  if (!agent) return null;
+  const task = request(agent, draft);
+
+  async function submit(): Promise<void> {
+    // Submitting the same form again after an error cannot create a second task.
+    const body = JSON.stringify(task);
+    if (lastSent.current.body !== body) lastSent.current = { body, key: newIdempotencyKey() };
+    const created = await api("POST /api/v1/tasks", { body: task, idempotencyKey: lastSent.current.key });
+    navigate(taskPath(created.task_id));
+  }
+
+  const bind = (name: string): { value: string; onChange: (event: { target: { value: string } }) => void } => ({
+    value: draft[name] ?? "",
+    onChange: ({ target }) => setDraft({ ...draft, [name]: target.value }),
+  });
+  const field = (name: string, label: string, control: ReactElement, hint?: string): ReactElement => (
+    <Field key={name} label={label} hint={hint} error={action.error?.fields.find((one) => one.field === name)?.message}>
+      {control}
+    </Field>
+  );
+  const checkbox = (name: string, label: string): ReactElement => (
+    <label className="check">
+      <input
+        type="checkbox"
+        checked={!!draft[name]}
+        onChange={({ target }) => setDraft({ ...draft, [name]: target.checked ? "true" : "" })}
+      />
+      {label}
+    </label>
+  );
+
+  function parameterField({ name, description, schema }: Parameter): ReactElement {
+    const key = `parameters.${name}`;
+    const choices = schema.type === "boolean" ? ["true", "false"] : (schema.enum as string[] | undefined);
+    let control = <input {...bind(key)} spellCheck={false} />;
+    if (choices) {
+      control = (
+        <select {...bind(key)}>
+          <option value="">Default</option>
+          {choices.map((choice) => (
+            <option key={choice}>{choice}</option>
+          ))}
+        </select>
+      );
+    } else if (schema.type === "integer" || schema.type === "number") {
+      control = (
+        <input
+          {...bind(key)}
+          type="number"
+          step={schema.type === "number" ? "any" : 1}
+          min={schema.minimum as number}
+          max={schema.maximum as number}
+        />
+      );
+    } else if (Number(schema.maxLength) > 4096) {
+      control = <textarea {...bind(key)} className="mono" rows={3} spellCheck={false} />;
+    }
+    return field(key, name, control, description);
+  }
+
+  const [oneOf = [], anyOf = []] = [agent.needs_one_of, agent.needs_any_of];
+  const inputs = [...oneOf, ...anyOf];
+  const parameters = agent.parameters ?? [];
+  const optional = parameters.filter(({ name }) => !inputs.includes(name));
+  return (
+    <div className="columns wide-first">
+      <form className="card stack" onSubmit={onSubmit(() => action.run(submit))}>
+        <Field label="Agent" hint={agent.description}>
+          <select
+            value={agent.agent_id}
+            onChange={({ target }) => navigate(withQuery({ agent: target.value }), { replace: true })}
+          >
+            {agents.map((one) => (
+              <option key={one.agent_id} value={one.agent_id}>
+                {one.name}
+              </option>
+            ))}
+          </select>
+        </Field>
+        {field("title", "Title", <input {...bind("title")} placeholder={task.title} />)}
+        {inputs.length > 1 && (
+          <p className="strong">
+            Fill in {oneOf.length ? "exactly" : "at least"} one of: {inputs.join(", ")}
+          </p>
+        )}
+        {!!agent.target?.length &&
+          field(
+            "target",
+            "Target",
+            <input {...bind("target")} spellCheck={false} autoCapitalize="none" />,
+            `Enter ${agent.target.map((kind) => targetKinds[kind] ?? kind).join(", or ")}.`,
+          )}
+        {parameters.filter(({ name }) => inputs.includes(name)).map(parameterField)}
+        {optional.length > 0 && <div className="fields">{optional.map(parameterField)}</div>}
+        <details>
+          <summary>More options</summary>
+          <div className="stack">
+            {field(
+              "description",
+              "Description",
+              <textarea {...bind("description")} rows={3} />,
+              "Context for people and models.",
+            )}
+            <div className="fields">
+              {field(
+                "task_type",
+                "Task type",
+                <select {...bind("task_type")} value={task.task_type}>
+                  {agent.task_types.map((type) => (
+                    <option key={type}>{type}</option>
+                  ))}
+                </select>,
+              )}
+              {field(
+                "priority",
+                "Priority",
+                <input {...bind("priority")} type="number" min={1} max={10} />,
+                "From 1 (most urgent) to 10; the default is 5.",
+              )}
+              {field(
+                "deadline_seconds",
+                "Deadline in seconds",
+                <input {...bind("deadline_seconds")} type="number" min={0} step="any" />,
+              )}
+              {field("max_attempts", "Maximum attempts", <input {...bind("max_attempts")} type="number" min={1} />)}
+              {field(
+                "budget_usd",
+                "Model budget in US dollars",
+                <input {...bind("budget_usd")} type="number" min={0} step="any" />,
+              )}
+            </div>
+            {checkbox("approval", "Require an approval before the agent runs")}
+            {checkbox("hold", "Hold the task until a user starts it")}
+          </div>
+        </details>
+        <ErrorNotice error={action.error} />
+        <div>
+          <button type="submit" className="primary" aria-disabled={action.isBusy}>
+            Submit
+          </button>
+        </div>
+      </form>
+      <Card title="The same request from a terminal" note="Set AMAS_TOKEN to an API key first.">
+        <CodeBlock label="amas command" text={amasCommand(task, location.origin)} />
+        <CodeBlock label="curl command" text={curlCommand(task, location.origin)} />
+      </Card>
+    </div>
+  );
+}

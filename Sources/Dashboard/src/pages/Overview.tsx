@@ -1,0 +1,246 @@
+import type { ReactElement } from "react";
+import { api, read } from "../api/client";
+import type { Schemas } from "../api/schema";
+import { useAccount } from "../api/session";
+import { type Resource, useResource } from "../api/useResource";
+import { Chart } from "../components/Chart";
+import { Empty, Loaded } from "../components/Feedback";
+import { Card, Page, Stat, Stats } from "../components/Layout";
+import { Table } from "../components/Table";
+import { Badge, CodeBlock, TaskLink, Time } from "../components/Values";
+import { count, dollars, duration, none, percent, plural, words } from "../format";
+import { Link, useLocation, withQuery } from "../router";
+import { Components } from "./System";
+
+const ranges = [
+  { id: "1h", label: "1 hour", bucket: "minute", bucketSeconds: 60, buckets: 60 },
+  { id: "24h", label: "24 hours", bucket: "hour", bucketSeconds: 3600, buckets: 24 },
+  { id: "30d", label: "30 days", bucket: "day", bucketSeconds: 86_400, buckets: 30 },
+] as const;
+
+type Range = (typeof ranges)[number];
+type Figures = Schemas["TaskFigures"];
+
+export function Overview(): ReactElement {
+  const { may } = useAccount();
+  const chosen = useLocation().query.get("range");
+  const range = ranges.find(({ id }) => id === chosen) ?? ranges[0];
+  const failures = useResource(
+    "failures",
+    () => read("GET /api/v1/tasks", { query: { status: "failed", detail: "summary", counts: true, limit: 5 } }),
+    { channel: "tasks", throttleSeconds: 1 },
+  );
+  const figures = useResource(
+    may("analytics:read") ? range.id : undefined,
+    () => {
+      const size = range.bucketSeconds * 1000;
+      const from = new Date((Math.floor(Date.now() / size) - range.buckets + 1) * size).toISOString();
+      return api("GET /api/v1/analytics/tasks", { query: { from, bucket: range.bucket } });
+    },
+    { pollSeconds: range.id === "1h" ? 5 : 30 },
+  );
+  const counts = failures.data?.status_counts;
+  const isEmpty = counts && !failures.data?.partial && Object.values(counts).every((value) => value === 0);
+  const rangeLinks = (
+    <nav className="segments" aria-label="Time range">
+      {ranges.map((one) => (
+        <Link key={one.id} to={withQuery({ range: one.id })} aria-current={one === range ? "page" : undefined}>
+          {one.label}
+        </Link>
+      ))}
+    </nav>
+  );
+  return (
+    <Page title="Overview" actions={!isEmpty && may("analytics:read") && rangeLinks}>
+      {isEmpty ? (
+        <FirstTask />
+      ) : (
+        <>
+          <Headline totals={figures.data?.totals} counts={counts} range={range} />
+          {may("analytics:read") && <Charts figures={figures} range={range} />}
+        </>
+      )}
+      <div className="columns">
+        <Card title="Recent failures" actions={<Link to="/tasks?status=failed">All failed tasks</Link>}>
+          <Loaded resource={failures}>
+            {({ tasks }) => (
+              <Table
+                label="Recent failures"
+                rows={tasks}
+                rowKey={(task) => task.task_id}
+                empty="No task has failed."
+                columns={[
+                  {
+                    header: "Task",
+                    kind: "main",
+                    cell: (task) => (
+                      <>
+                        <TaskLink task={task} />
+                        <span className="muted small clamp">
+                          {task.error_details?.message || words(task.error_details?.reason ?? "")}
+                        </span>
+                      </>
+                    ),
+                  },
+                  { header: "Failed", cell: (task) => <Time value={task.completed_at} /> },
+                ]}
+              />
+            )}
+          </Loaded>
+        </Card>
+        <Card title="Cluster health" actions={may("cluster:read") && <Link to="/system">System</Link>}>
+          {may("cluster:read") && <MemberSummary />}
+          <Components />
+        </Card>
+      </div>
+    </Page>
+  );
+}
+
+function FirstTask(): ReactElement {
+  const { may } = useAccount();
+  if (!may("task:create"))
+    return <Empty>This cluster has no tasks yet. Your role can watch tasks but not create them.</Empty>;
+  return (
+    <Card title="Run your first task">
+      <p>
+        This cluster has no tasks yet. Start with an analysis of the code in the workspace; it needs no AI provider.
+      </p>
+      <div>
+        <Link className="button primary" to="/tasks/new?agent=code_analysis&target=.">
+          Create a task
+        </Link>
+      </div>
+      <p className="muted">Or from a terminal:</p>
+      <CodeBlock label="command" text={`amas run code_analysis . --url ${location.origin}`} />
+    </Card>
+  );
+}
+
+function Headline({
+  totals,
+  counts,
+  range,
+}: {
+  totals?: Figures["totals"];
+  counts?: Record<string, number>;
+  range: Range;
+}): ReactElement {
+  const running = counts && (counts.assigned ?? 0) + (counts.executing ?? 0);
+  return (
+    <Stats>
+      <Stat label="Tasks" value={count(totals?.count)} note={`created in the last ${range.label.replace("1 ", "")}`} />
+      <Stat
+        label="Success rate"
+        value={percent(totals?.success_rate)}
+        note={`${count(totals?.statuses.failed)} failed`}
+      />
+      <Stat
+        label="Median duration"
+        value={duration(totals?.duration_seconds.p50)}
+        note={`p95 ${duration(totals?.duration_seconds.p95)}`}
+      />
+      <Stat
+        label="Model spend"
+        value={dollars(totals?.cost_usd)}
+        note={`${count(totals && totals.tokens.input + totals.tokens.output)} tokens`}
+      />
+      <Stat
+        label="Queue"
+        value={counts ? <Link to="/tasks?status=pending">{count(counts.pending)}</Link> : none}
+        note={`${count(running)} running, ${count(counts?.waiting_approval)} to approve`}
+      />
+    </Stats>
+  );
+}
+
+function Charts({ figures, range }: { figures: Resource<Figures>; range: Range }): ReactElement {
+  return (
+    <Loaded resource={figures}>
+      {({ from, buckets, totals }) => {
+        if (totals.count === 0) return <Empty>No task was created in this time range.</Empty>;
+        const starts = Array.from(
+          { length: range.buckets },
+          (_, index) => Date.parse(from) + index * range.bucketSeconds * 1000,
+        );
+        const byStart = new Map(buckets.map((bucket) => [Date.parse(bucket.start), bucket]));
+        const values = (
+          pick: (bucket: Figures["buckets"][number]) => number | null | undefined,
+        ): Array<number | null> =>
+          starts.map((start) => {
+            const bucket = byStart.get(start);
+            return (bucket && pick(bucket)) ?? null;
+          });
+        // The server's days are UTC days.
+        const style: Intl.DateTimeFormatOptions =
+          range.bucket === "day" ? { month: "short", day: "numeric", timeZone: "UTC" } : { timeStyle: "short" };
+        const labels = starts.map(new Intl.DateTimeFormat(undefined, style).format);
+        return (
+          <div className="columns three">
+            <Card title="Throughput" note={`Tasks created per ${range.bucket}`}>
+              <Chart
+                title="throughput"
+                kind="bar"
+                labels={labels}
+                format={count}
+                isCount
+                series={[
+                  { name: "Completed", colour: "chart-1", values: values((one) => one.statuses.completed) },
+                  { name: "Failed", colour: "chart-bad", values: values((one) => one.statuses.failed) },
+                  {
+                    name: "Other",
+                    colour: "chart-other",
+                    values: values((one) => one.count - (one.statuses.completed ?? 0) - (one.statuses.failed ?? 0)),
+                  },
+                ]}
+              />
+            </Card>
+            <Card title="Latency" note="Duration of completed tasks">
+              <Chart
+                title="latency"
+                kind="line"
+                labels={labels}
+                format={duration}
+                series={[
+                  { name: "Median", colour: "chart-1", values: values((one) => one.duration_seconds.p50) },
+                  { name: "p95", colour: "chart-2", values: values((one) => one.duration_seconds.p95) },
+                ]}
+              />
+            </Card>
+            <Card title="Spend" note={`Model cost of tasks per ${range.bucket}`}>
+              {totals.cost_usd > 0 ? (
+                <Chart
+                  title="spend"
+                  kind="bar"
+                  labels={labels}
+                  format={dollars}
+                  series={[{ name: "Cost", colour: "chart-3", values: values((one) => one.cost_usd) }]}
+                />
+              ) : (
+                <Empty>No model cost in this time range.</Empty>
+              )}
+            </Card>
+          </div>
+        );
+      }}
+    </Loaded>
+  );
+}
+
+function MemberSummary(): ReactElement {
+  const cluster = useResource("cluster", () => api("GET /api/v1/cluster", {}), { channel: "cluster", pollSeconds: 5 });
+  return (
+    <Loaded resource={cluster}>
+      {({ members, has_quorum, failure_tolerance }) => (
+        <div className="row">
+          {members.map(({ member_id, name, status, leader }) => (
+            <Badge key={member_id} status={status} label={`${name}: ${leader ? "leader" : status}`} />
+          ))}
+          <span className="muted small">
+            {has_quorum ? `Tolerates ${plural(failure_tolerance, "failure")}` : "No quorum"}
+          </span>
+        </div>
+      )}
+    </Loaded>
+  );
+}

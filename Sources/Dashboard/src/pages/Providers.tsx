@@ -1,0 +1,189 @@
+import type { ReactElement } from "react";
+import { api, read } from "../api/client";
+import type { Schemas } from "../api/schema";
+import { useAccount } from "../api/session";
+import { useNodeSamples, useResource } from "../api/useResource";
+import { ActionButton, DialogButton } from "../components/Dialog";
+import { Loaded } from "../components/Feedback";
+import { Field } from "../components/Form";
+import { Card, Page } from "../components/Layout";
+import { Table } from "../components/Table";
+import { Badge, CodeBlock, Time } from "../components/Values";
+import { count, dollars, duration, percent, sentence, sum, words } from "../format";
+
+type Provider = Schemas["Provider"];
+
+export function Providers(): ReactElement {
+  const { may } = useAccount();
+  const list = useResource("providers", () => read("GET /api/v1/agents/ai-providers", { query: { limit: 1000 } }), {
+    channel: "providers",
+    pollSeconds: 2,
+  });
+  const samples = useNodeSamples(list.data);
+  /** The provider as each sampled node reports it. */
+  const views = ({ provider_id }: Provider): Provider[] =>
+    samples.flatMap((sample) => sample.providers.filter((one) => one.provider_id === provider_id));
+  const total = (provider: Provider, value: (view: Provider) => number | undefined): number =>
+    sum(views(provider), value);
+  const calls = (provider: Provider): number =>
+    total(provider, (view) => (view.requests_completed ?? 0) + (view.requests_failed ?? 0));
+  function slowest(provider: Provider, quantile: "p50_seconds" | "p95_seconds"): string {
+    const values = views(provider).flatMap((view) => view.latency?.[quantile] ?? []);
+    return duration(values.length ? Math.max(...values) : null);
+  }
+  return (
+    <Page title="Providers">
+      <Loaded resource={list}>
+        {({ providers, strategy }) => {
+          const chain = providers.filter((provider) => provider.configured);
+          const others = providers.filter((provider) => !provider.configured).map((provider) => provider.provider_id);
+          const nodes = samples.map((sample) => sample.node).join(", ");
+          return (
+            <>
+              <Card
+                title="Fallback chain"
+                note={`Strategy: ${words(strategy)}. Statistics cover ${nodes} since each started; latency is that of the slowest node.`}
+              >
+                <Table
+                  label="Fallback chain"
+                  rows={chain}
+                  rowKey={(provider) => provider.provider_id}
+                  empty="No provider is configured. Agents build their reports from the evidence of their tools alone."
+                  columns={[
+                    {
+                      header: "Provider",
+                      kind: "main",
+                      cell: (provider) => <Description provider={provider} position={chain.indexOf(provider) + 1} />,
+                    },
+                    {
+                      header: "Breaker",
+                      cell: ({ enabled, breaker }) => (
+                        <Badge status={enabled ? (breaker?.state ?? "closed") : "disabled"} />
+                      ),
+                    },
+                    { header: "Calls", kind: "number", cell: (provider) => count(calls(provider)) },
+                    {
+                      header: "Errors",
+                      kind: "number",
+                      cell: (provider) =>
+                        percent(
+                          calls(provider) ? total(provider, (view) => view.requests_failed) / calls(provider) : null,
+                        ),
+                    },
+                    { header: "Median", kind: "number", cell: (provider) => slowest(provider, "p50_seconds") },
+                    { header: "p95", kind: "number", cell: (provider) => slowest(provider, "p95_seconds") },
+                    {
+                      header: "Spend",
+                      kind: "number",
+                      cell: (provider) => dollars(total(provider, (view) => view.cost_usd)),
+                    },
+                    may("provider:admin") && {
+                      header: "Actions",
+                      kind: "actions",
+                      cell: (provider) => <Actions provider={provider} />,
+                    },
+                  ]}
+                />
+              </Card>
+              <Card
+                title="Add a provider"
+                note={`In the catalogue: ${others.join(", ")}. Any OpenAI-compatible server works too.`}
+              >
+                <p>
+                  Add it to each node's configuration and send the node SIGHUP. For <code>amas dev</code>, set a
+                  variable such as <code>OPENAI_API_KEY</code> and add <code>--providers-from-env</code>.
+                </p>
+                <CodeBlock
+                  label="configuration"
+                  text={"providers:\n  - id: groq\n    api_key_file: /run/secrets/groq"}
+                />
+              </Card>
+            </>
+          );
+        }}
+      </Loaded>
+    </Page>
+  );
+}
+
+function Description({ provider, position }: { provider: Provider; position: number }): ReactElement {
+  const { breaker, keys = [] } = provider;
+  return (
+    <>
+      <span className="strong">
+        {position}. {provider.provider_id}
+      </span>{" "}
+      <span className="muted small">
+        {provider.model} · tier {provider.tier}
+        {provider.deprecated && " · deprecated"}
+      </span>
+      {breaker && breaker.state !== "closed" && (
+        <span className="small block">
+          {sentence(words(breaker.cause ?? breaker.state))} {breaker.message && sentence(breaker.message)}{" "}
+          {breaker.state === "open" && breaker.due_at && (
+            <>
+              Next probe: <Time value={breaker.due_at} />.
+            </>
+          )}
+        </span>
+      )}
+      {keys
+        .filter((key) => key.state !== "ok")
+        .map((key) => (
+          <span key={key.key} className="small error block">
+            Key {key.key}: {key.problem ?? "rate limited"}
+          </span>
+        ))}
+    </>
+  );
+}
+
+function Actions({ provider: { provider_id, enabled } }: { provider: Provider }): ReactElement {
+  const path = { provider_id };
+  return (
+    <>
+      {enabled ? (
+        <DialogButton
+          className="small"
+          label="Disable"
+          subject={provider_id}
+          title={`Disable ${provider_id}?`}
+          isDestructive
+          onConfirm={(values, idempotencyKey) =>
+            api("POST /api/v1/agents/ai-providers/{provider_id}/disable", {
+              path,
+              idempotencyKey,
+              body: { reason: values("reason") },
+            }).then(() => `Disabled ${provider_id}.`)
+          }
+        >
+          <p>No node calls it until it is enabled again.</p>
+          <Field label="Reason (optional)">
+            <input name="reason" />
+          </Field>
+        </DialogButton>
+      ) : (
+        <ActionButton
+          className="small"
+          label="Enable"
+          subject={provider_id}
+          onClick={(idempotencyKey) =>
+            api("POST /api/v1/agents/ai-providers/{provider_id}/enable", { path, idempotencyKey }).then(
+              () => `Enabled ${provider_id}.`,
+            )
+          }
+        />
+      )}
+      <ActionButton
+        className="small"
+        label="Reset"
+        subject={provider_id}
+        onClick={(idempotencyKey) =>
+          api("POST /api/v1/agents/ai-providers/{provider_id}/breaker/reset", { path, idempotencyKey }).then(
+            () => `Closed the breaker of ${provider_id} and cleared its key errors.`,
+          )
+        }
+      />
+    </>
+  );
+}

@@ -1,0 +1,269 @@
+import { type ReactElement, useState } from "react";
+import { api, read } from "../api/client";
+import { asApiError } from "../api/http";
+import { isFinished, type Task, useAgents, useTaskPermission } from "../api/resources";
+import { useAccount } from "../api/session";
+import { useResource } from "../api/useResource";
+import { DialogButton } from "../components/Dialog";
+import { describe, Loaded, Notice } from "../components/Feedback";
+import { Field } from "../components/Form";
+import { Page } from "../components/Layout";
+import { Pager, Table } from "../components/Table";
+import { TextFilter } from "../components/TextFilter";
+import { Badge, TaskLink, Time, WaitingReason } from "../components/Values";
+import { count, duration, none, plural, sum, words } from "../format";
+import { Link, navigate, useLocation, withQuery } from "../router";
+
+const statuses: Array<Task["status"]> = [
+  "pending",
+  "assigned",
+  "executing",
+  "waiting_approval",
+  "cancelling",
+  "completed",
+  "failed",
+  "cancelled",
+];
+/** The page's query parameters have the API's names. */
+const filterNames = ["q", "status", "task_type", "created_by", "agent", "priority", "created_after", "created_before"];
+
+export function Tasks(): ReactElement {
+  const { may } = useAccount();
+  const { query } = useLocation();
+  const filters = Object.fromEntries([...query].filter(([name]) => filterNames.includes(name)));
+  const cursor = query.get("cursor") ?? undefined;
+  const key = JSON.stringify([filters, cursor]);
+  const list = useResource(
+    key,
+    () => read("GET /api/v1/tasks", { query: { ...filters, cursor, detail: "summary", counts: true, limit: 50 } }),
+    { channel: "tasks" },
+  );
+  const isFiltered = Object.keys(filters).length > 0;
+  const counts = list.data?.status_counts;
+  const newTask = may("task:create") && (
+    <Link className="button primary" to="/tasks/new">
+      New task
+    </Link>
+  );
+  return (
+    <Page title="Tasks" actions={newTask}>
+      <Filters filters={filters} />
+      <nav className="tabs" aria-label="Status">
+        {[undefined, ...statuses]
+          // The two transient statuses would make the row jump.
+          .filter((status) => status === filters.status || (status !== "assigned" && status !== "cancelling"))
+          .map((status) => (
+            <Link
+              key={status ?? ""}
+              to={withQuery({ status, cursor: "" })}
+              aria-current={status === filters.status ? "page" : undefined}
+            >
+              {words(status ?? "all")}{" "}
+              <span className="count">
+                {count(counts && (status ? counts[status] : sum(Object.values(counts), Number)))}
+              </span>
+            </Link>
+          ))}
+      </nav>
+      <Loaded resource={list}>
+        {({ tasks, partial, next_cursor }) => (
+          <>
+            {partial && <Notice>Only active and recent tasks are listed, because PostgreSQL is unavailable.</Notice>}
+            <TaskTable
+              key={key}
+              tasks={tasks}
+              empty={
+                isFiltered ? (
+                  <>
+                    No task matches. <Link to="/tasks">Clear the filters</Link>
+                  </>
+                ) : (
+                  "This cluster has no tasks yet."
+                )
+              }
+            />
+            <Pager cursor={cursor} next={next_cursor} onChange={(next) => navigate(withQuery({ cursor: next }))} />
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function Filters({ filters }: { filters: Record<string, string> }): ReactElement {
+  const types = new Set(useAgents().data?.flatMap((agent) => agent.task_types));
+  if (filters.task_type) types.add(filters.task_type);
+  const others = Object.entries(filters).filter(([name]) => !["q", "status", "task_type", "created_by"].includes(name));
+  return (
+    <div className="filters">
+      <TextFilter name="q" label="Search" placeholder="Words of the title or description, or a task ID" />
+      <Field label="Type">
+        <select
+          value={filters.task_type ?? ""}
+          onChange={({ target }) => navigate(withQuery({ task_type: target.value, cursor: "" }))}
+        >
+          <option value="">Any</option>
+          {[...types].sort().map((type) => (
+            <option key={type}>{type}</option>
+          ))}
+        </select>
+      </Field>
+      <TextFilter name="created_by" label="Created by" placeholder="Anyone" />
+      {others.map(([name, value]) => (
+        <Link key={name} className="button" to={withQuery({ [name]: "", cursor: "" })} title="Remove this filter">
+          {words(name)}: {value} ×
+        </Link>
+      ))}
+    </div>
+  );
+}
+
+function TaskTable({ tasks: latest, empty }: { tasks: Task[]; empty: ReactElement | string }): ReactElement {
+  const mayFor = useTaskPermission();
+  const [selection, setSelection] = useState<{ ids: string[]; rows: Task[] }>();
+  // While tasks are selected the rows keep their places, so that a click cannot hit a row that has just moved there.
+  const tasks = selection?.rows.map((row) => latest.find((task) => task.task_id === row.task_id) ?? row) ?? latest;
+  const select = (ids: string[]): void => setSelection(ids.length ? { ids, rows: tasks } : undefined);
+  const ids = selection?.ids ?? [];
+  const selectable = tasks.filter((task) =>
+    mayFor(isFinished(task.status) ? "task:execute" : "task:cancel", task.created_by),
+  );
+  const selected = selectable.filter((task) => ids.includes(task.task_id));
+  return (
+    <div className="card">
+      <Table
+        label="Tasks"
+        rows={tasks}
+        rowKey={(task) => task.task_id}
+        empty={empty}
+        columns={[
+          selectable.length > 0 && {
+            header: "Select",
+            kind: "control",
+            headerContent: (
+              <label>
+                <span className="visually-hidden">Select all</span>
+                <input
+                  type="checkbox"
+                  checked={selected.length === selectable.length}
+                  onChange={({ target }) => select(target.checked ? selectable.map((task) => task.task_id) : [])}
+                />
+              </label>
+            ),
+            cell: (task) =>
+              selectable.includes(task) && (
+                <input
+                  type="checkbox"
+                  aria-label={`Select ${task.title}`}
+                  checked={ids.includes(task.task_id)}
+                  onChange={({ target }) =>
+                    select(target.checked ? [...ids, task.task_id] : ids.filter((id) => id !== task.task_id))
+                  }
+                />
+              ),
+          },
+          {
+            header: "Task",
+            kind: "main",
+            cell: (task) => (
+              <>
+                <TaskLink task={task} />
+                <span className="muted small clamp">
+                  {task.waiting ? (
+                    <WaitingReason waiting={task.waiting} />
+                  ) : (
+                    task.error_details?.message || task.summary?.replaceAll("`", "")
+                  )}
+                </span>
+              </>
+            ),
+          },
+          { header: "Status", cell: (task) => <Badge status={task.status} /> },
+          { header: "Type", cell: (task) => task.task_type },
+          { header: "Node", cell: (task) => task.execution_metadata.node ?? none },
+          { header: "By", cell: (task) => task.created_by },
+          { header: "Duration", kind: "number", cell: (task) => duration(task.duration_seconds) },
+          { header: "Created", kind: "number", cell: (task) => <Time value={task.created_at} /> },
+        ]}
+      />
+      {selection && <BulkActions tasks={selected} onDone={() => select([])} />}
+    </div>
+  );
+}
+
+function BulkActions({ tasks, onDone }: { tasks: Task[]; onDone: () => void }): ReactElement {
+  const actions = [
+    {
+      label: "Cancel",
+      done: "Cancelled",
+      operation: "POST /api/v1/tasks/{task_id}/cancel",
+      note: "Their running steps stop.",
+      targets: tasks.filter((task) => !isFinished(task.status)),
+    },
+    {
+      label: "Replay",
+      done: "Started",
+      operation: "POST /api/v1/tasks/{task_id}/execute",
+      note: "They run again from the first step, and new results replace the old ones.",
+      targets: tasks.filter((task) => isFinished(task.status)),
+    },
+  ] as const;
+
+  async function perform({ operation, targets, done }: (typeof actions)[number], key: string): Promise<string> {
+    const failures: string[] = [];
+    for (const { task_id, title } of targets) {
+      await api(operation, { path: { task_id }, idempotencyKey: `${key}-${task_id}` }).catch((error: unknown) =>
+        failures.push(`${title}: ${describe(asApiError(error))}`),
+      );
+    }
+    if (failures.length)
+      throw new Error(`${failures.length} of ${targets.length} failed. ${failures.slice(0, 3).join(" ")}`);
+    onDone();
+    return `${done} ${plural(targets.length, "task")}.`;
+  }
+
+  return (
+    <div className="bulk row">
+      <span className="strong">{tasks.length} selected</span>
+      {actions.map((action) => (
+        <BulkButton
+          key={action.label}
+          label={action.label}
+          size={action.targets.length}
+          note={action.note}
+          onConfirm={(key) => perform(action, key)}
+        />
+      ))}
+      <button type="button" className="link" onClick={onDone}>
+        Clear the selection
+      </button>
+      <span className="muted small">New tasks appear once the selection is cleared.</span>
+    </div>
+  );
+}
+
+function BulkButton({
+  label,
+  size,
+  note,
+  onConfirm,
+}: {
+  label: string;
+  size: number;
+  note: string;
+  onConfirm: (key: string) => Promise<string>;
+}): ReactElement {
+  const text = `${label} ${plural(size, "task")}`;
+  // Hidden, not removed: its open dialog must outlive the status changes that it causes.
+  return (
+    <DialogButton
+      className={size ? undefined : "hidden"}
+      label={text}
+      title={`${text}?`}
+      isDestructive={label === "Cancel"}
+      onConfirm={(_, key) => onConfirm(key)}
+    >
+      <p>{note}</p>
+    </DialogButton>
+  );
+}

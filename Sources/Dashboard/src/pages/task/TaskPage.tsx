@@ -1,0 +1,253 @@
+import type { ReactElement } from "react";
+import { allPages, api, read } from "../../api/client";
+import { type Execution, isFinished, type Progress, type Task, useTaskPermission } from "../../api/resources";
+import { useResource } from "../../api/useResource";
+import { ActionButton, DialogButton } from "../../components/Dialog";
+import { Empty, ErrorBoundary, Loaded, Notice, toneOf } from "../../components/Feedback";
+import { Field } from "../../components/Form";
+import { Graph } from "../../components/Graph";
+import { Card, Facts, Page, Stat, Stats, Tabs } from "../../components/Layout";
+import { Markdown } from "../../components/Markdown";
+import { Badge, CodeBlock, Time, WaitingReason } from "../../components/Values";
+import { count, dateTime, dollars, duration, none, percent, sentence, sum, words } from "../../format";
+import { Link, taskPath } from "../../router";
+import { Approvals } from "./Approvals";
+import { Artifacts } from "./Artifacts";
+import { Calls } from "./Calls";
+import { Findings } from "./Findings";
+import { History } from "./History";
+import { Waterfall } from "./Waterfall";
+
+interface Details {
+  task: Task;
+  executions: Execution[];
+}
+
+export function TaskPage({ id }: { id: string }): ReactElement {
+  const path = { task_id: id };
+  const channel = `task:${id}` as const;
+  const details = useResource(
+    id,
+    async (): Promise<Details> => {
+      const [task, executions] = await Promise.all([
+        read("GET /api/v1/tasks/{task_id}", { path }),
+        allPages(
+          (query) => read("GET /api/v1/tasks/{task_id}/executions", { path, query }),
+          (page) => page.executions,
+        ),
+      ]);
+      return { task, executions };
+    },
+    { channel, pollSeconds: 10 },
+  );
+  const task = details.data?.task;
+  const progress = useResource(id, () => read("GET /api/v1/tasks/{task_id}/progress", { path }), {
+    channel,
+    followsProgress: true,
+    pollSeconds: task && isFinished(task.status) ? 30 : 2,
+  });
+  const subtitle = task && (
+    <>
+      <Badge status={task.status} />
+      <span>
+        {task.task_type} · created by {task.created_by} <Time value={task.created_at} />
+      </span>
+      <code>{task.task_id}</code>
+    </>
+  );
+  return (
+    <Page
+      title={task?.title ?? "Task"}
+      subtitle={subtitle}
+      actions={task && <Actions task={task} progress={progress.data} />}
+    >
+      <Loaded resource={details}>
+        {({ task, executions }) => (
+          <>
+            <State task={task} progress={progress.data} />
+            <Stats>
+              <Stat label="Duration" value={duration(task.duration_seconds ?? progress.data?.elapsed_seconds)} />
+              <Stat
+                label="Node"
+                value={task.execution_metadata.node ?? none}
+                note={`attempt ${task.execution_metadata.attempt}`}
+              />
+              <Stat label="Quality score" value={percent(task.quality_score, 0)} />
+              <Stat
+                label="Model cost"
+                value={dollars(task.execution_metadata.cost_usd)}
+                note={`${count(task.execution_metadata.tokens.input + task.execution_metadata.tokens.output)} tokens`}
+              />
+            </Stats>
+            <Loaded resource={progress}>
+              {(current) => (
+                <>
+                  <Waterfall task={task} progress={current} executions={executions} />
+                  {current.steps.length > 1 && <Plan steps={current.steps} />}
+                </>
+              )}
+            </Loaded>
+            <ErrorBoundary>
+              <Results task={task} executions={executions} progress={progress.data} />
+            </ErrorBoundary>
+          </>
+        )}
+      </Loaded>
+    </Page>
+  );
+}
+
+function Actions({ task, progress }: { task: Task; progress?: Progress }): ReactElement {
+  const mayFor = useTaskPermission();
+  const path = { task_id: task.task_id };
+  async function execute(idempotencyKey: string): Promise<string> {
+    await api("POST /api/v1/tasks/{task_id}/execute", { path, idempotencyKey });
+    return "The task will run.";
+  }
+  const mayExecute = mayFor("task:execute", task.created_by);
+  return (
+    <>
+      {mayExecute && progress?.waiting?.reason === "held" && (
+        <ActionButton className="primary" label="Start" onClick={execute} />
+      )}
+      {mayExecute && isFinished(task.status) && (
+        <DialogButton label="Run again" title="Run this task again?" onConfirm={(_, key) => execute(key)}>
+          <p>It runs again from the first step, and the new result replaces this one.</p>
+        </DialogButton>
+      )}
+      {mayFor("task:cancel", task.created_by) && !isFinished(task.status) && (
+        <DialogButton
+          label="Cancel task"
+          title="Cancel this task?"
+          isDestructive
+          onConfirm={async (values, idempotencyKey) => {
+            await api("POST /api/v1/tasks/{task_id}/cancel", {
+              path,
+              idempotencyKey,
+              body: { reason: values("reason") },
+            });
+            return "Cancellation requested.";
+          }}
+        >
+          <Field label="Reason (optional)">
+            <input name="reason" />
+          </Field>
+        </DialogButton>
+      )}
+    </>
+  );
+}
+
+/** What the task is doing, what it waits for, or why it ended. */
+function State({ task, progress }: { task: Task; progress?: Progress }): ReactElement | null {
+  const failure = task.error_details;
+  if (failure && isFinished(task.status)) {
+    const isCancelled = task.status === "cancelled";
+    return (
+      <Notice tone={isCancelled ? "neutral" : "bad"}>
+        <strong>{isCancelled ? `Cancelled by ${failure.subject}.` : `Failed: ${words(failure.reason)}.`}</strong>{" "}
+        {failure.message && sentence(failure.message)} {!isCancelled && failure.subject && `(${failure.subject})`}
+      </Notice>
+    );
+  }
+  if (!progress || isFinished(task.status)) return null;
+  const { waiting, current_step, estimated_remaining_seconds: remaining } = progress;
+  return (
+    <>
+      {waiting && (
+        <Notice tone="info">
+          <WaitingReason waiting={waiting} />
+        </Notice>
+      )}
+      {progress.status === "executing" && (
+        <div>
+          <progress aria-label="Progress" max={100} value={progress.progress} />
+          <p className="muted small">
+            {progress.progress}%{current_step && ` · ${current_step}`}
+            {remaining !== null && ` · about ${duration(remaining)} left`}
+          </p>
+        </div>
+      )}
+      <Approvals task={task} progress={progress} />
+    </>
+  );
+}
+
+function Plan({ steps }: { steps: Progress["steps"] }): ReactElement {
+  const nodes = steps.map(({ id, status, needs }) => ({
+    id,
+    label: id,
+    detail: words(status),
+    tone: toneOf(status),
+    from: needs,
+  }));
+  return (
+    <Card title="Plan">
+      <Graph title="Steps and their dependencies" nodes={nodes} />
+    </Card>
+  );
+}
+
+function Results({ task, executions, progress }: Details & { progress?: Progress }): ReactElement {
+  const results = Object.entries(task.agent_results);
+  const report = (
+    <Card title="Report">
+      {task.output ? (
+        <Markdown source={task.output} />
+      ) : (
+        <Empty>
+          {isFinished(task.status) ? "This task has no report." : "The report appears here when the task finishes."}
+        </Empty>
+      )}
+    </Card>
+  );
+  return (
+    <Tabs
+      label="Task details"
+      tabs={[
+        { id: "report", label: "Report", content: report },
+        {
+          id: "findings",
+          label: "Findings",
+          count: sum(results, ([, result]) => result.findings.length),
+          content: <Findings results={results} />,
+        },
+        {
+          id: "artifacts",
+          label: "Charts and artifacts",
+          count: sum(results, ([, result]) => result.artifacts?.length),
+          content: <Artifacts results={results} />,
+        },
+        { id: "calls", label: "Provider and tool calls", content: <Calls executions={executions} /> },
+        { id: "input", label: "Input", content: <Input task={task} dependencies={progress?.depends_on ?? []} /> },
+        { id: "events", label: "Events", content: <History id={task.task_id} /> },
+      ]}
+    />
+  );
+}
+
+function Input({ task, dependencies }: { task: Task; dependencies: string[] }): ReactElement {
+  const links = dependencies.map((id) => (
+    <Link key={id} className="block" to={taskPath(id)}>
+      {id}
+    </Link>
+  ));
+  return (
+    <Card title="Input">
+      <Facts
+        items={{
+          Description: task.description && <span className="lines">{task.description}</span>,
+          Target: task.target && <code>{task.target}</code>,
+          Parameters: Object.keys(task.parameters).length > 0 && (
+            <CodeBlock label="parameters" text={JSON.stringify(task.parameters, null, 2)} />
+          ),
+          Agents: task.assigned_agents.join(", "),
+          "Why these agents": task.execution_metadata.selection.map(sentence).join(" "),
+          "Depends on": links.length > 0 && links,
+          Priority: task.priority,
+          Created: dateTime(task.created_at),
+        }}
+      />
+    </Card>
+  );
+}

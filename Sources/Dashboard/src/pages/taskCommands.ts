@@ -1,0 +1,56 @@
+import type { Schemas } from "../api/schema";
+
+type NewTask = Schemas["NewTask"];
+
+/** Quotes a word for a POSIX shell. */
+function quote(word: string): string {
+  return /^[\w./:=@,+-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
+}
+
+function join(lines: string[]): string {
+  return lines.join(" \\\n  ");
+}
+
+export function curlCommand(task: NewTask, url: string): string {
+  return join([
+    `curl ${quote(`${url}/api/v1/tasks`)}`,
+    '-H "Authorization: Bearer $AMAS_TOKEN"',
+    "-H 'Content-Type: application/json'",
+    `-d ${quote(JSON.stringify(task))}`,
+  ]);
+}
+
+function isJSON(text: string): boolean {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+export function amasCommand(task: NewTask, url: string): string {
+  const start = `amas task submit --url ${quote(url)}`;
+  // Plans have no options.
+  if (task.plan) return `printf %s ${quote(JSON.stringify(task))} |\n  ${start} --file -`;
+  const options: Array<[string, string | number | null | undefined]> = [
+    ["type", task.task_type],
+    ["title", task.title],
+    ["description", task.description],
+    ["target", task.target],
+    ["agent", task.agents?.[0]],
+    // The command reads a value as JSON if it can, so a string such as 007e1 needs quotes.
+    ...Object.entries(task.parameters ?? {}).map(([name, value]): [string, string] => [
+      "parameter",
+      `${name}=${typeof value === "string" && !isJSON(value) ? value : JSON.stringify(value)}`,
+    ]),
+    ["priority", task.priority],
+    ["deadline", task.deadline_seconds],
+    ["max-attempts", task.max_attempts],
+    ["budget-usd", task.budget_usd],
+  ];
+  const given = options
+    .filter(([, value]) => value != null)
+    .map(([name, value]) => `--${name}${`${value}`.startsWith("-") ? "=" : " "}${quote(`${value}`)}`);
+  return join([start, ...given, task.auto_execute === false ? "--hold" : "--wait"]);
+}

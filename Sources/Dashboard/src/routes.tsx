@@ -1,0 +1,91 @@
+import type { ReactElement } from "react";
+import type { Permission } from "./api/session";
+import { AgentEditor } from "./pages/AgentEditor";
+import { AgentPage } from "./pages/AgentPage";
+import { Agents } from "./pages/Agents";
+import { Access } from "./pages/access/Access";
+import { Inbox } from "./pages/Inbox";
+import { NewTask } from "./pages/NewTask";
+import { Overview } from "./pages/Overview";
+import { Providers } from "./pages/Providers";
+import { System } from "./pages/System";
+import { Tasks } from "./pages/Tasks";
+import { TaskPage } from "./pages/task/TaskPage";
+
+interface Route {
+  /** `*` stands for one segment, which `render` receives. */
+  path: string;
+  permission: Permission;
+  render: (id: string) => ReactElement;
+}
+
+/** The pages in the navigation. `icon` is an SVG path in a 24 by 24 box. */
+export const sections: Array<Route & { label: string; icon: string }> = [
+  {
+    path: "/",
+    label: "Overview",
+    permission: "task:read",
+    render: () => <Overview />,
+    icon: "M4 20V11M10 20V4M16 20v-7M21 20H3",
+  },
+  {
+    path: "/tasks",
+    label: "Tasks",
+    permission: "task:read",
+    render: () => <Tasks />,
+    icon: "M9 6h11M9 12h11M9 18h11M4 6h1M4 12h1M4 18h1",
+  },
+  {
+    path: "/inbox",
+    label: "Inbox",
+    permission: "task:read",
+    render: () => <Inbox />,
+    icon: "M3 13l3-8h12l3 8v6H3zM3 13h5l2 3h4l2-3h5",
+  },
+  {
+    path: "/agents",
+    label: "Agents",
+    permission: "agent:read",
+    render: () => <Agents />,
+    icon: "M5 8h14v11H5zM12 8V4M9 13v1M15 13v1",
+  },
+  {
+    path: "/providers",
+    label: "Providers",
+    permission: "provider:read",
+    render: () => <Providers />,
+    icon: "M13 3 5 14h6l-1 7 9-11h-6z",
+  },
+  {
+    path: "/system",
+    label: "System",
+    permission: "cluster:read",
+    render: () => <System />,
+    icon: "M4 4h16v6H4zM4 14h16v6H4zM8 7h1M8 17h1",
+  },
+  {
+    path: "/access",
+    label: "Access",
+    permission: "account:use",
+    render: () => <Access />,
+    icon: "M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3",
+  },
+];
+
+const routes: Route[] = [
+  ...sections,
+  { path: "/tasks/new", permission: "task:create", render: () => <NewTask /> },
+  { path: "/tasks/*", permission: "task:read", render: (id) => <TaskPage key={id} id={id} /> },
+  { path: "/agents/-/new", permission: "agent:admin", render: () => <AgentEditor /> },
+  { path: "/agents/*", permission: "agent:read", render: (id) => <AgentPage key={id} id={id} /> },
+  { path: "/agents/*/edit", permission: "agent:admin", render: (id) => <AgentEditor key={id} id={id} /> },
+];
+
+export function findRoute(path: string): (Route & { page: ReactElement }) | undefined {
+  for (const route of routes) {
+    const match = new RegExp(`^${route.path.replace("*", "([^/]+)")}$`).exec(path);
+    // The server rejects a path with invalid percent-encoding before the page loads.
+    if (match) return { ...route, page: route.render(decodeURIComponent(match[1] ?? "")) };
+  }
+  return undefined;
+}

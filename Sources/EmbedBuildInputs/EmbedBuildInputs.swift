@@ -1,0 +1,42 @@
+import Foundation
+import PackagePlugin
+
+/// Generates two constants before every build:
+///
+/// - `buildCommit`, the git commit of the source tree. It ends in `-dirty` if a tracked file has uncommitted changes.
+///   `Context.gitInformation` in `Package.swift` would be stale: SwiftPM caches the evaluated manifest.
+/// - `dashboardFiles`, the files that `./cluster/dashboard` wrote to `.build/dashboard`; empty if it has not run.
+@main
+struct EmbedBuildInputs: BuildToolPlugin {
+    /// Replaces the file only when it changes, so that an unchanged tree is not compiled again.
+    private static let script = """
+        set -e
+        commit=unknown
+        if [ -e "$1/.git" ]; then
+          commit=$(git -c safe.directory="$1" -C "$1" describe --always --abbrev=40 --exclude='*' --dirty) || commit=unknown
+        fi
+        mkdir -p "$2"
+        (
+          echo "let buildCommit: String = \\"$commit\\""
+          echo "let dashboardFiles: [(path: String, base64: StaticString)] = ["
+          if cd "$1/.build/dashboard" 2>/dev/null; then
+            find . -type f | LC_ALL=C sort | while read -r file; do
+              printf '("%s", "%s"),\\n' "${file#./}" "$(base64 -w 0 "$file")"
+            done
+          fi
+          echo "]"
+        ) >"$2.new"
+        cmp -s "$2.new" "$2/BuildInputs.swift" || mv "$2.new" "$2/BuildInputs.swift"
+        """
+
+    func createBuildCommands(context: PluginContext, target: any Target) -> [Command] {
+        let output = context.pluginWorkDirectoryURL.appending(path: "Generated")
+        return [
+            .prebuildCommand(
+                displayName: "Embedding the git commit and the dashboard", executable: URL(filePath: "/bin/sh"),
+                arguments: ["-c", Self.script, "sh", context.package.directoryURL.path, output.path],
+                environment: ["PATH": ProcessInfo.processInfo.environment["PATH"] ?? "/usr/bin:/bin"],
+                outputFilesDirectory: output)
+        ]
+    }
+}

@@ -1,0 +1,110 @@
+"""Runs tasks on this repository, kills the leader during one, and saves a screenshot of every page."""
+
+import argparse
+import csv
+import io
+import time
+from pathlib import Path
+
+from browser import DESKTOP, PHONE, chromium, log_in, wait_until_loaded
+from demo_cluster import PROJECT, Cluster, free_port_range, running_cluster
+
+# The pictures in the manual, and their themes.
+MANUAL: dict[str, str] = {"task": "light", "tasks": "light", "inbox": "light", "system": "dark"}
+
+TASKS: list[tuple[str, str, str]] = [
+    ("Review the write-ahead log", "code_analysis", "Sources/WriteAheadLog"),
+    ("Check the Kubernetes manifests", "deployment", "k8s"),
+    ("Document the Raft module", "documentation", "Sources/Raft"),
+    ("Scan the cluster scripts", "security_scan", "cluster"),
+    ("Review the alert rules", "monitoring", "observability/prometheus"),
+    ("Review the egress policy", "code_review", "Sources/Egress"),
+]
+
+
+def source_statistics() -> str:
+    text = io.StringIO()
+    writer = csv.writer(text)
+    writer.writerow(["module", "lines", "bytes"])
+    for module in "API", "Access", "Raft", "Storage":
+        for file in sorted((PROJECT / "Sources" / module).rglob("*.swift")):
+            writer.writerow([module, file.read_text().count("\n"), file.stat().st_size])
+    return text.getvalue()
+
+
+def release_review(requires_approval: bool) -> dict[str, object]:
+    steps = [
+        {"id": "code", "agent": "code_analysis"},
+        {"id": "security", "agent": "security_expert"},
+        {"id": "deploy", "agent": "deployment_agent", "needs": ["code", "security"]}
+        | {"requires_approval": requires_approval},
+    ]
+    return {"task_type": "code_review", "target": "cluster", "plan": {"steps": steps}}
+
+
+def populate(cluster: Cluster) -> dict[str, str]:
+    """Returns the pages to show, by name."""
+    for name, role in ("ci-pipeline", "user"), ("release-manager", "manager"), ("on-call", "cluster_admin"):
+        cluster.create_user(name, role)
+    token = cluster.token("ci-pipeline")
+    cluster.api("POST", "/auth/api-keys", {"title": "Nightly scan"}, cluster.token("admin"))
+    agent = {"name": "Dependency reviewer", "prompt": "List the dependencies that the project could remove."}
+    cluster.api("POST", "/agents", agent | {"tools": ["languages", "dependencies"], "task_types": ["dependency_review"]})
+    cluster.simulate("groq", latency_ms=400, faults=[{"kind": "status", "status": 500, "share": 0.2}])
+    for title, task_type, target in TASKS:
+        cluster.wait_for(cluster.submit(title, token, task_type=task_type, target=target))
+    data = cluster.submit("Profile source sizes", task_type="data_analysis", parameters={"data": source_statistics()})
+    cluster.wait_for(data)
+    cluster.wait_for(cluster.submit("Review the whole repository", token, target=".", deadline_seconds=0.2))
+    awaiting = cluster.submit("Review the next release", token, **release_review(requires_approval=True))
+    cluster.wait_for(awaiting, {"waiting_approval"})
+    cluster.submit("Write the release notes", token, task_type="documentation", depends_on=[awaiting])
+
+    task, node = cluster.start_on_leader("Release review", **release_review(requires_approval=False))
+    time.sleep(1)
+    cluster.script("kill", node, "KILL")
+    cluster.wait_for(task)
+    return {
+        "system": "system",
+        "overview": "",
+        "tasks": "tasks",
+        "new-task": "tasks/new",
+        "task": f"tasks/{task}",
+        **{f"task-{tab}": f"tasks/{task}?tab={tab}" for tab in ("findings", "artifacts", "calls", "input", "events")},
+        "task-charts": f"tasks/{data}?tab=artifacts",
+        "task-approval": f"tasks/{awaiting}",
+        "inbox": "inbox",
+        "agents": "agents",
+        "agent": "agents/dependency_reviewer",
+        "agent-editor": "agents/dependency_reviewer/edit",
+        "providers": "providers",
+        **{f"access-{tab}": f"access?tab={tab}" for tab in ("users", "keys", "roles", "audit")},
+    }
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("amas", type=Path)
+    parser.add_argument("simulator", type=Path)
+    parser.add_argument("--all", type=Path, help="save every page at both widths to this directory")
+    options = parser.parse_args()
+    output: Path = options.all or PROJECT / "docs/images"
+    with running_cluster(options.amas, options.simulator, free_port_range()) as cluster, chromium() as browser:
+        pages = populate(cluster)
+        for suffix, size in [("", DESKTOP), ("-phone", PHONE)][: 2 if options.all else 1]:
+            page = browser.new_page(viewport=size, locale="en-GB")
+            if options.all:
+                page.goto(f"{cluster.url}/ui/login")
+                page.get_by_label("Name").wait_for()
+                page.screenshot(path=output / f"login{suffix}.png")
+            log_in(page, f"{cluster.url}/ui/")
+            for name, path in pages.items():
+                if options.all or name in MANUAL:
+                    page.emulate_media(color_scheme="dark" if MANUAL.get(name) == "dark" else "light")
+                    page.goto(f"{cluster.url}/ui/{path}")
+                    wait_until_loaded(page)
+                    page.screenshot(path=output / f"{name}{suffix}.png", full_page=bool(options.all))
+    print(output)
+
+
+main()
