@@ -80,6 +80,7 @@ public final class APIServer: Sendable {
     private let hub: Hub
     private let socketGate: SocketGate
     private let rates: RateLimiter
+    private let serviceLevels: ServiceLevels
     /// Nil: plaintext.
     private let certificate: ServerCertificate?
     /// That for everybody first.
@@ -125,7 +126,7 @@ public final class APIServer: Sendable {
             version: configuration.version, clock: services.clock, logger: logger)
         rates = RateLimiter(
             configuration.rates, capacity: limits.countedRequests, cluster: services.cluster, loop: group.next())
-        let serviceLevels = ServiceLevels()
+        serviceLevels = ServiceLevels(cluster: services.cluster, clock: services.clock)
         let responder = Responder(
             table: RouteTable([]), access: services.access, trail: services.trail, limits: limits, metrics: metrics,
             serviceLevels: serviceLevels, tracer: services.tracer, origins: origins, proxies: configuration.proxies,
@@ -138,8 +139,7 @@ public final class APIServer: Sendable {
             limits: limits, hasTLS: configuration.tls != nil)
         let dashboard = DashboardFiles(
             files: Dictionary(uniqueKeysWithValues: configuration.dashboard.map { ($0.path, $0.bytes) }))
-        let levels = serviceLevels.route(node: { handlers.nodeName }, clock: services.clock)
-        let routes = handlers.routes() + sessions.routes + dashboard.routes + [levels]
+        let routes = handlers.routes() + sessions.routes + dashboard.routes + [serviceLevels.route]
         listeners = Self.listeners(configuration, routes, handlers, responder)
         certificate = configuration.tls.map { _ in ServerCertificate() }
         services.registry.gauge(
@@ -178,6 +178,7 @@ public final class APIServer: Sendable {
         if let certificate, let files = configuration.tls { try await load(files, into: certificate) }
         hub.start()
         rates.start()
+        serviceLevels.start(on: group.next())
         warnOfUnknownRoutes(configuration.rates)
         let pause = TimeAmount.milliseconds(configuration.limits.accessCheckMilliseconds)
         let checks = group.next().scheduleRepeatedTask(initialDelay: pause, delay: pause) { [streamWaits] _ in
@@ -281,6 +282,7 @@ public final class APIServer: Sendable {
         }
         hub.stop()
         rates.stop()
+        serviceLevels.stop()
         accessChecks.withLock { $0?.cancel() }
         guard freesThreads else { return }
         do {

@@ -11,7 +11,8 @@ import Testing
 struct AccessTests {
     static let open: Set = [
         "/", "/livez", "/readyz", "/startupz", "/api/v1/health", "/api/v1/ready", "/api/v1/auth/login",
-        "/api/v1/auth/refresh", "/.well-known/jwks.json",
+        "/api/v1/auth/refresh", "/.well-known/jwks.json", "/api/v1/auth/methods", "/api/v1/auth/session",
+        "/api/v1/auth/session/refresh", "/ui", "/ui/", "/ui/{path*}",
     ]
 
     /// What `Role` must say, written down a second time: the product's own table cannot judge itself.
@@ -52,7 +53,8 @@ struct AccessTests {
         _ route: Route, _ node: TestNode, task: String = "task_x", key: String?
     ) async throws -> HTTPReply {
         let body = route.method == .post || route.method == .patch ? "{}" : nil
-        return try await node.request(route.method.rawValue, path(of: route, task: task), body: body, key: key)
+        return try await node.request(
+            route.method.rawValue, path(of: route, task: task), ["Origin": "http://localhost"], body: body, key: key)
     }
 
     @Test("exactly the routes that the contract calls open are open")

@@ -78,7 +78,7 @@ struct PageTests {
                 guard case .object(let operations) = path.value.value else { continue }
                 for operation in operations {
                     identifiers.append(operation.value["operationId"]?.stringValue ?? "")
-                    let isOpen = AccessTests.open.contains(path.name)
+                    let isOpen = AccessTests.open.contains { $0.replacing("*}", with: "}") == path.name }
                     #expect((operation.value["x-permission"] == nil) == isOpen, "\(path.name)")
                     documented.insert("\(operation.name.uppercased()) \(path.name)")
                 }

@@ -28,7 +28,7 @@ install_test_python() {
 
 # Chromium, and what the dashboard's tests, benchmark and screenshots drive it with.
 install_browser() {
-  require_packages chromium fonts-liberation fonts-dejavu-core
+  require_packages chromium fonts-inter fonts-dejavu-core
   install_python browser --constraint "$project/cluster/lib/python-constraints.txt" playwright axe-playwright-python pytest \
     oidc-provider-mock
 }

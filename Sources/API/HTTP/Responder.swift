@@ -264,7 +264,7 @@ struct Responder: Sendable {
     private func tell(_ call: Call, _ answer: Answer, since start: ContinuousClock.Instant) {
         let elapsed = ContinuousClock.now - start
         metrics.observe(call, answer.status, elapsed)
-        serviceLevels.record(call.requestClass, status: answer.status, elapsed: elapsed, at: clock())
+        serviceLevels.record(call.requestClass, status: answer.status, elapsed: elapsed)
         endSpan(call, answer)
         log(call, answer, elapsed)
     }

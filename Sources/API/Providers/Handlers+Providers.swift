@@ -25,7 +25,6 @@ extension Handlers {
             json.array(of: page.elements) { json, provider in json.object(provider.write) }
             page.writeEnd(to: &json)
             json.field("strategy", router.settings.strategy.rawValue)
-            json.field("node", nodeName)
         }
         answer.headers[.amasIndex] = state.revision.position
         answer.link(next: page.next, of: call)

@@ -10,8 +10,7 @@ extension Schemas {
                 [
                     "providers": list(of: reference("Provider")), "total": integer, "next_cursor": nullable(string),
                     "strategy": string,
-                    "node": ["type": "string", "description": "The node whose calls the statistics count."],
-                ], required: ["providers", "total", "next_cursor", "strategy", "node"])
+                ], required: ["providers", "total", "next_cursor", "strategy"])
         ),
         ("Reason", object(["reason": text(0...limits.providerReasonBytes)], isClosed: true)),
     ]

@@ -55,8 +55,6 @@ struct Handlers: Sendable {
         return key
     }
 
-    var nodeName: String { cluster.name(of: cluster.identity.node) }
-
     var notFound: Problem { Problem(.notFound, "task not found") }
 
     /// The state, as fresh as the caller wants it.

@@ -52,8 +52,12 @@ export function words(name: string): string {
   return name.replaceAll("_", " ");
 }
 
+export function capitalised(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
+}
+
 export function sentence(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1) + (/[.!?]$/.test(text) ? "" : ".");
+  return capitalised(text) + (/[.!?]$/.test(text) ? "" : ".");
 }
 
 export function sum<Item>(items: Item[], value: (item: Item) => Maybe): number {

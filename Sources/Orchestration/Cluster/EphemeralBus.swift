@@ -10,6 +10,7 @@ public enum EphemeralTopic: UInt8, Sendable {
     case confirmedHash = 5
     case providers = 6
     case admissions = 7
+    case serviceLevels = 8
 }
 
 /// Delivers ephemeral messages, of this node and of others, by topic. A message is its topic (1 byte) and its bytes.

@@ -39,7 +39,7 @@ struct ProviderLoginTests {
     func anyNode() async throws {
         for _ in 0..<2 {
             let login = try await here.beginProviderLogin()
-            #expect(login.url.hasPrefix(provider.issuer + "/login?") && login.isSecure)
+            #expect(login.url.hasPrefix(provider.issuer + "/login?") && here.providerRedirectsToTLS)
             #expect(try value("code_challenge_method", in: login.url) == "S256")
             try vouch(for: login)
             let answer = try answer(to: login, issuer: provider.issuer)

@@ -23,7 +23,7 @@ Value = TypeVar("Value")
 
 def eventually(read: Callable[[], Value | None], what: str) -> Value:
     """Returns the first truthy result. The timeout only turns a hang into a failure."""
-    end = time.monotonic() + 120
+    end = time.monotonic() + 60
     while not (value := read()):
         if time.monotonic() > end:
             raise TimeoutError(f"timed out waiting for {what}")

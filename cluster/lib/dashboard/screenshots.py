@@ -49,8 +49,10 @@ def populate(cluster: Cluster) -> dict[str, str]:
     token = cluster.token("ci-pipeline")
     cluster.api("POST", "/auth/api-keys", {"title": "Nightly scan"}, cluster.token("admin"))
     agent = {"name": "Dependency reviewer", "prompt": "List the dependencies that the project could remove."}
-    cluster.api("POST", "/agents", agent | {"tools": ["languages", "dependencies"], "task_types": ["dependency_review"]})
-    cluster.simulate("groq", latency_ms=400, faults=[{"kind": "status", "status": 500, "share": 0.2}])
+    cluster.api(
+        "POST", "/agents", agent | {"tools": ["languages", "dependencies"], "task_types": ["dependency_review"]}
+    )
+    cluster.simulate("groq", latency_ms=100, faults=[{"kind": "status", "status": 500, "share": 0.2}])
     for title, task_type, target in TASKS:
         cluster.wait_for(cluster.submit(title, token, task_type=task_type, target=target))
     data = cluster.submit("Profile source sizes", task_type="data_analysis", parameters={"data": source_statistics()})

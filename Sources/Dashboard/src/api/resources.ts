@@ -1,3 +1,4 @@
+import { words } from "../format";
 import { allPages, read } from "./client";
 import type { Schemas } from "./schema";
 import { useAccount } from "./session";
@@ -31,4 +32,23 @@ export function useTaskPermission(): (
   const account = useAccount();
   return (permission, creator) =>
     account.may(permission) && (account.reaches_all_tasks === true || creator === account.name);
+}
+
+const failureTexts: Record<string, string> = {
+  agents_failed: "No agent completed its step",
+  deadline: "The task missed its deadline",
+  max_attempts: "The task used all its attempts",
+  poison: "Nodes crashed while running the task",
+  dependency_failed: "A task that it depends on did not complete",
+  budget: "The task exceeded its budget",
+  rejected: "A step was rejected",
+};
+
+export function failureText({ reason, message }: { reason?: string | null; message?: string | null }): string {
+  return message || (failureTexts[reason ?? ""] ?? words(reason ?? ""));
+}
+
+/** One line of plain text about how a task ended. */
+export function outcomeText({ error_details: failure, summary }: Task): string {
+  return failure ? failureText(failure) : (summary ?? "").replaceAll("`", "");
 }

@@ -532,7 +532,6 @@ export interface Schemas {
   };
   "ProviderList": {
     "next_cursor": string | null;
-    "node": string;
     "providers": Array<Schemas["Provider"]>;
     "strategy": string;
     "total": number;
@@ -867,7 +866,6 @@ export interface Schemas {
     "availability": Schemas["ServiceLevel"];
     "latency": Schemas["ServiceLevel"];
     "latency_limit_seconds": number;
-    "node": string;
     "window_seconds": number;
   };
 }

@@ -70,14 +70,25 @@ async function exchangeCookie(stale: Credential | undefined): Promise<void> {
   else expire();
 }
 
-/**
- * Replaces a credential that the server rejected or that expires soon; ends the session if there is no replacement.
- * Without TLS browsers have no locks, and the server's tolerance of a repeated refresh covers concurrent tabs.
- */
+/** Without TLS browsers have no locks; the server's tolerance of a repeated refresh then covers concurrent tabs. */
+function exchangeInOneTab(stale: Credential | undefined): Promise<void> {
+  if (!navigator.locks) return exchangeCookie(stale);
+  return new Promise((resolve, reject) => {
+    const stop = credential.subscribe(resolve);
+    async function exchange(): Promise<void> {
+      if (credential.get() !== stale) return;
+      await exchangeCookie(stale);
+      // The next tab would get the lock before it gets the message with the new token.
+      if (stale) await new Promise((resume) => setTimeout(resume, 1000));
+    }
+    navigator.locks.request("amas.refresh", exchange).then(resolve, reject).finally(stop);
+  });
+}
+
+/** Replaces a credential that the server rejected or that expires soon; ends the session if there is no replacement. */
 export function refresh(stale: Credential | undefined): Promise<void> {
   if (stale && !stale.refreshAt) return Promise.resolve(credential.get() === stale ? expire() : undefined);
-  const exchange = (): Promise<void> => exchangeCookie(stale);
-  refreshing ??= (navigator.locks ? navigator.locks.request("amas.refresh", exchange) : exchange()).finally(() => {
+  refreshing ??= exchangeInOneTab(stale).finally(() => {
     refreshing = undefined;
   });
   return refreshing;

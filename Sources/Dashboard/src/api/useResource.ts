@@ -103,21 +103,3 @@ export function useResource<Data>(
 function pause(milliseconds: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, milliseconds));
 }
-
-/**
- * Collects the newest response of each node, for statistics that every node counts by itself. Behind a load balancer
- * successive reads reach different nodes. A node that has not responded for a minute is dropped.
- */
-export function useNodeSamples<Data extends { node: string }>(latest: Data | undefined): Data[] {
-  const [samples, setSamples] = useState<Array<{ data: Data; at: number }>>([]);
-  useEffect(() => {
-    if (!latest) return;
-    const at = Date.now();
-    setSamples((old) => [
-      ...old.filter((one) => one.data.node !== latest.node && at - one.at < 60_000),
-      { data: latest, at },
-    ]);
-  }, [latest]);
-  const others = samples.map((sample) => sample.data).filter((data) => data.node !== latest?.node);
-  return [...others, ...(latest ? [latest] : [])].sort((a, b) => a.node.localeCompare(b.node));
-}

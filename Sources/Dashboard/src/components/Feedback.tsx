@@ -31,6 +31,8 @@ export function ErrorNotice({ error }: { error?: ApiError }): ReactElement | nul
 
 export function describe(error: ApiError): string {
   if (error.fields.length) return error.fields.map(({ field, message }) => sentence(`${field}: ${message}`)).join(" ");
+  if (error.code === "precondition_failed")
+    return "Somebody else changed this in the meantime. Open it again to see their version.";
   // The page and its API come from the same binary, so only a separate listener explains a missing route.
   if (error.message === "path not found") return "This is served only at the cluster's administration address.";
   return sentence(error.message);

@@ -14,11 +14,9 @@ export function Page({ title, subtitle, actions, children }: Titled & { subtitle
   return (
     <>
       <div className="page-header">
-        <div>
-          <h1>{title}</h1>
-          {subtitle && <div className="row muted">{subtitle}</div>}
-        </div>
+        <h1>{title}</h1>
         {actions && <div className="row">{actions}</div>}
+        {subtitle && <div className="row muted subtitle">{subtitle}</div>}
       </div>
       {children}
     </>

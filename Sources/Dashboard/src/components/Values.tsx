@@ -63,12 +63,12 @@ export function CodeBlock({ text, label }: { text: string; label: string }): Rea
     );
   return (
     <div className="code-block">
-      <pre>{text}</pre>
       {navigator.clipboard && (
         <button type="button" className="small" aria-label={`Copy the ${label}`} onClick={copy}>
           Copy
         </button>
       )}
+      <pre>{text}</pre>
     </div>
   );
 }

@@ -69,7 +69,7 @@ function Details({ agent }: { agent: Agent }): ReactElement {
     <>
       {figures ? (
         <Stats>
-          <Stat label="Runs" value={count(figures.count)} note="the newest 10,000 of 30 days" />
+          <Stat label="Runs" value={count(figures.count)} note="in 30 days, at most 10,000" />
           <Stat label="Success rate" value={percent(figures.success_rate)} />
           <Stat
             label="Median duration"

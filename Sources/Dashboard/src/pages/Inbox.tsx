@@ -1,6 +1,6 @@
 import { type ReactElement, useState } from "react";
 import { api, read } from "../api/client";
-import { type Task, useTaskPermission } from "../api/resources";
+import { failureText, type Task, useTaskPermission } from "../api/resources";
 import { useAccount } from "../api/session";
 import { useResource } from "../api/useResource";
 import { ActionButton, DialogButton } from "../components/Dialog";
@@ -129,7 +129,7 @@ function DeadLetters(): ReactElement {
                   cell: (letter) => (
                     <>
                       <TaskLink task={letter} />
-                      <span className="muted small clamp">{letter.message}</span>
+                      <span className="muted small clamp">{failureText(letter)}</span>
                     </>
                   ),
                 },
@@ -228,7 +228,9 @@ function Notifications(): ReactElement {
                   cell: (one) => (
                     <>
                       <TaskLink task={one} />
-                      <span className="muted small clamp">{one.message || one.summary?.replaceAll("`", "")}</span>
+                      <span className="muted small clamp">
+                        {one.reason ? failureText(one) : one.summary?.replaceAll("`", "")}
+                      </span>
                     </>
                   ),
                 },

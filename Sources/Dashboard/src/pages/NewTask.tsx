@@ -9,6 +9,7 @@ import { ErrorNotice, Loaded, Notice } from "../components/Feedback";
 import { Field, onSubmit } from "../components/Form";
 import { Card, Page } from "../components/Layout";
 import { CodeBlock } from "../components/Values";
+import { capitalised, sentence, words } from "../format";
 import { navigate, taskPath, useLocation, withQuery } from "../router";
 import { amasCommand, curlCommand } from "./taskCommands";
 
@@ -56,7 +57,7 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
   });
   const id = agent.agent_id;
   return {
-    title: draft.title?.trim() || [type, target].filter(Boolean).join(" of ").slice(0, 200),
+    title: draft.title?.trim() || [capitalised(words(type)), target].filter(Boolean).join(" of ").slice(0, 200),
     task_type: type,
     description: draft.description || undefined,
     target,
@@ -134,7 +135,7 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement | null {
     } else if (Number(schema.maxLength) > 4096) {
       control = <textarea {...bind(key)} className="mono" rows={3} spellCheck={false} />;
     }
-    return field(key, name, control, description);
+    return field(key, capitalised(words(name)), control, sentence(description));
   }
 
   const [oneOf = [], anyOf = []] = [agent.needs_one_of, agent.needs_any_of];

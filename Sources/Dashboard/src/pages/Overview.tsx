@@ -1,5 +1,6 @@
 import type { ReactElement } from "react";
 import { api, read } from "../api/client";
+import { outcomeText } from "../api/resources";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
 import { type Resource, useResource } from "../api/useResource";
@@ -8,7 +9,7 @@ import { Empty, Loaded } from "../components/Feedback";
 import { Card, Page, Stat, Stats } from "../components/Layout";
 import { Table } from "../components/Table";
 import { Badge, CodeBlock, TaskLink, Time } from "../components/Values";
-import { count, dollars, duration, none, percent, plural, words } from "../format";
+import { count, dollars, duration, none, percent, plural } from "../format";
 import { Link, useLocation, withQuery } from "../router";
 import { Components } from "./System";
 
@@ -76,9 +77,7 @@ export function Overview(): ReactElement {
                     cell: (task) => (
                       <>
                         <TaskLink task={task} />
-                        <span className="muted small clamp">
-                          {task.error_details?.message || words(task.error_details?.reason ?? "")}
-                        </span>
+                        <span className="muted small clamp">{outcomeText(task)}</span>
                       </>
                     ),
                   },

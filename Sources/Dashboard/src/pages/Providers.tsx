@@ -2,14 +2,14 @@ import type { ReactElement } from "react";
 import { api, read } from "../api/client";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
-import { useNodeSamples, useResource } from "../api/useResource";
+import { useResource } from "../api/useResource";
 import { ActionButton, DialogButton } from "../components/Dialog";
 import { Loaded } from "../components/Feedback";
 import { Field } from "../components/Form";
 import { Card, Page } from "../components/Layout";
 import { Table } from "../components/Table";
 import { Badge, CodeBlock, Time } from "../components/Values";
-import { count, dollars, duration, percent, sentence, sum, words } from "../format";
+import { count, dollars, duration, percent, sentence, words } from "../format";
 
 type Provider = Schemas["Provider"];
 
@@ -19,30 +19,17 @@ export function Providers(): ReactElement {
     channel: "providers",
     pollSeconds: 2,
   });
-  const samples = useNodeSamples(list.data);
-  /** The provider as each sampled node reports it. */
-  const views = ({ provider_id }: Provider): Provider[] =>
-    samples.flatMap((sample) => sample.providers.filter((one) => one.provider_id === provider_id));
-  const total = (provider: Provider, value: (view: Provider) => number | undefined): number =>
-    sum(views(provider), value);
-  const calls = (provider: Provider): number =>
-    total(provider, (view) => (view.requests_completed ?? 0) + (view.requests_failed ?? 0));
-  function slowest(provider: Provider, quantile: "p50_seconds" | "p95_seconds"): string {
-    const values = views(provider).flatMap((view) => view.latency?.[quantile] ?? []);
-    return duration(values.length ? Math.max(...values) : null);
-  }
   return (
     <Page title="Providers">
       <Loaded resource={list}>
         {({ providers, strategy }) => {
           const chain = providers.filter((provider) => provider.configured);
           const others = providers.filter((provider) => !provider.configured).map((provider) => provider.provider_id);
-          const nodes = samples.map((sample) => sample.node).join(", ");
           return (
             <>
               <Card
                 title="Fallback chain"
-                note={`Strategy: ${words(strategy)}. Statistics cover ${nodes} since each started; latency is that of the slowest node.`}
+                note={`Strategy: ${words(strategy)}. Calls and spend count from the start of each node; latency covers the last minutes.`}
               >
                 <Table
                   label="Fallback chain"
@@ -61,21 +48,22 @@ export function Providers(): ReactElement {
                         <Badge status={enabled ? (breaker?.state ?? "closed") : "disabled"} />
                       ),
                     },
-                    { header: "Calls", kind: "number", cell: (provider) => count(calls(provider)) },
+                    {
+                      header: "Calls",
+                      kind: "number",
+                      cell: (provider) => count((provider.requests_completed ?? 0) + (provider.requests_failed ?? 0)),
+                    },
                     {
                       header: "Errors",
                       kind: "number",
-                      cell: (provider) =>
-                        percent(
-                          calls(provider) ? total(provider, (view) => view.requests_failed) / calls(provider) : null,
-                        ),
+                      cell: (provider) => percent(provider.error_rate),
                     },
-                    { header: "Median", kind: "number", cell: (provider) => slowest(provider, "p50_seconds") },
-                    { header: "p95", kind: "number", cell: (provider) => slowest(provider, "p95_seconds") },
+                    { header: "Median", kind: "number", cell: (provider) => duration(provider.latency?.p50_seconds) },
+                    { header: "p95", kind: "number", cell: (provider) => duration(provider.latency?.p95_seconds) },
                     {
                       header: "Spend",
                       kind: "number",
-                      cell: (provider) => dollars(total(provider, (view) => view.cost_usd)),
+                      cell: (provider) => dollars(provider.cost_usd),
                     },
                     may("provider:admin") && {
                       header: "Actions",

@@ -2,7 +2,7 @@ import type { ReactElement } from "react";
 import { api } from "../api/client";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
-import { useNodeSamples, useResource } from "../api/useResource";
+import { useResource } from "../api/useResource";
 import { ActionButton, DialogButton } from "../components/Dialog";
 import { Loaded, Notice } from "../components/Feedback";
 import { Card, Page, Stat, Stats } from "../components/Layout";
@@ -184,20 +184,14 @@ export function Components(): ReactElement {
 
 function ServiceLevels(): ReactElement {
   const levels = useResource("levels", () => api("GET /api/v1/system/service-levels", {}), { pollSeconds: 2 });
-  const samples = useNodeSamples(levels.data);
   return (
-    <Card
-      title="Service levels"
-      note={levels.data && `Requests of the last hour to ${samples.map((sample) => sample.node).join(", ")}`}
-    >
+    <Card title="Service levels" note="Requests of the last hour, to all nodes">
       <Loaded resource={levels}>
         {(latest) => (
           <ul className="status-list">
             {(["availability", "latency"] as const).map((kind) => {
-              const requests = sum(samples, (sample) => sample[kind].requests);
-              const violations = sum(samples, (sample) => sample[kind].violations);
+              const { objective, requests, violations } = latest[kind];
               const share = requests ? 1 - violations / requests : null;
-              const { objective } = latest[kind];
               return (
                 <li key={kind}>
                   <span>

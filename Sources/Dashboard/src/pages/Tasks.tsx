@@ -1,7 +1,7 @@
 import { type ReactElement, useState } from "react";
 import { api, read } from "../api/client";
 import { asApiError } from "../api/http";
-import { isFinished, type Task, useAgents, useTaskPermission } from "../api/resources";
+import { isFinished, outcomeText, type Task, useAgents, useTaskPermission } from "../api/resources";
 import { useAccount } from "../api/session";
 import { useResource } from "../api/useResource";
 import { DialogButton } from "../components/Dialog";
@@ -96,7 +96,7 @@ function Filters({ filters }: { filters: Record<string, string> }): ReactElement
   const others = Object.entries(filters).filter(([name]) => !["q", "status", "task_type", "created_by"].includes(name));
   return (
     <div className="filters">
-      <TextFilter name="q" label="Search" placeholder="Words of the title or description, or a task ID" />
+      <TextFilter name="q" label="Search" placeholder="Title, description or task ID" />
       <Field label="Type">
         <select
           value={filters.task_type ?? ""}
@@ -169,11 +169,7 @@ function TaskTable({ tasks: latest, empty }: { tasks: Task[]; empty: ReactElemen
               <>
                 <TaskLink task={task} />
                 <span className="muted small clamp">
-                  {task.waiting ? (
-                    <WaitingReason waiting={task.waiting} />
-                  ) : (
-                    task.error_details?.message || task.summary?.replaceAll("`", "")
-                  )}
+                  {task.waiting ? <WaitingReason waiting={task.waiting} /> : outcomeText(task)}
                 </span>
               </>
             ),

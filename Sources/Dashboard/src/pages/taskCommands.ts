@@ -20,15 +20,6 @@ export function curlCommand(task: NewTask, url: string): string {
   ]);
 }
 
-function isJSON(text: string): boolean {
-  try {
-    JSON.parse(text);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
 export function amasCommand(task: NewTask, url: string): string {
   const start = `amas task submit --url ${quote(url)}`;
   // Plans have no options.
@@ -39,10 +30,9 @@ export function amasCommand(task: NewTask, url: string): string {
     ["description", task.description],
     ["target", task.target],
     ["agent", task.agents?.[0]],
-    // The command reads a value as JSON if it can, so a string such as 007e1 needs quotes.
     ...Object.entries(task.parameters ?? {}).map(([name, value]): [string, string] => [
       "parameter",
-      `${name}=${typeof value === "string" && !isJSON(value) ? value : JSON.stringify(value)}`,
+      `${name}=${value}`,
     ]),
     ["priority", task.priority],
     ["deadline", task.deadline_seconds],

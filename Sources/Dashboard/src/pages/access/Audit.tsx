@@ -20,11 +20,20 @@ async function verify(): Promise<string> {
 export function Audit(): ReactElement {
   const { query } = useLocation();
   const [actor, action, cursor] = ["actor", "action", "cursor"].map((name) => query.get(name) ?? undefined);
-  const log = useResource(`${query}`, () => api("GET /api/v1/audit", { query: { actor, action, cursor, limit: 50 } }), {
-    pollSeconds: 5,
-  });
+  // Not polled: each read of the audit log adds a record to it.
+  const log = useResource(`${query}`, () => api("GET /api/v1/audit", { query: { actor, action, cursor, limit: 50 } }));
   return (
-    <Card title="Audit log" actions={<ActionButton label="Verify the chain" onClick={verify} />}>
+    <Card
+      title="Audit log"
+      actions={
+        <>
+          <button type="button" onClick={log.reload}>
+            Refresh
+          </button>
+          <ActionButton label="Verify the chain" onClick={verify} />
+        </>
+      }
+    >
       <div className="filters">
         <TextFilter name="actor" label="Actor" placeholder="Anyone" />
         <TextFilter name="action" label="Action" placeholder="Such as auth.login" />

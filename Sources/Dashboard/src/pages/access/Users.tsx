@@ -85,7 +85,9 @@ export function Users(): ReactElement {
                 cell: (user) => (
                   <>
                     <span className="strong">{user.name}</span>{" "}
-                    <span className="muted small">{[user.display_name, user.email].filter(Boolean).join(" · ")}</span>
+                    <span className="muted small">
+                      {[user.display_name !== user.name && user.display_name, user.email].filter(Boolean).join(" · ")}
+                    </span>
                   </>
                 ),
               },

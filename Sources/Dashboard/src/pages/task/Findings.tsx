@@ -14,17 +14,24 @@ function place({ path, line, pointer }: Finding["location"]): string {
 }
 
 export function Findings({ results }: { results: Array<[step: string, result: AgentResult]> }): ReactElement {
-  const all = results.flatMap(([step, result]) => result.findings.map((finding) => ({ step, finding })));
+  // Agents that share a tool report the same finding.
+  const byID = new Map<string, { finding: Finding; steps: string[] }>();
+  for (const [step, result] of results) {
+    for (const finding of result.findings)
+      byID.set(finding.id, { finding, steps: [...(byID.get(finding.id)?.steps ?? []), step] });
+  }
+  const all = [...byID.values()];
   const omitted = sum(results, ([, result]) => result.omitted_findings);
   return (
     <Card title="Findings" note={omitted > 0 && `${plural(omitted, "less severe finding")} did not fit in the result.`}>
       {all.length === 0 && <Empty>No findings.</Empty>}
       {severities.map((severity) => {
         const group = all.filter(({ finding }) => finding.severity === severity);
-        const total = Math.max(
-          group.length,
-          sum(results, ([, result]) => result.finding_counts[severity]),
-        );
+        const total =
+          group.length +
+          sum(results, ([, { finding_counts, findings }]) =>
+            Math.max(0, (finding_counts[severity] ?? 0) - findings.filter((one) => one.severity === severity).length),
+          );
         if (total === 0) return null;
         return (
           <div key={severity}>
@@ -32,8 +39,8 @@ export function Findings({ results }: { results: Array<[step: string, result: Ag
               <Badge status={severity} /> {group.length < total && `${group.length} of `}
               {plural(total, "finding")}
             </h3>
-            {group.map(({ step, finding }) => (
-              <details key={`${step} ${finding.id}`} className="finding" open={finding === group[0]?.finding}>
+            {group.map(({ steps, finding }) => (
+              <details key={finding.id} className="finding" open={finding === group[0]?.finding}>
                 <summary>
                   <span className="strong">{finding.title}</span> <code>{place(finding.location)}</code>
                 </summary>
@@ -43,7 +50,7 @@ export function Findings({ results }: { results: Array<[step: string, result: Ag
                     Evidence: finding.evidence && <pre>{finding.evidence}</pre>,
                     Remedy: finding.remediation,
                     Rule: [finding.rule, finding.cwe, `certainty: ${finding.certainty}`].filter(Boolean).join(" · "),
-                    Step: results.length > 1 && step,
+                    "Found by": results.length > 1 && steps.join(", "),
                   }}
                 />
               </details>

@@ -1,6 +1,13 @@
 import type { ReactElement } from "react";
 import { allPages, api, read } from "../../api/client";
-import { type Execution, isFinished, type Progress, type Task, useTaskPermission } from "../../api/resources";
+import {
+  type Execution,
+  failureText,
+  isFinished,
+  type Progress,
+  type Task,
+  useTaskPermission,
+} from "../../api/resources";
 import { useResource } from "../../api/useResource";
 import { ActionButton, DialogButton } from "../../components/Dialog";
 import { Empty, ErrorBoundary, Loaded, Notice, toneOf } from "../../components/Feedback";
@@ -145,8 +152,9 @@ function State({ task, progress }: { task: Task; progress?: Progress }): ReactEl
     const isCancelled = task.status === "cancelled";
     return (
       <Notice tone={isCancelled ? "neutral" : "bad"}>
-        <strong>{isCancelled ? `Cancelled by ${failure.subject}.` : `Failed: ${words(failure.reason)}.`}</strong>{" "}
-        {failure.message && sentence(failure.message)} {!isCancelled && failure.subject && `(${failure.subject})`}
+        <strong>{isCancelled ? `Cancelled by ${failure.subject}.` : "Failed."}</strong>{" "}
+        {(failure.message || !isCancelled) && sentence(failureText(failure))}{" "}
+        {!isCancelled && failure.subject && `(${failure.subject})`}
       </Notice>
     );
   }
@@ -209,7 +217,7 @@ function Results({ task, executions, progress }: Details & { progress?: Progress
         {
           id: "findings",
           label: "Findings",
-          count: sum(results, ([, result]) => result.findings.length),
+          count: new Set(results.flatMap(([, result]) => result.findings.map((finding) => finding.id))).size,
           content: <Findings results={results} />,
         },
         {

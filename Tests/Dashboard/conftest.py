@@ -1,0 +1,62 @@
+"""All tests share one cluster. Each restores what it breaks."""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from browser import DESKTOP, chromium
+from demo_cluster import free_port_range, running_cluster
+
+ROLES = ["viewer", "user", "analyst", "manager", "cluster_admin"]
+
+
+def pytest_collection_modifyitems(items):
+    items.sort(key=lambda item: "empty_cluster" not in item.name)
+
+
+@pytest.fixture(scope="session")
+def cluster(tmp_path_factory):
+    secret = tmp_path_factory.mktemp("oidc") / "secret"
+    secret.write_text("the client's secret")
+    port = free_port_range()
+    # Another site than the cluster's 127.0.0.1, as a real identity provider is.
+    oidc = {
+        "AMAS_ACCESS_OIDC_ISSUER": f"http://localhost:{port + 81}",
+        "AMAS_ACCESS_OIDC_CLIENT_ID": "amas",
+        "AMAS_ACCESS_OIDC_CLIENT_SECRET_FILE": str(secret),
+        "AMAS_ACCESS_OIDC_REDIRECT_URL": f"http://127.0.0.1:{port}/api/v1/auth/oidc/callback",
+        "AMAS_ACCESS_OIDC_DEFAULT_ROLES": "viewer",
+        # The tests log in more often than people do.
+        "AMAS_HTTP_LOGINS_PER_MINUTE": "1000",
+    }
+    command = [sys.executable, "-m", "oidc_provider_mock", "--host", "127.0.0.1", "--port", str(port + 81)]
+    with subprocess.Popen(command, stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as provider:
+        try:
+            amas, simulator = Path(os.environ["TEST_AMAS"]), Path(os.environ["TEST_SIMULATOR"])
+            with running_cluster(amas, simulator, port, **oidc) as running:
+                for role in ROLES:
+                    running.create_user(role, role)
+                yield running
+        finally:
+            provider.terminate()
+
+
+@pytest.fixture(scope="session")
+def browser():
+    with chromium() as launched:
+        yield launched
+
+
+@pytest.fixture
+def page(browser, cluster):
+    """Fails the test after a script error, a policy violation, a native dialog or a request to another host."""
+    problems = []
+    with browser.new_context(viewport=DESKTOP, base_url=cluster.url) as context:
+        context.on("weberror", lambda error: problems.append(error.error.stack))
+        context.on("dialog", lambda dialog: (problems.append(dialog.message), dialog.dismiss()))
+        context.on("console", lambda line: "Content Security Policy" in line.text and problems.append(line.text))
+        context.on("request", lambda sent: "evil.invalid" in sent.url.split("/")[2] and problems.append(sent.url))
+        yield context.new_page()
+    assert problems == []
