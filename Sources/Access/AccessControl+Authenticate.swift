@@ -11,6 +11,7 @@ extension AccessControl {
             return .success(
                 try token.hasPrefix(APIKey.prefix) ? principal(withKey: token) : principal(withToken: token))
         } catch {
+            guard log.hasRecovered else { return .failure(.unavailable) }
             guard error == .invalid, let identityProvider else { return .failure(error) }
             return Result { () throws(AccessRefusal) in try principal(withTokenOf: identityProvider, token) }
         }

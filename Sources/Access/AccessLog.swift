@@ -5,9 +5,15 @@ public import RaftServer
 public protocol AccessLog: Sendable {
     /// The state after the last batch applied here.
     var state: ClusterState { get }
+    /// False while a restarted node replays its log: its state may lack a valid credential.
+    var hasRecovered: Bool { get }
 
     /// Returns once this node has applied the command; the state shows it then.
     ///
     /// - Parameter act: who asked for it, for the audit chain; nil for what nodes do by themselves.
     func propose(_ body: Command.OneOf_Body, tenant: String, act: Act?) async throws(RequestError) -> Outcome
+}
+
+extension AccessLog {
+    public var hasRecovered: Bool { true }
 }

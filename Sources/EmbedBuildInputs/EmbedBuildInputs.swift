@@ -1,7 +1,7 @@
 import Foundation
 import PackagePlugin
 
-/// Generates two constants before every build:
+/// Generates two constants whenever SwiftPM plans a build:
 ///
 /// - `buildCommit`, the git commit of the source tree. It ends in `-dirty` if a tracked file has uncommitted changes.
 ///   `Context.gitInformation` in `Package.swift` would be stale: SwiftPM caches the evaluated manifest.

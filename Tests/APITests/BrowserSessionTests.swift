@@ -1,6 +1,7 @@
 import Access
 import JSON
 import LoopbackClient
+import Synchronization
 import Testing
 
 @testable import API
@@ -62,6 +63,15 @@ struct BrowserSessionTests {
                 #expect(reply.status == 403 && reply.headers["set-cookie"] == nil)
             }
             #expect(try await Self.refresh(node, cookie).status == 200)
+        }
+    }
+
+    @Test("a node that is replaying its log rejects no credential as wrong")
+    func replayingNode() async throws {
+        try await Self.withSession { node, cookie, _ in
+            node.cluster.behaviour.withLock { $0.hasRecovered = false }
+            #expect(try await Self.refresh(node, cookie).status == 503)
+            #expect(try await node.request("GET", "/api/v1/auth/me", key: "amas_not-replayed-yet").status == 503)
         }
     }
 

@@ -14,7 +14,8 @@ from playwright.sync_api import expect
 RECORD_STATES = """() => {
   const element = document.querySelector("[aria-label=Connection]");
   window.states = [];
-  new MutationObserver(() => states.push(element.textContent)).observe(element, { characterData: true, childList: true, subtree: true });
+  const changes = { characterData: true, childList: true, subtree: true };
+  new MutationObserver(() => states.push(element.textContent)).observe(element, changes);
 }"""
 
 

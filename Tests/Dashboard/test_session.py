@@ -45,6 +45,7 @@ def test_login_survives_a_reload_is_shared_by_tabs_and_ends_everywhere(page):
     (cookie,) = page.context.cookies()
     other.get_by_role("button", name="Log out").click()
     expect(page.get_by_label("Password")).to_be_visible()
+    assert page.evaluate("sessionStorage.length") == 0, "the next user starts at the overview"
     # The login is revoked, not only forgotten.
     page.context.add_cookies([cookie])
     page.goto("/ui/tasks")

@@ -148,7 +148,7 @@ def test_a_custom_agent_is_created_edited_and_run(page, cluster):
     page.get_by_label("Prompt").fill("Too late.")
     cluster.api("PATCH", "/agents/note_finder", {"description": "Changed meanwhile"})
     page.get_by_role("button", name="Save").click()
-    expect(page.get_by_role("alert")).to_contain_text("Somebody else changed this")
+    expect(page.get_by_role("alert")).to_contain_text("Another user changed this")
     expect(page.get_by_label("Prompt")).to_have_value("Too late.")
 
     page.get_by_role("link", name="Back").click()
@@ -183,3 +183,25 @@ def test_providers_and_members_are_controlled(page, cluster):
     page.get_by_role("button", name="Transfer leadership").click()
     expect(row.locator(".badge", has_text="leader")).to_be_visible()
     expect(page.get_by_role("region", name="Service levels")).to_contain_text("without a server error")
+
+
+def test_a_rejection_is_named_and_a_selected_row_stays_current(page, cluster):
+    step = {"id": "a", "agent": "code_analysis", "requires_approval": True}
+    task = cluster.submit("Unwanted", plan={"steps": [step]})
+    log_in(page, "/ui/tasks?q=unwanted&status=waiting_approval")
+    page.get_by_label("Select Unwanted").check()
+    cluster.api("POST", f"/tasks/{task}/reject", {"reason": "not now"})
+    expect(page.locator("tbody .badge")).to_have_text("failed")
+    page.get_by_role("link", name="Unwanted").click()
+    expect(page.get_by_role("alert")).to_contain_text("A step was rejected: a: not now.")
+
+
+def test_the_form_shows_what_is_wrong(page):
+    log_in(page, "/ui/tasks/new")
+    page.get_by_role("button", name="Submit").click()
+    expect(page.get_by_role("alert")).to_have_text("Target: one of target, code is required.")
+    page.get_by_text("More options").click()
+    page.get_by_label("Priority").fill("99")
+    page.get_by_text("More options").click()
+    page.get_by_role("button", name="Submit").click()
+    expect(page.get_by_label("Priority")).to_be_focused()

@@ -193,8 +193,9 @@ build_amas() {
   # shellcheck disable=SC2086
   require_packages $swift_packages
   [ "$product" != amas ] || [ ! -x "$1/cluster/dashboard" ] || "$1/cluster/dashboard" || exit
+  # Without the cached build plan, which would keep the commit of an earlier build.
   step "building $product in $1 ($2); the first build takes several minutes"
-  (cd "$1" && swift build -c "$2" --product "$product" 2>&1) | "$project/cluster/lib/progress" >&2 ||
+  (cd "$1" && swift build -c "$2" --product "$product" --disable-build-manifest-caching 2>&1) | "$project/cluster/lib/progress" >&2 ||
     fail "the build failed; run: cd $1 && swift build -c $2 --product $product"
   realpath "$1/.build/$2/$product"
 }

@@ -56,17 +56,17 @@ extension Handlers {
 
     /// For what only PostgreSQL can tell.
     func fromHistory<Value: Sendable>(
-        _ read: (StoredHistory, ClusterIdentity) async throws(StorageError) -> Value
+        _ feature: String = "analytics", _ read: (StoredHistory, ClusterIdentity) async throws(StorageError) -> Value
     ) async throws(Problem) -> Value {
         guard let history, let identity = ClusterIdentity(cluster.state) else {
-            throw Problem(.storeUnavailable, "analytics require PostgreSQL, which is not configured on this node")
+            throw Problem(.storeUnavailable, "\(feature) require PostgreSQL, which is not configured on this node")
         }
         do throws(StorageError) {
             return try await read(history, identity)
         } catch {
             logger.debug("PostgreSQL query failed", metadata: ["error": "\(error)"])
             var problem = Problem(error)
-            if case .unavailable = error { problem.detail = "analytics require PostgreSQL, which is unavailable" }
+            if case .unavailable = error { problem.detail = "\(feature) require PostgreSQL, which is unavailable" }
             throw problem
         }
     }

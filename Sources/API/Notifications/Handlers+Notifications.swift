@@ -25,7 +25,7 @@ extension Handlers {
             query.start = .offset(try call.number("offset", in: 0...limits.pageOffset) ?? 0)
         }
         let asked = query
-        var list = try await fromHistory { (history, cluster) async throws(StorageError) in
+        var list = try await fromHistory("notifications") { (history, cluster) async throws(StorageError) in
             try await history.notifications.list(asked, of: cluster)
         }
         if let visibility = visibility(for: call) {
@@ -46,7 +46,7 @@ extension Handlers {
         if !call.body.isEmpty { _ = try object(call.body, fields: []) }
         let query = try await notificationQuery(for: call)
         guard let id = NotificationID(call.parameters[0]) else { throw noNotification }
-        let isFound = try await fromHistory { (history, cluster) async throws(StorageError) in
+        let isFound = try await fromHistory("notifications") { (history, cluster) async throws(StorageError) in
             try await history.notifications.markRead(id, by: query, of: cluster)
         }
         guard isFound else { throw noNotification }

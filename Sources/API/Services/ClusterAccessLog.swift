@@ -12,6 +12,7 @@ public struct ClusterAccessLog: AccessLog {
     }
 
     public var state: ClusterState { cluster.state }
+    public var hasRecovered: Bool { cluster.hasRecovered }
 
     public func propose(
         _ body: Command.OneOf_Body, tenant: String, act: Act?

@@ -91,6 +91,8 @@ struct BrowserSessions: Sendable {
                 .forbidden,
                 "the Origin header must name this host or one of http.allowed_origins; programs use /api/v1/auth/login")
         }
+        // The cookie's name depends on the state.
+        guard cluster.hasRecovered else { throw Problem(.notReady, "the log is being replayed") }
         // An https origin on a plaintext listener means that a proxy terminates TLS.
         return SessionCookie(clusterID: cluster.state.clusterID, isSecure: hasTLS || origin.hasPrefix("https:"))
     }

@@ -40,13 +40,13 @@ function App(): ReactElement | null {
   const isAtLogin = path === "/login";
   useEffect(() => {
     if (current.state === "anonymous" && !isAtLogin) {
-      sessionStorage.setItem(destinationItem, path + location.search);
+      if (!current.hasLoggedOut) sessionStorage.setItem(destinationItem, path + location.search);
       navigate("/login", { replace: true });
     } else if (current.state === "active" && isAtLogin) {
       navigate(sessionStorage.getItem(destinationItem) ?? "/", { replace: true });
       sessionStorage.removeItem(destinationItem);
     }
-  }, [current.state, isAtLogin, path]);
+  }, [current, isAtLogin, path]);
 
   if (current.state === "anonymous") return <Login notice={current.notice} />;
   if (current.state === "loading" || isAtLogin) return <p className="boot">Loading…</p>;

@@ -63,3 +63,10 @@ export function sentence(text: string): string {
 export function sum<Item>(items: Item[], value: (item: Item) => Maybe): number {
   return items.reduce((total, item) => total + (value(item) ?? 0), 0);
 }
+
+/** A label for one of the API's field names: `parameters.npm_url` becomes `Npm URL`. */
+export function fieldLabel(name: string): string {
+  return capitalised(words(name.replace("parameters.", "")))
+    .replace(/ url$/, " URL")
+    .replace(/ ms$/, " (ms)");
+}

@@ -1,4 +1,4 @@
-import { words } from "../format";
+import { capitalised, words } from "../format";
 import { allPages, read } from "./client";
 import type { Schemas } from "./schema";
 import { useAccount } from "./session";
@@ -35,7 +35,7 @@ export function useTaskPermission(): (
 }
 
 const failureTexts: Record<string, string> = {
-  agents_failed: "No agent completed its step",
+  agents_failed: "No step completed",
   deadline: "The task missed its deadline",
   max_attempts: "The task used all its attempts",
   poison: "Nodes crashed while running the task",
@@ -45,7 +45,9 @@ const failureTexts: Record<string, string> = {
 };
 
 export function failureText({ reason, message }: { reason?: string | null; message?: string | null }): string {
-  return message || (failureTexts[reason ?? ""] ?? words(reason ?? ""));
+  const cause = failureTexts[reason ?? ""] ?? capitalised(words(reason ?? ""));
+  // A step's message starts with its ID and a colon, even if nothing follows.
+  return message ? `${cause}: ${message.replace(/:\s*$/, "")}` : cause;
 }
 
 /** One line of plain text about how a task ended. */

@@ -7,7 +7,7 @@ export type Permission = NonNullable<Schemas["NewAPIKey"]["scopes"]>[number];
 
 export type Session =
   | { state: "loading" }
-  | { state: "anonymous"; notice?: string }
+  | { state: "anonymous"; notice?: string; hasLoggedOut?: boolean }
   | { state: "active"; account: Account };
 
 /** An access token, which lives only in memory, or an API key, which has no `refreshAt`. */
@@ -49,13 +49,13 @@ function fromLogin(login: Schemas["Session"]): Credential {
   return { token: login.access_token, refreshAt: Date.now() + login.expires_in * 800 };
 }
 
-function end(notice?: string): void {
+function end(hasLoggedOut: boolean, notice?: string): void {
   hold(undefined);
-  session.set({ state: "anonymous", notice });
+  session.set({ state: "anonymous", notice, hasLoggedOut });
 }
 
 function expire(): void {
-  end(session.get().state === "active" ? "Your login has expired or was revoked. Log in again." : undefined);
+  end(false, session.get().state === "active" ? "Your login has expired or was revoked. Log in again." : undefined);
 }
 
 async function exchangeCookie(stale: Credential | undefined): Promise<void> {
@@ -88,17 +88,21 @@ function exchangeInOneTab(stale: Credential | undefined): Promise<void> {
 /** Replaces a credential that the server rejected or that expires soon; ends the session if there is no replacement. */
 export function refresh(stale: Credential | undefined): Promise<void> {
   if (stale && !stale.refreshAt) return Promise.resolve(credential.get() === stale ? expire() : undefined);
-  refreshing ??= exchangeInOneTab(stale).finally(() => {
-    refreshing = undefined;
-  });
+  refreshing ??= exchangeInOneTab(stale)
+    .catch((error: unknown) => {
+      // Retry soon: if the refresh took effect, the server accepts its repetition for ten seconds only.
+      clearTimeout(refreshTimer);
+      if (stale) refreshTimer = setTimeout(refreshInBackground, 2000);
+      throw error;
+    })
+    .finally(() => {
+      refreshing = undefined;
+    });
   return refreshing;
 }
 
 function refreshInBackground(): void {
-  refresh(credential.get()).catch(() => {
-    // Soon: a refresh whose response was lost can be repeated for ten seconds only.
-    refreshTimer = setTimeout(refreshInBackground, 2000);
-  });
+  refresh(credential.get()).catch(() => undefined);
 }
 
 /** A stale read, so that it works without a quorum. */
@@ -148,7 +152,7 @@ export async function logOut(): Promise<void> {
     }
   }
   broadcast({ type: "logout" });
-  end(notice);
+  end(true, notice);
 }
 
 /** Continues the session of an earlier page load, or of another tab. */
@@ -161,11 +165,12 @@ export async function restoreSession(): Promise<void> {
     else broadcast({ type: "request_key" });
   } catch (error) {
     if (session.get().state === "active") return;
-    const { message, isTemporary, status } = asApiError(error);
+    const { message, isTemporary, status, code } = asApiError(error);
+    const cause = code === "no_quorum" ? "the cluster has no quorum" : message;
     const retries = isTemporary || status === 401;
     session.set({
       state: "anonymous",
-      notice: `Cannot resume your login: ${message}.${retries ? " Retrying. The operator key works without a quorum." : ""}`,
+      notice: `Cannot resume your login: ${cause}.${retries ? " Retrying. The operator key works without a quorum." : ""}`,
     });
     if (retries) setTimeout(() => session.get().state === "active" || restoreSession(), 2000);
   }
@@ -173,7 +178,7 @@ export async function restoreSession(): Promise<void> {
 
 tabs.onmessage = ({ data }: MessageEvent<TabMessage>): void => {
   const current = credential.get();
-  if (data.type === "logout") end();
+  if (data.type === "logout") end(true);
   else if (data.type === "request_key") {
     if (current && !current.refreshAt) broadcast({ type: "credential", credential: current });
   } else {

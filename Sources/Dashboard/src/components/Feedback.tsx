@@ -1,7 +1,7 @@
 import { Component, type ReactElement, type ReactNode } from "react";
 import type { ApiError } from "../api/http";
 import type { Resource } from "../api/useResource";
-import { sentence } from "../format";
+import { fieldLabel, sentence } from "../format";
 import { Store, useStore } from "../store";
 
 export type Tone = "good" | "bad" | "warning" | "info" | "neutral";
@@ -29,10 +29,26 @@ export function ErrorNotice({ error }: { error?: ApiError }): ReactElement | nul
   return error ? <Notice tone="bad">{describe(error)}</Notice> : null;
 }
 
+function fieldSentence(field: string, message: string): string {
+  const text = message.replaceAll("parameters.", "");
+  return sentence(`${fieldLabel(field)}${/^(is|must|has) /.test(text) ? "" : ":"} ${text}`);
+}
+
+export function fieldError(error: ApiError | undefined, name: string): string | undefined {
+  const problem = error?.fields.find(({ field }) => field === name || field.startsWith(`${name}[`));
+  return problem && fieldSentence(name, problem.message);
+}
+
 export function describe(error: ApiError): string {
-  if (error.fields.length) return error.fields.map(({ field, message }) => sentence(`${field}: ${message}`)).join(" ");
+  if (error.fields.length) {
+    // A rule about several fields is reported once for each.
+    const distinct = error.fields.filter(
+      (one, index) => error.fields.findIndex(({ message }) => message === one.message) === index,
+    );
+    return distinct.map(({ field, message }) => fieldSentence(field, message)).join(" ");
+  }
   if (error.code === "precondition_failed")
-    return "Somebody else changed this in the meantime. Open it again to see their version.";
+    return "Another user changed this in the meantime. Open it again to see their version.";
   // The page and its API come from the same binary, so only a separate listener explains a missing route.
   if (error.message === "path not found") return "This is served only at the cluster's administration address.";
   return sentence(error.message);
@@ -57,9 +73,11 @@ export function Loaded<Data>({
         <Notice tone={error.isTemporary ? "warning" : "bad"}>
           {data !== undefined && "This data may be out of date. "}
           {describe(error)}{" "}
-          <button type="button" className="link" onClick={reload}>
-            Retry
-          </button>
+          {(error.isTemporary || error.status >= 500) && (
+            <button type="button" className="link" onClick={reload}>
+              Retry
+            </button>
+          )}
         </Notice>
       )}
       {data === undefined && !error && <output className="loading">Loading…</output>}

@@ -13,7 +13,7 @@ export interface GraphNode {
 
 const [width, height, columnGap, rowGap] = [184, 46, 48, 14];
 
-/** Puts each node one column right of its deepest predecessor. An edge that closes a cycle is ignored. */
+/** Puts each node one column right of its deepest predecessor. An edge that closes a cycle does not count. */
 function arrange(nodes: GraphNode[]): GraphNode[][] {
   const byID = new Map(nodes.map((node) => [node.id, node]));
   const depths = new Map<string, number>();
@@ -36,6 +36,24 @@ function arrange(nodes: GraphNode[]): GraphNode[][] {
   return columns;
 }
 
+interface Point {
+  x: number;
+  y: number;
+}
+
+/** An edge that skips columns runs in the gap below a row, so that it passes behind no node. */
+function edge(from: Point, to: Point): string {
+  const step = to.x > from.x ? columnGap : -columnGap;
+  // Edges to the left attach lower, apart from those to the right.
+  const offset = step > 0 ? height / 2 : height * 0.75;
+  const start = { x: step > 0 ? from.x + width : from.x, y: from.y + offset };
+  const end = { x: step > 0 ? to.x : to.x + width, y: to.y + offset };
+  const curve = (a: Point, b: Point): string => `C${a.x + step / 2} ${a.y} ${b.x - step / 2} ${b.y} ${b.x} ${b.y}`;
+  if (Math.abs(end.x - start.x) <= columnGap) return `M${start.x} ${start.y}${curve(start, end)}`;
+  const y = Math.min(from.y, to.y) + height + rowGap / 2;
+  return `M${start.x} ${start.y}${curve(start, { x: start.x + step, y })}H${end.x - step}${curve({ x: end.x - step, y }, end)}`;
+}
+
 function shorten(text: string, length: number): string {
   const characters = [...text];
   return characters.length > length ? `${characters.slice(0, length - 1).join("")}…` : text;
@@ -48,10 +66,9 @@ export function Graph({ title, nodes }: { title: string; nodes: GraphNode[] }): 
   const rowCount = Math.max(1, ...columns.map((column) => column.length));
   const placed = new Map(
     columns.flatMap((column, x) =>
-      column.map((node, y) => {
-        const row = y + (rowCount - column.length) / 2;
-        return [node.id, { ...node, x: 1 + x * (width + columnGap), y: 1 + row * (height + rowGap) }] as const;
-      }),
+      column.map(
+        (node, y) => [node.id, { ...node, x: 1 + x * (width + columnGap), y: 1 + y * (height + rowGap) }] as const,
+      ),
     ),
   );
   const description = nodes.map(({ label, detail, from }) => {
@@ -65,7 +82,7 @@ export function Graph({ title, nodes }: { title: string; nodes: GraphNode[] }): 
         role="img"
         aria-label={description.join("; ")}
         width={columns.length * (width + columnGap) - columnGap + 2}
-        height={rowCount * (height + rowGap) - rowGap + 2}
+        height={rowCount * (height + rowGap)}
       >
         <marker id={arrow} viewBox="0 0 8 8" refX="8" refY="4" markerWidth="6" markerHeight="6" orient="auto">
           <path className="arrow" d="M0 0l8 4-8 4z" />
@@ -74,9 +91,7 @@ export function Graph({ title, nodes }: { title: string; nodes: GraphNode[] }): 
           to.from.map((id) => {
             const from = placed.get(id);
             if (!from) return null;
-            const [x1, y1, x2, y2] = [from.x + width, from.y + height / 2, to.x, to.y + height / 2];
-            const curve = `M${x1} ${y1}C${x1 + columnGap / 2} ${y1} ${x2 - columnGap / 2} ${y2} ${x2} ${y2}`;
-            return <path key={`${id} ${to.id}`} className="edge" d={curve} markerEnd={`url(#${arrow})`} />;
+            return <path key={`${id} ${to.id}`} className="edge" d={edge(from, to)} markerEnd={`url(#${arrow})`} />;
           }),
         )}
         {[...placed.values()].map(({ id, label, detail, tone = "neutral", x, y }) => (

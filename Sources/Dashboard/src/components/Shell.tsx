@@ -3,7 +3,7 @@ import { hasQuorum, passwordRequest, read } from "../api/client";
 import { type Channel, connection, followEvents, subscribe } from "../api/events";
 import { send } from "../api/http";
 import type { Schemas } from "../api/schema";
-import { logIn, logOut, useAccount } from "../api/session";
+import { loadAccount, logIn, logOut, useAccount } from "../api/session";
 import { type Resource, useResource } from "../api/useResource";
 import { sentence } from "../format";
 import { Link, useLocation } from "../router";
@@ -35,7 +35,11 @@ export function Shell({ children }: { children: ReactNode }): ReactElement {
       ? "cluster"
       : may("task:read") && "tasks";
   useEffect(() => {
-    if (!channel) return;
+    if (!channel) {
+      // No socket reports a revocation.
+      const timer = setInterval(() => loadAccount().catch(() => undefined), 5000);
+      return () => clearInterval(timer);
+    }
     const stop = new AbortController();
     stop.signal.addEventListener(
       "abort",

@@ -19,6 +19,11 @@ export function TextFilter({
     const timer = setTimeout(() => applyFilter(name, draft), 300);
     return () => clearTimeout(timer);
   }, [name, draft]);
+  useEffect(() => {
+    const discard = (): void => setDraft(undefined);
+    addEventListener("popstate", discard);
+    return () => removeEventListener("popstate", discard);
+  }, []);
   function finish(): void {
     if (draft !== undefined) applyFilter(name, draft);
     setDraft(undefined);

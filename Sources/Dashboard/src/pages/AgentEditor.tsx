@@ -3,7 +3,7 @@ import { api } from "../api/client";
 import { entityTag, newIdempotencyKey } from "../api/http";
 import { type Agent, useAgents } from "../api/resources";
 import { useAction } from "../api/useAction";
-import { announce, Empty, ErrorNotice, Loaded } from "../components/Feedback";
+import { announce, Empty, ErrorNotice, fieldError, Loaded } from "../components/Feedback";
 import { Choices, Field, type FormValues, onSubmit } from "../components/Form";
 import { Page } from "../components/Layout";
 import { Link, navigate } from "../router";
@@ -26,13 +26,12 @@ export function AgentEditor({ id }: { id?: string }): ReactElement {
 }
 
 function AgentForm(props: { agent?: Agent; builtIn: Agent[] }): ReactElement {
-  // The version that the user edits: saving fails if somebody else has saved since.
+  // The version that the user edits: saving fails if another user has saved since.
   const [agent] = useState(props.agent);
   const [tools, setTools] = useState(agent?.tools.map((tool) => tool.name) ?? []);
   const [idempotencyKey] = useState(newIdempotencyKey);
   const action = useAction();
-  const error = (name: string): string | undefined =>
-    action.error?.fields.find(({ field }) => field.startsWith(name))?.message;
+  const error = (name: string): string | undefined => fieldError(action.error, name);
 
   async function save(values: FormValues): Promise<void> {
     const task_types = values("task_types")

@@ -229,7 +229,9 @@ function Notifications(): ReactElement {
                     <>
                       <TaskLink task={one} />
                       <span className="muted small clamp">
-                        {one.reason ? failureText(one) : one.summary?.replaceAll("`", "")}
+                        {one.reason
+                          ? failureText(one)
+                          : (one.summary?.replaceAll("`", "") ?? (one.step && `Step ${one.step}`))}
                       </span>
                     </>
                   ),

@@ -5,17 +5,20 @@ import { type Agent, useAgents } from "../api/resources";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
 import { useAction } from "../api/useAction";
-import { ErrorNotice, Loaded, Notice } from "../components/Feedback";
+import { Empty, ErrorNotice, fieldError, Loaded, Notice } from "../components/Feedback";
 import { Field, onSubmit } from "../components/Form";
 import { Card, Page } from "../components/Layout";
 import { CodeBlock } from "../components/Values";
-import { capitalised, sentence, words } from "../format";
-import { navigate, taskPath, useLocation, withQuery } from "../router";
+import { capitalised, fieldLabel, sentence, words } from "../format";
+import { Link, navigate, taskPath, useLocation, withQuery } from "../router";
 import { amasCommand, curlCommand } from "./taskCommands";
 
 /** The form's text by field. The names are those in the API's validation errors. */
 type Draft = Record<string, string | undefined>;
 type Parameter = NonNullable<Agent["parameters"]>[number];
+
+/** The API never returns a parameter of this name, and the page does not display it. */
+const secretParameter = "secret";
 
 const targetKinds: Record<string, string> = {
   workspace_path: "a path in the cluster's workspace, such as . for all of it",
@@ -57,7 +60,9 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
   });
   const id = agent.agent_id;
   return {
-    title: draft.title?.trim() || [capitalised(words(type)), target].filter(Boolean).join(" of ").slice(0, 200),
+    title:
+      draft.title?.trim() ||
+      [capitalised(words(type)), target === "." ? "the workspace" : target].filter(Boolean).join(" of ").slice(0, 200),
     task_type: type,
     description: draft.description || undefined,
     target,
@@ -72,14 +77,24 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
   };
 }
 
-function TaskForm({ agents }: { agents: Agent[] }): ReactElement | null {
+function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
   const { query } = useLocation();
   const [draft, setDraft] = useState<Draft>({ target: query.get("target") ?? "" });
   const action = useAction();
   const lastSent = useRef({ body: "", key: "" });
-  const agent = agents.find((one) => one.agent_id === (query.get("agent") ?? "code_analysis")) ?? agents[0];
-  if (!agent) return null;
+  const agent =
+    agents.find((one) => one.agent_id === (query.get("agent") ?? "code_analysis")) ??
+    (query.has("agent") ? undefined : agents[0]);
+  if (!agent)
+    return (
+      <Empty>
+        There is no such agent. <Link to="/tasks/new">Choose another</Link>
+      </Empty>
+    );
   const task = request(agent, draft);
+  const shown = task.parameters?.[secretParameter]
+    ? { ...task, parameters: { ...task.parameters, [secretParameter]: "YOUR_SECRET" } }
+    : task;
 
   async function submit(): Promise<void> {
     // Submitting the same form again after an error cannot create a second task.
@@ -94,7 +109,7 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement | null {
     onChange: ({ target }) => setDraft({ ...draft, [name]: target.value }),
   });
   const field = (name: string, label: string, control: ReactElement, hint?: string): ReactElement => (
-    <Field key={name} label={label} hint={hint} error={action.error?.fields.find((one) => one.field === name)?.message}>
+    <Field key={name} label={label} hint={hint} error={fieldError(action.error, name)}>
       {control}
     </Field>
   );
@@ -112,7 +127,14 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement | null {
   function parameterField({ name, description, schema }: Parameter): ReactElement {
     const key = `parameters.${name}`;
     const choices = schema.type === "boolean" ? ["true", "false"] : (schema.enum as string[] | undefined);
-    let control = <input {...bind(key)} spellCheck={false} />;
+    let control = (
+      <input
+        {...bind(key)}
+        type={name === secretParameter ? "password" : "text"}
+        autoComplete="off"
+        spellCheck={false}
+      />
+    );
     if (choices) {
       control = (
         <select {...bind(key)}>
@@ -135,7 +157,7 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement | null {
     } else if (Number(schema.maxLength) > 4096) {
       control = <textarea {...bind(key)} className="mono" rows={3} spellCheck={false} />;
     }
-    return field(key, capitalised(words(name)), control, sentence(description));
+    return field(key, fieldLabel(name), control, sentence(description));
   }
 
   const [oneOf = [], anyOf = []] = [agent.needs_one_of, agent.needs_any_of];
@@ -172,7 +194,7 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement | null {
           )}
         {parameters.filter(({ name }) => inputs.includes(name)).map(parameterField)}
         {optional.length > 0 && <div className="fields">{optional.map(parameterField)}</div>}
-        <details>
+        <details onInvalid={({ currentTarget }) => currentTarget.setAttribute("open", "")}>
           <summary>More options</summary>
           <div className="stack">
             {field(
@@ -221,8 +243,8 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement | null {
         </div>
       </form>
       <Card title="The same request from a terminal" note="Set AMAS_TOKEN to an API key first.">
-        <CodeBlock label="amas command" text={amasCommand(task, location.origin)} />
-        <CodeBlock label="curl command" text={curlCommand(task, location.origin)} />
+        <CodeBlock label="amas command" text={amasCommand(shown, location.origin)} />
+        <CodeBlock label="curl command" text={curlCommand(shown, location.origin)} />
       </Card>
     </div>
   );

@@ -132,22 +132,22 @@ function Headline({
       <Stat
         label="Success rate"
         value={percent(totals?.success_rate)}
-        note={`${count(totals?.statuses.failed)} failed`}
+        note={totals && `${count(totals.statuses.failed)} failed`}
       />
       <Stat
         label="Median duration"
         value={duration(totals?.duration_seconds.p50)}
-        note={`p95 ${duration(totals?.duration_seconds.p95)}`}
+        note={totals && `p95 ${duration(totals.duration_seconds.p95)}`}
       />
       <Stat
         label="Model spend"
         value={dollars(totals?.cost_usd)}
-        note={`${count(totals && totals.tokens.input + totals.tokens.output)} tokens`}
+        note={totals && `${count(totals.tokens.input + totals.tokens.output)} tokens`}
       />
       <Stat
         label="Queue"
         value={counts ? <Link to="/tasks?status=pending">{count(counts.pending)}</Link> : none}
-        note={`${count(running)} running, ${count(counts?.waiting_approval)} to approve`}
+        note={`queued or held; ${count(running)} running, ${count(counts?.waiting_approval)} to approve`}
       />
     </Stats>
   );

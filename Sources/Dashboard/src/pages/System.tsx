@@ -58,7 +58,7 @@ function Members({ cluster }: { cluster: Cluster }): ReactElement {
         <Stat
           label="Slots in use"
           value={`${sum(members, (member) => member.used_slots)} of ${slots}`}
-          note={`${count(tasks.queued)} queued`}
+          note={`${count(tasks.queued)} waiting for a slot`}
         />
         <Stat label="Outbox" value={count(tasks.unpersisted)} note="tasks not yet in PostgreSQL" />
       </Stats>

@@ -65,6 +65,7 @@ export function Tasks(): ReactElement {
             </Link>
           ))}
       </nav>
+      {list.error?.status === 400 && <Link to="/tasks">Clear the filters</Link>}
       <Loaded resource={list}>
         {({ tasks, partial, next_cursor }) => (
           <>
@@ -122,7 +123,18 @@ function TaskTable({ tasks: latest, empty }: { tasks: Task[]; empty: ReactElemen
   const mayFor = useTaskPermission();
   const [selection, setSelection] = useState<{ ids: string[]; rows: Task[] }>();
   // While tasks are selected the rows keep their places, so that a click cannot hit a row that has just moved there.
-  const tasks = selection?.rows.map((row) => latest.find((task) => task.task_id === row.task_id) ?? row) ?? latest;
+  const listed = (row: Task): Task | undefined => latest.find((task) => task.task_id === row.task_id);
+  const unlisted = selection?.rows.filter((row) => !listed(row)).map((row) => row.task_id) ?? [];
+  const current = useResource(
+    unlisted.length ? unlisted.join() : undefined,
+    () => Promise.all(unlisted.map((task_id) => read("GET /api/v1/tasks/{task_id}/progress", { path: { task_id } }))),
+    { pollSeconds: 3 },
+  ).data;
+  function updated(row: Task): Task {
+    const progress = current?.find((one) => one.task_id === row.task_id);
+    return listed(row) ?? (progress ? { ...row, status: progress.status, waiting: progress.waiting } : row);
+  }
+  const tasks = selection?.rows.map(updated) ?? latest;
   const select = (ids: string[]): void => setSelection(ids.length ? { ids, rows: tasks } : undefined);
   const ids = selection?.ids ?? [];
   const selectable = tasks.filter((task) =>

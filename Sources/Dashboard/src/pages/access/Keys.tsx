@@ -30,6 +30,7 @@ export function Keys(): ReactElement {
   async function revoke(key_id: string): Promise<string> {
     if (isOwn) await api("DELETE /api/v1/auth/api-keys/{key_id}", { path: { key_id } });
     else await api("DELETE /api/v1/users/{name}/api-keys/{key_id}", { path: { name, key_id } });
+    if (secret?.includes(key_id)) setSecret(undefined);
     return "Revoked the key.";
   }
   const mayCreate = account.credential.kind === "login";

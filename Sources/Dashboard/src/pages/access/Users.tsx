@@ -26,13 +26,17 @@ const roleHints: Record<Role, string> = {
 };
 
 export function Users(): ReactElement {
-  const mayChange = useAccount().may("user:admin");
+  const account = useAccount();
+  const mayChange = account.may("user:admin");
   const [editing, setEditing] = useState<{ user?: User }>();
-  const users = useResource("users", () =>
-    allPages(
-      (query) => read("GET /api/v1/users", { query }),
-      (page) => page.users,
-    ),
+  const users = useResource(
+    "users",
+    () =>
+      allPages(
+        (query) => read("GET /api/v1/users", { query }),
+        (page) => page.users,
+      ),
+    { pollSeconds: 3 },
   );
   const newUser = mayChange && (
     <button type="button" className="primary" onClick={() => setEditing({})}>
@@ -63,7 +67,10 @@ export function Users(): ReactElement {
               api("DELETE /api/v1/users/{name}", { path: { name: user.name } }).then(() => `Deleted ${user.name}.`)
             }
           >
-            <p>Their logins and keys stop working, and the name cannot be used again.</p>
+            <p>
+              {user.name === account.name ? "This is your own account. Your" : "Their"} logins and keys stop working,
+              and the name cannot be used again.
+            </p>
           </DialogButton>
         </>
       )}

@@ -17,8 +17,8 @@ export function Artifacts({ results }: { results: Array<[step: string, result: A
       {all.map(({ step, artifact }) => (
         <Card
           key={`${step} ${artifact.name}`}
-          title={artifact.name}
-          note={`${artifact.media_type} · from ${step}`}
+          title={artifact.name.replace(/\.vl\.json$/, "")}
+          note={`${artifact.name.endsWith(".vl.json") ? "Rows by value" : artifact.media_type} · from ${step}`}
           actions={
             <button
               type="button"

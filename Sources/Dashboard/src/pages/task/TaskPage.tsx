@@ -153,7 +153,7 @@ function State({ task, progress }: { task: Task; progress?: Progress }): ReactEl
     return (
       <Notice tone={isCancelled ? "neutral" : "bad"}>
         <strong>{isCancelled ? `Cancelled by ${failure.subject}.` : "Failed."}</strong>{" "}
-        {(failure.message || !isCancelled) && sentence(failureText(failure))}{" "}
+        {isCancelled ? failure.message : sentence(failureText(failure))}{" "}
         {!isCancelled && failure.subject && `(${failure.subject})`}
       </Notice>
     );

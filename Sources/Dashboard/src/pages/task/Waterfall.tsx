@@ -102,12 +102,13 @@ export function Waterfall({
           </li>
           {all.map(({ key, label, start, end = openEnd, execution, note }) => {
             const size = Math.max(0, end - start);
-            const colour = execution?.node ? `node-${nodes.indexOf(execution.node) % 4}` : "wait";
+            const hasRun = execution?.node && execution.status !== "skipped";
+            const colour = hasRun && execution.node ? `node-${nodes.indexOf(execution.node) % 4}` : "wait";
             return (
               <li key={key}>
                 <div>
                   <span className={execution ? "strong" : "muted"}>{label}</span>
-                  {execution?.node && (
+                  {hasRun && (
                     <span className="muted small block">
                       <span className={`swatch ${colour}`} /> {execution.node} · attempt {execution.attempt}
                     </span>
