@@ -193,7 +193,7 @@ def test_a_rejection_is_named_and_a_selected_row_stays_current(page, cluster):
     cluster.api("POST", f"/tasks/{task}/reject", {"reason": "not now"})
     expect(page.locator("tbody .badge")).to_have_text("failed")
     page.get_by_role("link", name="Unwanted").click()
-    expect(page.get_by_role("alert")).to_contain_text("A step was rejected: a: not now.")
+    expect(page.get_by_role("alert")).to_contain_text("A step was rejected: not now.")
 
 
 def test_the_form_shows_what_is_wrong(page):
