@@ -4,6 +4,8 @@ enum Limits {
     static let bodyBytes = 1 << 20
     static let jsonDepth = 64
     static let schemaDepth = 16
+    /// Items that `minItems` can request in a schema example, multiplied over nested arrays.
+    static let exampleItems = 1_000
     /// Requests of one connection that wait for their turn; with more it is closed.
     static let waitingRequests = 64
     /// Names of providers; calls of others are answered with 404.

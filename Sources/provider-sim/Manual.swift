@@ -26,7 +26,25 @@ extension ProviderSim {
         usual header (except for Ollama); missing fields are rejected as the
         vendor does. With tools, the reply to a user message is a call to
         the tool that `tool_choice` names, or the first; when JSON is requested,
-        it is an object that matches the schema.
+        it is an object that matches the schema (strings are "example text",
+        arrays have `minItems` items). With both, the JSON follows a tool result
+        or `tool_choice` none. OpenAI embeddings support base64 and token arrays.
+
+        VENDOR RULES, by first path segment; these requests get status 400
+          openai     gpt-5*: stop; gpt-5.6*: tools unless reasoning_effort is none
+          grok       stop
+          kimi       temperature other than 1; a named tool_choice; tool_calls
+                     without reasoning_content
+          deepseek   a required or named tool_choice unless thinking is disabled;
+                     tool_calls without reasoning_content
+          cohere     p outside 0.01 to 0.99; response_format with tools; more
+                     than 96 texts to embed
+          gemini     more than 100 embedding requests; $ref in a functionResponse;
+                     a functionCall without its thoughtSignature or
+                     skip_thought_signature_validator
+          anthropic  blank text or stop sequences; an output schema with minimum,
+                     maximum, or an object without additionalProperties false
+          ollama     phi3*: tools
 
         CONTROL, on the same port, in JSON; {provider} may be * in PUT and DELETE
           PUT    /control/{provider}        set its behaviour

@@ -89,7 +89,7 @@ struct DialectTests {
     func tools() async throws {
         let schema = #"{"type":"object","properties":{"city":{"type":"string"},"days":{"type":"integer"}}}"#
         let tools = #""tools":[{"type":"function","function":{"name":"weather","parameters":\#(schema)}}]"#
-        let arguments = #"{"city":"x","days":1}"#
+        let arguments = #"{"city":"example text","days":1}"#
         try await Stand.run { stand in
             let path = "/openai/v1/chat/completions"
             let whole = try await stand.ask(path, "{\(Self.question),\(tools)}")
@@ -111,11 +111,11 @@ struct DialectTests {
             #expect(cohere.json?.at("message.tool_calls.0.function.arguments")?.string == arguments)
             let anthropic = #"{\#(Self.question),"max_tokens":99,"tools":[{"name":"w","input_schema":\#(schema)}]}"#
             let use = try await stand.ask("/anthropic/v1/messages", anthropic)
-            #expect(use.json?.at("content.0.input.city")?.string == "x" && use.text.contains("tool_use"))
+            #expect(use.json?.at("content.0.input.city")?.string == "example text" && use.text.contains("tool_use"))
             let gemini =
                 #"{"contents":[{"parts":[{"text":"a"}]}],"tools":[{"functionDeclarations":[{"name":"w","parameters":\#(schema)}]}]}"#
             let call = try await stand.ask("/gemini/v1beta/models/m:generateContent", gemini)
-            #expect(call.json?.at("candidates.0.content.parts.0.functionCall.args.city")?.string == "x")
+            #expect(call.json?.at("candidates.0.content.parts.0.functionCall.args.city")?.string == "example text")
         }
     }
 
@@ -123,12 +123,13 @@ struct DialectTests {
     func formats() async throws {
         let schema = ##"""
             {"$defs":{"A":{"enum":["b"]}},"properties":{
-              "a":{"$ref":"#/$defs/A"},"l":{"type":"array","items":{"type":"boolean"}}}}
+              "a":{"$ref":"#/$defs/A"},"l":{"type":"array","minItems":2,"items":{"type":"boolean"}},
+              "e":{"type":"array","items":{"type":"string"}}}}
             """##
         try await Stand.run { stand in
             let format = #""response_format":{"type":"json_schema","json_schema":{"schema":\#(schema)}}"#
             let reply = try await stand.ask("/openai/v1/chat/completions", "{\(Self.question),\(format)}")
-            #expect(reply.json?.at("choices.0.message.content")?.string == #"{"a":"b","l":[true]}"#)
+            #expect(reply.json?.at("choices.0.message.content")?.string == #"{"a":"b","l":[true,true],"e":[]}"#)
             let short = try await stand.ask("/openai/v1/chat/completions", #"{\#(Self.question),"max_tokens":3}"#)
             #expect(short.json?.at("usage.completion_tokens")?.integer == 3)
             #expect(short.json?.at("choices.0.finish_reason")?.string == "length")

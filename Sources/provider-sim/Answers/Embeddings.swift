@@ -1,3 +1,5 @@
+import FoundationEssentials
+
 /// Texts to be embedded, without their dialect. The same text gets the same vector.
 struct Embeddings {
     var model: String
@@ -33,5 +35,14 @@ struct Embeddings {
     /// One JSON array for each text.
     var vectors: [String] {
         texts.map { "[" + Words.vector(dimensions, seed: Words.seed(of: $0.utf8)) + "]" }
+    }
+
+    /// One JSON string for each text: the vector as little-endian 32-bit floats in base64.
+    var base64Vectors: [String] {
+        texts.map { text in
+            let numbers = Words.numbers(dimensions, seed: Words.seed(of: text.utf8))
+            let bytes = numbers.map { Float($0).bitPattern.littleEndian }.withUnsafeBytes { Data($0) }
+            return "\"\(bytes.base64EncodedString())\""
+        }
     }
 }

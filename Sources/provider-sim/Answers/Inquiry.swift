@@ -8,9 +8,9 @@ enum Inquiry {
     case embeddings(Answer)
     case refused(Refusal)
 
-    init(_ request: Request, _ route: Route?, _ vendor: Vendor) {
+    init(_ request: Request, _ route: Route?, _ vendor: Vendor, provider: String) {
         do throws(Refusal) {
-            self = try Inquiry.read(request, route, vendor)
+            self = try Inquiry.read(request, route, vendor, provider: provider)
         } catch {
             self = .refused(error)
         }
@@ -26,7 +26,9 @@ enum Inquiry {
         return question.isStreamed
     }
 
-    private static func read(_ request: Request, _ route: Route?, _ vendor: Vendor) throws(Refusal) -> Inquiry {
+    private static func read(
+        _ request: Request, _ route: Route?, _ vendor: Vendor, provider: String
+    ) throws(Refusal) -> Inquiry {
         guard !request.isTooLong else { throw Refusal(status: 413, meaning: .size) }
         guard let route, request.head.method == .POST, !route.isEmbedding || vendor.hasEmbeddings else {
             throw Refusal(status: 404, meaning: .path)
@@ -34,12 +36,10 @@ enum Inquiry {
         guard let body = JSONReader.read(request.body), case .object = body else {
             throw Refusal(status: 400, meaning: .request, message: "The body is not a JSON object.")
         }
+        try VendorRule.check(body, vendor: provider, route: route)
         if route.isEmbedding {
             switch route.dialect {
-            case .openAI, .anthropic:
-                return .embeddings(
-                    OpenAIDialect.embeddings(
-                        try Embeddings(model: body["model"], input: body["input"], dimensions: body["dimensions"])))
+            case .openAI, .anthropic: return .embeddings(try OpenAIDialect.embeddings(body))
             case .gemini: return .embeddings(try GeminiDialect.embeddings(body, route))
             case .cohere: return .embeddings(try CohereDialect.embeddings(body))
             case .ollama: return .embeddings(try OllamaDialect.embeddings(body))

@@ -77,12 +77,16 @@ enum Words {
 
     /// As the members of a JSON array, each between -0.5 and 0.5.
     static func vector(_ count: Int, seed: UInt64) -> String {
+        numbers(count, seed: seed).map { "\($0)" }.joined(separator: ",")
+    }
+
+    /// Multiples of 1/1024, which a 32-bit float represents exactly.
+    static func numbers(_ count: Int, seed: UInt64) -> [Double] {
         var state = seed
-        let numbers = (0..<count).map { _ in
+        return (0..<count).map { _ in
             state = state &* 6_364_136_223_846_793_005 &+ 1_442_695_040_888_963_407
-            return "\(Double(Int(state >> 54) - 512) / 1_024)"
+            return Double(Int(state >> 54) - 512) / 1_024
         }
-        return numbers.joined(separator: ",")
     }
 
     /// FNV-1a.

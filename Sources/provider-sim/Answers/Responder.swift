@@ -35,7 +35,7 @@ struct Responder: Sendable {
     private func call(_ provider: Provider, _ route: Route?, _ request: Request) -> Exchange {
         let dialect = route?.dialect ?? .openAI
         let vendor = Vendor.named(provider.name, speaking: dialect)
-        let inquiry = Inquiry(request, route, vendor)
+        let inquiry = Inquiry(request, route, vendor, provider: provider.name)
         let key = dialect.key(in: request.head.headers)
         let ticket = provider.begin(
             request, key: key, model: inquiry.model, isStreamed: inquiry.isStreamed,

@@ -30,7 +30,9 @@ enum AnthropicDialect {
         var events = [event("message_start", #""message":\#(start)"#)]
         let block = reply.tool.map { self.block(reply, $0, input: "{}") } ?? #"{"type":"text","text":""}"#
         events.append(event("content_block_start", #""index":0,"content_block":\#(block)"#) + event("ping", nil))
-        for piece in reply.pieces {
+        // A tool call without arguments has no JSON delta.
+        let pieces = reply.tool != nil && reply.text == "{}" ? [] : reply.pieces
+        for piece in pieces {
             let text = JSON.quoted(piece)
             let delta =
                 reply.tool == nil

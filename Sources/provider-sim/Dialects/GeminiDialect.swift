@@ -1,3 +1,5 @@
+import FoundationEssentials
+
 /// `POST …/models/{model}:generateContent` and its like. A stream has no end mark and no fragments of calls.
 enum GeminiDialect {
     static func question(_ body: JSON, _ route: Route) throws(Refusal) -> Question {
@@ -46,6 +48,9 @@ enum GeminiDialect {
             isBatch ? #"{"embeddings":[\#(vectors.joined(separator: ","))]}"# : #"{"embedding":\#(vectors[0])}"#)
     }
 
+    /// The thought signature of a call. It depends only on the tool's name, so verifying it needs no state.
+    static func signature(for tool: String) -> String { Data("signed:\(tool)".utf8).base64EncodedString() }
+
     // MARK: parts
 
     private static func text(_ text: String) -> String { #"{"text":\#(JSON.quoted(text))}"# }
@@ -53,7 +58,9 @@ enum GeminiDialect {
     private static func parts(_ reply: Reply) -> String {
         guard let tool = reply.tool else { return reply.pieces.isEmpty ? "" : text(reply.text) }
         // A call that was cut is not given at all.
-        return reply.finish == .length ? "" : #"{"functionCall":{"name":\#(JSON.quoted(tool)),"args":\#(reply.text)}}"#
+        guard reply.finish != .length else { return "" }
+        let call = #"{"name":\#(JSON.quoted(tool)),"args":\#(reply.text)}"#
+        return #"{"functionCall":\#(call),"thoughtSignature":"\#(signature(for: tool))"}"#
     }
 
     private static func response(_ reply: Reply, parts: String, isLast: Bool) -> String {

@@ -38,8 +38,10 @@ enum OpenAIDialect {
         return "data: \(error.dropLast()),\"choices\":[\(choice)]}\n\n"
     }
 
-    static func embeddings(_ request: Embeddings) -> Answer {
-        let data = request.vectors.enumerated().map { index, vector in
+    static func embeddings(_ body: JSON) throws(Refusal) -> Answer {
+        let request = try Embeddings(model: body["model"], input: body["input"], dimensions: body["dimensions"])
+        let vectors = body["encoding_format"]?.string == "base64" ? request.base64Vectors : request.vectors
+        let data = vectors.enumerated().map { index, vector in
             #"{"object":"embedding","index":\#(index),"embedding":\#(vector)}"#
         }
         let tokens = request.tokens

@@ -1,9 +1,12 @@
 /// A simple value that fits a JSON schema.
 ///
 /// It follows `const`, `enum`, `$ref` within the schema, the first of several choices, and `type` in the spelling of
-/// Gemini too; of lengths and ranges it knows none.
+/// Gemini too; arrays are empty unless `minItems` requires items. Other lengths and ranges are ignored.
 struct SchemaExample {
     private let root: JSON
+    private var maximumItems = Limits.exampleItems
+
+    private init(root: JSON) { self.root = root }
 
     /// As JSON text, with every property that is named.
     static func text(for schema: JSON) -> String { SchemaExample(root: schema).value(schema, depth: 0) }
@@ -16,13 +19,22 @@ struct SchemaExample {
         if let next = choice ?? schema["$ref"]?.string.flatMap(definition) { return value(next, depth: depth + 1) }
         let type = schema["type"]?.string ?? schema["type"]?.array?.first?.string
         switch type?.lowercased() {
-        case "string": return "\"x\""
+        case "string": return "\"example text\""
         case "number", "integer": return "1"
         case "boolean": return "true"
         case "null": return "null"
-        case "array": return "[" + (schema["items"].map { value($0, depth: depth + 1) } ?? "") + "]"
+        case "array": return array(schema, depth: depth)
         default: return object(schema, depth: depth)
         }
+    }
+
+    private func array(_ schema: JSON, depth: Int) -> String {
+        let count = min(schema["minItems"]?.integer ?? 0, maximumItems)
+        guard count > 0 else { return "[]" }
+        var nested = self
+        nested.maximumItems /= count
+        let item = nested.value(schema["items"] ?? .object([]), depth: depth + 1)
+        return "[" + repeatElement(item, count: count).joined(separator: ",") + "]"
     }
 
     private func object(_ schema: JSON, depth: Int) -> String {
