@@ -204,6 +204,9 @@ extension APILimits {
     var promptJSON: JSONLimits {
         var limits = json
         limits.stringBytes = promptBytes
+        // A token array has a value for every few bytes.
+        limits.values = promptBytes
+        limits.takesNUL = true
         return limits
     }
 }

@@ -139,7 +139,10 @@ public final class APIServer: Sendable {
             limits: limits, hasTLS: configuration.tls != nil)
         let dashboard = DashboardFiles(
             files: Dictionary(uniqueKeysWithValues: configuration.dashboard.map { ($0.path, $0.bytes) }))
-        let routes = handlers.routes() + sessions.routes + dashboard.routes + [serviceLevels.route]
+        let routes =
+            handlers.routes() + sessions.routes + dashboard.routes + [
+                serviceLevels.route, ProviderChecks(router: services.router, limits: limits).route,
+            ]
         listeners = Self.listeners(configuration, routes, handlers, responder)
         certificate = configuration.tls.map { _ in ServerCertificate() }
         services.registry.gauge(

@@ -77,10 +77,14 @@ public final class EgressClient: Sendable {
     }
 
     /// Sends the request and reads the whole body.
-    public func collect(_ request: EgressRequest) async throws(EgressError) -> EgressReply {
+    /// - Parameter onStatus: receives the status, also if the body then fails.
+    public func collect(_ request: EgressRequest, onStatus: (Int) -> Void = { _ in }) async throws(EgressError)
+        -> EgressReply
+    {
         var request = request
         if request.protocols == .automatic { request.protocols = .http2OverTLS }
         let response = try await send(request, isWhole: true)
+        onStatus(response.status)
         var body: [UInt8] = []
         for try await chunk in response.body {
             if body.isEmpty { body = chunk } else { body += chunk }

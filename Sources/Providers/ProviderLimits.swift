@@ -7,7 +7,7 @@ import JSON
 /// | `providers`, `keysPerProvider` | 64, 16 | the configuration is refused |
 /// | `messages`, `promptBytes` | 256, 1 MiB | the request is refused |
 /// | `stopSequences`, `toolDefinitions` | 4, 128 | the request is refused |
-/// | `embeddingInputs` | 256 | the request is refused |
+/// | `embeddingInputs` | 2,048 | the request is refused |
 /// | `responseBytes`, `embeddingResponseBytes` | 4 MiB, 32 MiB | the attempt fails with `tooLarge` |
 /// | `streamBytes` | 64 MiB of a streamed answer, with what wraps it | the attempt fails with `tooLarge` |
 /// | `longestStream` | 1 h | a streamed answer ends with a time-out, however lively it is |
@@ -31,6 +31,12 @@ public struct ProviderLimits: Sendable, Equatable {
     public var stopSequences = 4
     public var toolDefinitions = 128
     public var embeddingInputs = 2_048
+    /// Inputs per call to a provider: their vectors fit in `embeddingResponseBytes` even as decimal numbers.
+    public var embeddingBatch = 256
+    /// Estimated tokens per call; OpenAI accepts 300,000.
+    public var embeddingBatchTokens = 150_000
+    /// Length of the response to a capability check, without reasoning.
+    public var checkTokens = 64
     public var responseBytes = 4 << 20
     public var embeddingResponseBytes = 32 << 20
     public var streamBytes = 64 << 20

@@ -96,7 +96,8 @@ extension Handlers {
     // MARK: Parts
 
     private var agentModels: [String]? {
-        let names = ModelChoice.names(of: router.providers, models: \.chatModels).map(\.name)
+        let names = ModelChoice.names(of: router.providers, aliases: router.settings.aliases, models: \.chatModels).map(
+            \.name)
         return names.isEmpty ? nil : names + router.providers.map(\.id.text)
     }
 

@@ -5,27 +5,35 @@ import Telemetry
 
 // The cluster as one model, for clients of the OpenAI API. Nothing here touches the log: it works without a quorum.
 extension Handlers {
-    /// `POST /v1/chat/completions`
-    func completeChat(_ call: Call) async throws(Problem) -> Answer {
-        let body = try ChatBody(try promptBody(call))
-        let choice = try ModelChoice(body.model, among: router.providers) { $0.chatModels }
+    /// `POST /v1/chat/completions`, `/v1/responses` and `/v1/messages`
+    func chat<Format: ClientFormat>(_ call: Call, as type: Format.Type) async throws(Problem) -> Answer {
+        let format = try Format(try promptBody(call))
+        let request = format.request
+        let choice = try ModelChoice(request.model, among: router.providers, aliases: router.settings.aliases) {
+            $0.chatModels
+        }
         let options = try RoutingOptions(call, choice, limits)
-        let answer = ChatAnswer(
-            id: call.requestID.rawValue, created: clock().microsecondsSince1970 / 1_000_000)
+        let identity = ResponseIdentity(id: call.requestID.rawValue, created: clock().microsecondsSince1970 / 1_000_000)
         do throws(RoutingError) {
-            if body.isStream { return stream(try await router.stream(body.request, options), answer, body) }
-            var completion = try await router.complete(body.request, options)
-            if body.takesOneToolCall { completion.value.toolCalls = Array(completion.value.toolCalls.prefix(1)) }
-            return described(.json(answer.whole(completion.value)), completion)
+            if request.isStream { return stream(try await router.stream(request.chat, options), format, identity) }
+            var completion = try await router.complete(request.chat, options)
+            if request.takesOneToolCall { completion.value.toolCalls = Array(completion.value.toolCalls.prefix(1)) }
+            completion.changes.dropped += request.dropped
+            return described(.json(format.response(completion.value, identity)), completion)
         } catch {
             throw Problem(error, of: router)
         }
     }
 
-    private func stream(_ stream: RoutedStream, _ answer: ChatAnswer, _ body: ChatBody) -> Answer {
-        let (includesUsage, takesOneToolCall) = (body.includesUsage, body.takesOneToolCall)
+    /// `POST /v1/messages/count_tokens`
+    func countTokens(_ call: Call) async throws(Problem) -> Answer {
+        let tokens = try MessagesFormat(try promptBody(call)).request.chat.estimatedTokens
+        return .json { $0.field("input_tokens", max(1, tokens)) }
+    }
+
+    private func stream(_ stream: RoutedStream, _ format: some ClientFormat, _ identity: ResponseIdentity) -> Answer {
         var head = Answer.stream(type: "text/event-stream") { write in
-            var pieces = ChatAnswer.Pieces(answer, model: stream.model)
+            var encoder = format.stream(model: stream.model, identity)
             while true {
                 var events: [ChatEvent]?
                 do throws(ProviderFailure) {
@@ -33,17 +41,20 @@ extension Handlers {
                 } catch {
                     let problem = Problem(
                         .providersFailed, "the stream from \(stream.provider) was interrupted: \(error.detail)")
-                    return try await write(ChatAnswer.Pieces.failure(problem))
+                    return try await write(encoder.fail(problem))
                 }
-                if takesOneToolCall { events?.removeAll { $0.isLaterToolCall } }
+                if format.request.takesOneToolCall { events?.removeAll { $0.isLaterToolCall } }
                 guard let events else { break }
-                let text = pieces.text(of: events)
+                let text = encoder.encode(events)
                 if !text.isEmpty { try await write(text) }
             }
-            try await write(pieces.end(withUsage: includesUsage))
+            try await write(encoder.end(usage: stream.usage))
         }
         head.headers[.amasProvider] = stream.provider.text
         head.headers[.amasAttempts] = String(stream.attempts.count(where: \.wasMade))
+        var changes = stream.changes
+        changes.dropped += format.request.dropped
+        head.report(changes)
         return head
     }
 
@@ -53,6 +64,7 @@ extension Handlers {
         answer.headers[.amasProvider] = routed.provider.text
         answer.headers[.amasAttempts] = String(routed.attempts.count(where: \.wasMade))
         answer.headers[.amasCost] = String(decoding: JSONWriter.document { $0.dollars(routed.cost) }, as: UTF8.self)
+        answer.report(routed.changes)
         return answer
     }
 
@@ -68,6 +80,18 @@ extension Handlers {
             throw Problem(.badRequest, "the body must be a JSON object, not \(node.typeName)")
         }
         return members
+    }
+}
+
+extension Answer {
+    fileprivate mutating func report(_ changes: RequestChanges) {
+        if changes.isRedacted { headers[.amasRedacted] = "true" }
+        guard !changes.dropped.isEmpty else { return }
+        // The client chose these names, so only their harmless characters go into the header.
+        let names = changes.dropped.map { name in
+            String(name.prefix(64).map { $0.isASCII && ($0.isLetter || $0.isNumber || "_.-".contains($0)) ? $0 : "?" })
+        }
+        headers[.amasDropped] = Set(names).sorted().prefix(32).joined(separator: ", ")
     }
 }
 

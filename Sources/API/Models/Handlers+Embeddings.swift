@@ -11,7 +11,7 @@ extension Handlers {
         for member in try promptBody(call) where !member.value.isNull {
             let (name, value) = (member.name, member.value)
             switch name {
-            case "input": request.inputs = try value.texts(name)
+            case "input": (request.inputs, request.tokens) = try Self.inputs(value)
             case "model": model = try value.text(name)
             case "dimensions": request.dimensions = try value.count(name)
             case "encoding_format":
@@ -21,15 +21,33 @@ extension Handlers {
             default: break
             }
         }
-        let choice = try ModelChoice(model, among: router.providers) { $0.embeddingModels }
+        let choice = try ModelChoice(model, among: router.providers, aliases: router.settings.aliases) {
+            $0.embeddingModels
+        }
         var options = try RoutingOptions(call, choice, limits)
-        options.providers = options.providers ?? Self.makersOfEqualVectors(among: router.providers)
+        let configured = router.providers
+        let named = options.providers?.compactMap { id in configured.first { $0.id == id } }
+        options.providers = Self.makersOfEqualVectors(among: named ?? configured)
         do throws(RoutingError) {
             let routed = try await router.embed(request, options)
             return described(.json(Self.document(routed.value, isBase64: isBase64)), routed)
         } catch {
             throw Problem(error, of: router)
         }
+    }
+
+    /// A text, an array of token IDs, or an array of either.
+    private static func inputs(_ value: JSONNode) throws(Problem) -> (texts: [String], tokens: [[Int]]) {
+        guard case .array(let elements) = value.value, let first = elements.first, first.stringValue == nil else {
+            return (try value.texts("input"), [])
+        }
+        let arrays = first.integerValue == nil ? elements : [value]
+        return (
+            [],
+            try arrays.map { array throws(Problem) in
+                try array.elements("input").map { token throws(Problem) in try token.whole("input") }
+            }
+        )
     }
 
     /// Vectors of two models cannot be compared. Who names none gets those of the first configured one, from whoever has it.
@@ -57,7 +75,7 @@ extension Handlers {
                     }
                 }
                 json.field("model", embeddings.model)
-                ChatAnswer.usage(embeddings.usage ?? TokenUsage(input: 0, output: 0), &json)
+                ChatCompletionsFormat.usage(embeddings.usage ?? TokenUsage(input: 0, output: 0), &json)
             }
         }
     }

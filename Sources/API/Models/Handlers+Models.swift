@@ -7,7 +7,9 @@ extension Handlers {
         .json { json in
             json.field("object", "list")
             json.name("data")
-            json.array(of: ModelChoice.names(of: usableProviders, models: Self.models)) { json, model in
+            json.array(
+                of: ModelChoice.names(of: usableProviders, aliases: router.settings.aliases, models: Self.models)
+            ) { json, model in
                 json.object { Self.model(model.name, of: model.owner, &$0) }
             }
         }
@@ -17,7 +19,7 @@ extension Handlers {
     func readModel(_ call: Call) async throws(Problem) -> Answer {
         let (name, providers) = (call.parameters[0], usableProviders)
         guard !providers.isEmpty else { throw Problem(.modelNotFound, "no provider is available") }
-        let choice = try ModelChoice(name, among: providers, models: Self.models)
+        let choice = try ModelChoice(name, among: providers, aliases: router.settings.aliases, models: Self.models)
         let owner = choice.providers?.count == 1 ? choice.providers?.first?.text : nil
         return .json { Self.model(name, of: owner ?? "amas", &$0) }
     }

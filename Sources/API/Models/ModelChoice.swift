@@ -6,6 +6,8 @@ struct ModelChoice {
     var strategy: RoutingStrategy?
     /// Nil: all.
     var providers: [ProviderID]?
+    /// Whether `providers` is an alias's chain.
+    var isOrdered = false
 
     /// Any provider, as the configured strategy orders them.
     static let automatic = "auto"
@@ -18,10 +20,14 @@ struct ModelChoice {
     /// Finds what ``names(of:models:)`` lists, and shorter: a strategy, a provider, or a model, whoever has it.
     /// - Parameter models: those of a provider that can do what is asked.
     init(
-        _ name: String, among configured: [ProviderConfiguration], models: (ProviderConfiguration) -> [String]
+        _ name: String, among configured: [ProviderConfiguration], aliases: [String: [ProviderID]],
+        models: (ProviderConfiguration) -> [String]
     ) throws(Problem) {
         let own = name.hasPrefix("amas/") ? String(name.dropFirst(5)) : name
-        if own == Self.automatic {
+        if let chain = Self.chain(aliases[name], among: configured, models: models) {
+            self.init(providers: chain)
+            isOrdered = true
+        } else if own == Self.automatic {
             self.init()
         } else if let strategy = RoutingStrategy(rawValue: own) {
             self.init(strategy: strategy)
@@ -37,20 +43,32 @@ struct ModelChoice {
                 return models.contains { $0 == name || isOwner && parts[1] == $0 }
             }
             guard !named.isEmpty else {
-                let known = Self.names(of: configured, models: models).map(\.name).joined(separator: ", ")
+                let known = Self.names(of: configured, aliases: aliases, models: models).map(\.name).joined(
+                    separator: ", ")
                 throw Problem(.modelNotFound, "unknown model; available models: \(known)")
             }
             self.init(providers: named.map(\.id))
         }
     }
 
+    /// Those providers of an alias that have a suitable model; nil if there are none.
+    private static func chain(
+        _ alias: [ProviderID]?, among configured: [ProviderConfiguration], models: (ProviderConfiguration) -> [String]
+    ) -> [ProviderID]? {
+        let able = alias?.filter { id in configured.contains { $0.id == id && !models($0).isEmpty } }
+        return able?.isEmpty == false ? able : nil
+    }
+
     /// What a request may say, with who is behind it: `auto`, `amas/` and a strategy, a provider and one of its models.
     static func names(
-        of providers: [ProviderConfiguration], models: (ProviderConfiguration) -> [String]
+        of providers: [ProviderConfiguration], aliases: [String: [ProviderID]],
+        models: (ProviderConfiguration) -> [String]
     ) -> [(name: String, owner: String)] {
         let able = providers.filter { !models($0).isEmpty }
         guard !able.isEmpty else { return [] }
-        let own = [automatic] + RoutingStrategy.allCases.map { "amas/\($0.rawValue)" }
+        let own =
+            [automatic] + RoutingStrategy.allCases.map { "amas/\($0.rawValue)" }
+            + aliases.filter { chain($0.value, among: able, models: models) != nil }.keys.sorted()
         return own.map { ($0, "amas") }
             + able.flatMap { provider in models(provider).map { ("\(provider.id)/\($0)", provider.id.text) } }
     }

@@ -15,7 +15,7 @@ extension Problem {
         case .refused(let cause, let text, _):
             let code: ProblemCode =
                 switch cause {
-                case .invalid: .badRequest
+                case .invalid, .unsupported, .accountLimit: .badRequest
                 case .contextLength: .contextLengthExceeded
                 case .contentPolicy: .contentPolicyViolation
                 }

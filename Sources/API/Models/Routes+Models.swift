@@ -2,7 +2,7 @@ import Access
 import HTTPTypes
 
 extension Handlers {
-    /// For clients of the OpenAI API, whose base URL is this node's `/v1`.
+    /// For clients of the OpenAI and Anthropic APIs.
     var models: [Route] {
         let options = ["X-Amas-Cache", "X-Amas-Budget-USD", "X-Amas-Timeout"]
         return [
@@ -12,7 +12,28 @@ extension Handlers {
                 summary: "Create a chat completion, optionally streamed, with failover between providers.",
                 headers: options, body: .json(schema: "ChatRequest", isOptional: false),
                 responses: [.init(200, "The completion.", schema: "ChatCompletion", streams: true)],
-                handler: completeChat),
+                handler: { call throws(Problem) in try await chat(call, as: ChatCompletionsFormat.self) }),
+            Route(
+                method: .post, path: "/v1/responses", access: .needs(.useProviders), asksModels: true,
+                operation: "create_response",
+                summary: "Create a response of OpenAI's Responses API, optionally streamed. Nothing is stored.",
+                headers: options, body: .json(schema: "ResponseRequest", isOptional: false),
+                responses: [.init(200, "The response.", schema: "ModelResponse", streams: true)],
+                handler: { call throws(Problem) in try await chat(call, as: ResponsesFormat.self) }),
+            // Anthropic's SDKs add ?beta=true to their beta calls.
+            Route(
+                method: .post, path: "/v1/messages", access: .needs(.useProviders), asksModels: true,
+                takesOtherQuery: true, operation: "create_message",
+                summary: "Create a message of Anthropic's Messages API, optionally streamed.",
+                headers: options, body: .json(schema: "MessageRequest", isOptional: false),
+                responses: [.init(200, "The message.", schema: "ModelMessage", streams: true)],
+                handler: { call throws(Problem) in try await chat(call, as: MessagesFormat.self) }),
+            Route(
+                method: .post, path: "/v1/messages/count_tokens", access: .needs(.useProviders), asksModels: true,
+                takesOtherQuery: true, operation: "count_tokens",
+                summary: "Estimate the input tokens of a message request, at four bytes per token.",
+                body: .json(schema: "MessageRequest", isOptional: false),
+                responses: [.init(200, "The estimate.", schema: "TokenCount")], handler: countTokens),
             Route(
                 method: .post, path: "/v1/embeddings", access: .needs(.useProviders), asksModels: true,
                 operation: "create_embeddings",

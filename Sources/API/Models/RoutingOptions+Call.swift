@@ -5,13 +5,13 @@ import Providers
 extension RoutingOptions {
     /// What a request says about how it shall be answered.
     init(_ call: Call, _ choice: ModelChoice, _ limits: APILimits) throws(Problem) {
-        let caller = call.caller
         let seconds = try Self.seconds(call, .amasTimeout, in: 1...limits.modelSeconds)
         self.init(
-            account: SpendingAccount(tenant: caller.tenant, principal: caller.name),
+            account: call.spendingAccount,
             budget: .seconds(seconds ?? limits.modelDefaultSeconds))
         strategy = choice.strategy
         providers = choice.providers
+        keepsOrder = choice.isOrdered
         let prefix = "max-age="
         cacheLifetime = try Self.seconds(call, .amasCache, prefix: prefix, in: 1...limits.cacheSeconds).map {
             .seconds($0)
@@ -34,5 +34,13 @@ extension RoutingOptions {
                 name.rawName, "must be \(prefix)SECONDS, from \(range.lowerBound) to \(range.upperBound)")
         }
         return seconds
+    }
+}
+
+extension Call {
+    var spendingAccount: SpendingAccount {
+        var account = SpendingAccount(tenant: caller.tenant, principal: caller.name)
+        if case .apiKey(let id) = caller.credential { account.keyID = id }
+        return account
     }
 }

@@ -7,22 +7,43 @@ extension Schemas {
         ("EmbeddingRequest", embeddingRequest),
         ("Embeddings", object(["object": string, "data": list(of: vector), "model": string, "usage": usage])),
         ("Model", model),
+        ("MessageRequest", messageRequest),
+        ("ModelMessage", record(["id": string, "model": string, "content": list(of: typed), "stop_reason": string])),
+        ("ModelResponse", record(["id": string, "model": string, "output": list(of: typed), "status": string])),
+        ("ResponseRequest", responseRequest),
+        ("TokenCount", record(["input_tokens": integer])),
         ("ModelList", object(["object": string, "data": list(of: reference("Model"))])),
     ]
 
     private static let chatRequest: JSONValue = [
         "type": "object", "required": ["messages"],
         "description": """
-        Compatible with OpenAI chat completions. Ignored: name, frequency_penalty, presence_penalty, logit_bias, user, \
-        metadata, store, service_tier, reasoning_effort, verbosity, prediction, prompt_cache_key, safety_identifier, \
-        and any field not listed here. Rejected: n above 1, logprobs, audio, web_search_options, functions, and \
-        content other than text.
+        Compatible with OpenAI chat completions. Parameters that tune the model are passed to providers of the openai \
+        dialect; X-Amas-Dropped-Parameters names those that had no effect. Rejected: n above 1, logprobs, audio, \
+        web_search_options, functions, and content other than text and images.
         """,
         "properties": JSONValue(
             members: chatOptions.mapValues(nullable).merging([
                 "messages": ["type": "array", "minItems": 1, "items": chatMessage]
             ]) { $1 }),
     ]
+
+    private static let typed = record(["type": string])
+
+    private static let responseRequest = object(
+        ["model": nullable(modelName), "stream": nullable(boolean), "input": ["type": ["string", "array"]]],
+        required: ["input"],
+        others: [
+            "description":
+                "As in OpenAI's Responses API. Rejected: previous_response_id, conversation, prompt, background and item references."
+        ])
+
+    private static let messageRequest = object(
+        [
+            "model": nullable(modelName), "stream": nullable(boolean),
+            "messages": list(of: record(["role": string, "content": ["type": ["string", "array"]]])),
+        ],
+        required: ["messages"], others: ["description": "As in Anthropic's Messages API."])
 
     private static let chatMessage: JSONValue = [
         "anyOf": [
@@ -39,7 +60,9 @@ extension Schemas {
     ]
 
     private static let content: JSONValue = [
-        "anyOf": [string, list(of: object(["text": string], required: ["text"]))]
+        "anyOf": [
+            string, list(of: ["anyOf": [record(["text": string]), record(["image_url": record(["url": string])])]]),
+        ]
     ]
 
     private static let toolCall = object(
@@ -73,6 +96,7 @@ extension Schemas {
         "anyOf": [
             word(["auto", "none", "required"]),
             object(["function": object(["name": string], required: ["name"])], required: ["function"]),
+            record(["type": ["const": "allowed_tools"], "allowed_tools": record(["tools": ["type": "array"]])]),
         ]
     ]
 
@@ -99,7 +123,8 @@ extension Schemas {
 
     private static let embeddingRequest = object(
         [
-            "input": texts(2_048), "model": nullable(modelName), "dimensions": nullable(positive),
+            "input": ["anyOf": [texts(2_048), list(of: integer), list(of: list(of: integer))]],
+            "model": nullable(modelName), "dimensions": nullable(positive),
             "encoding_format": nullable(["type": "string", "enum": ["float", "base64"], "default": "float"]),
         ], required: ["input"])
 

@@ -43,7 +43,7 @@ enum OpenAPI {
     /// What JSON Schema has no words for.
     private static let strings =
         """
-        Strings must not contain U+0000. maxLength counts UTF-8 bytes, except for a new password and a task's title \
+        Strings must not contain U+0000, except under /v1. maxLength counts UTF-8 bytes, except for a new password and a task's title \
         and description, where it counts characters.
         """
 

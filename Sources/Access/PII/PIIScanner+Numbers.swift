@@ -42,6 +42,20 @@ extension PIIScanner {
 
     // MARK: Cards
 
+    /// Whether a label such as `"id": `, `order_id=` or `'userIds': [` precedes. One in twenty 16-digit IDs passes the
+    /// checks of a card number.
+    private func isLabelledAsID(before start: Int) -> Bool {
+        var text = bytes[max(0, start - Self.longestReachBytes)..<start]
+        // Back over the earlier elements of an array, and over the separator.
+        while let last = text.last, "0123456789,[ \n\"'\\:=".utf8.contains(last) { text.removeLast() }
+        let label = String(decoding: text.suffix(32), as: UTF8.self).split { !$0.isLetter && $0 != "_" }.last ?? ""
+        guard text.last.map({ Character(Unicode.Scalar($0)).isLetter }) == true, !label.lowercased().contains("card")
+        else { return false }
+        let name = label.hasSuffix("s") ? label.dropLast() : label
+        return ["id", "ID", "Id"].contains(name)
+            || ["_id", "_ID", "Id", "ID"].contains { name.hasSuffix($0) && ($0 != "ID" || name != name.uppercased()) }
+    }
+
     private func card(_ start: Int, _ end: Int) -> Step? {
         var (whole, count) = (end, end - start)
         if count == 4, let second = groupSign(at: end) {
@@ -51,6 +65,7 @@ extension PIIScanner {
         // Digits behind a full stop are decimals; a letter begins a sentence, or the end of a file's name.
         let isBeforeWord = self[whole] == UInt8(ascii: ".") && isAny(whole + 1, of: .letter)
         guard (13...19).contains(count), isBeforeWord || isOver(whole) else { return nil }
+        guard whole != end || !isLabelledAsID(before: start) else { return nil }
         let issuer = value(start..<start + 4)
         guard Self.isIssued(issuer, digits: count) || (count != 16 && context(before: start) == .card) else {
             return nil

@@ -10,6 +10,7 @@ extension AgentResult {
         case qualityScore = "quality_score"
         case durationSeconds = "duration_seconds"
         case costUSD = "cost_usd"
+        case modelError = "model_error"
     }
 
     public init(from decoder: any Decoder) throws {
@@ -39,6 +40,7 @@ extension AgentResult {
         tools = try container.decode([ToolRun].self, forKey: .tools)
         attempts = try container.decode([ProviderAttempt].self, forKey: .attempts)
         safety = try container.decode(SafetyReport.self, forKey: .safety)
+        modelError = try container.decodeIfPresent(String.self, forKey: .modelError)
     }
 
     /// The JSON schema of a result.
@@ -64,6 +66,7 @@ extension AgentResult {
             "duration_seconds": ["type": "number", "minimum": 0],
             "provider": ["type": "string"],
             "model": ["type": "string"],
+            "model_error": ["type": "string", "description": "Why the configured models did not contribute."],
             "tokens": ["type": "object", "required": ["input", "output"]],
             "cost_usd": ["type": "number", "minimum": 0],
             "tools": ["type": "array", "items": ["type": "object", "required": ["name", "ok", "duration_seconds"]]],

@@ -8,6 +8,7 @@ extension AgentResult {
         result.summary = redact(summary)
         result.recommendations = recommendations.map(redact)
         result.notes = notes.map(redact)
+        result.modelError = modelError.map(redact)
         for place in result.findings.indices {
             result.findings[place].title = redact(findings[place].title)
             result.findings[place].description = redact(findings[place].description)

@@ -27,6 +27,7 @@ extension AgentResult {
         json.name("findings")
         json.array(of: findings) { $1.write(to: &$0) }
         json.field("model", model)
+        json.field("model_error", ifAny: modelError)
         json.field("notes", strings: notes)
         json.field("omitted_findings", omittedFindings)
         json.field("output", output)

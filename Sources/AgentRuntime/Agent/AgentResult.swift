@@ -37,6 +37,8 @@ public struct AgentResult: Sendable, Hashable, Decodable {
     public var attempts: [ProviderAttempt]
     /// What a reader should be warned of, such as `prompt_injection_suspected`.
     public var safety: SafetyReport
+    /// Why the report was composed without a model although one is configured.
+    public var modelError: String?
 }
 
 /// Tokens as the provider counts them.

@@ -15,6 +15,8 @@ public struct ReasoningRequest: Sendable {
     public var instruction: String
     /// The user message: the task's own words and the evidence, each as delimited data.
     public var message: String
+    /// `message` within a number of bytes: the least severe findings are left out first.
+    public var messageWithin: @Sendable (Int) -> String
     /// What was said after that.
     public var turns: [ReasoningTurn] = []
     /// That the model may ask for. They are described as long as turns speak of them, also when it may not any more.
@@ -43,6 +45,8 @@ public struct ReasoningOutcome: Sendable {
     /// What all attempts together used, also where none of them answered.
     public var tokens: TokenCount
     public var costMicroUSD: Int64
+    /// Why no provider was called, where the attempts do not say it.
+    public var refusal: String?
 
     public struct Answer: Sendable {
         public var text: String
@@ -50,6 +54,10 @@ public struct ReasoningOutcome: Sendable {
         public var calls: [ReasoningCall]
         public var provider: String
         public var model: String
+        /// Some vendors want it back with the results of the calls.
+        public var reasoning: String?
+        /// Whether the token limit cut the text.
+        public var isTruncated = false
 
         public init(text: String, calls: [ReasoningCall] = [], provider: String, model: String) {
             self.text = text

@@ -15,6 +15,10 @@ struct ReasoningLoop {
     /// What all rounds together have brought.
     struct Course: Sendable {
         var reply: ReasoningReply?
+        /// Why there is no reply, in the provider's or our own words.
+        var failure: String?
+        /// Whether a model responded, but nothing that it said could be used.
+        var isRejected = false
         var provider = ""
         var model = ""
         var attempts: [ProviderAttempt] = []
@@ -56,7 +60,8 @@ struct ReasoningLoop {
             context.limits, NarrowedArguments(declaration: declaration, input: input, limits: context.limits)
         )
         var request = question
-        request.tools = callableTools.map {
+        // Without a target there is nothing to look at more closely.
+        request.tools = (input.target == nil ? [] : callableTools).map {
             ReasoningTool(name: $0.name.rawValue, summary: $0.summary, schema: arguments.schema)
         }
         var course = Course(flags: question.flags, knownFindings: question.knownFindings)
@@ -68,28 +73,40 @@ struct ReasoningLoop {
             let outcome = await reasoner.reason(request)
             course.add(outcome)
             try Agent.checkTime(context.deadline)
-            guard let answer = outcome.answer else { return course }
+            guard let answer = outcome.answer else {
+                let errors = Dictionary(outcome.attempts.map { ($0.provider, $0.error ?? $0.outcome) }) { first, _ in
+                    first
+                }
+                let reasons = errors.sorted { $0.key < $1.key }.prefix(3).map { "\($0): \($1)" }.joined(separator: "; ")
+                course.failure = outcome.refusal ?? (reasons.isEmpty ? "no time was left to call a provider" : reasons)
+                return course
+            }
             if request.mayCall, !answer.calls.isEmpty {
                 rounds += 1
                 let calls = Array(answer.calls.prefix(limits.reasoningCalls))
                 var results: [String] = []
                 for call in calls { results.append(try await result(of: call, arguments, &course)) }
-                request.turns.append(.calls(calls, results: results))
+                request.turns.append(.calls(calls, results: results, reasoning: answer.reasoning))
                 continue
             }
             let reason: String
             do throws(ReasoningReply.Misfit) {
-                course.reply = try ReasoningReply(text: answer.text, limits: limits)
+                let reply = try ReasoningReply(text: answer.text, limits: limits)
+                if !reply.keyFindings.allSatisfy(course.knownFindings.contains) { course.flag("unknown_finding_cited") }
+                try reply.check(citing: course.knownFindings)
+                (course.reply, course.failure, course.isRejected) = (reply, nil, false)
                 (course.provider, course.model) = (answer.provider, answer.model)
                 return course
             } catch {
-                reason = error.reason
+                reason = answer.isTruncated ? "it was cut off at the token limit" : error.reason
             }
             if let last = course.attempts.lastIndex(where: { $0.provider == answer.provider }) {
                 course.attempts[last].outcome = Self.malformed
                 course.attempts[last].error = "unusable response: \(reason)"
             }
-            guard !hasObjected else { return course }
+            (course.failure, course.isRejected) = ("\(answer.provider): unusable response: \(reason)", true)
+            // The same limit would cut a second response too.
+            guard !hasObjected, !answer.isTruncated else { return course }
             hasObjected = true
             request.turns.append(
                 .misfit(

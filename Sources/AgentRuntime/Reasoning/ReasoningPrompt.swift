@@ -5,24 +5,39 @@ import JSON
 ///
 /// Task words and evidence are JSON between tags, with every `<`, `>` and `&` inside written as an escape, so that
 /// nothing in them can close the tag or open another.
-struct ReasoningPrompt {
+struct ReasoningPrompt: Sendable {
     let declaration: AgentDeclaration
     let input: AgentInput
     let limits: Limits
 
     func request(evidence: [Evidence], deadline: ContinuousClock.Instant?) -> ReasoningRequest {
         let findings = Finding.ranked(evidence.flatMap(\.findings))
+        let message = message(evidence, findings, within: limits.promptBytes)
+        return ReasoningRequest(
+            instruction: instruction, message: message,
+            messageWithin: { self.message(evidence, findings, within: min($0, limits.promptBytes)) },
+            answerSchema: ReasoningReply.schema,
+            maximumTokens: limits.replyTokens, deadline: deadline, knownFindings: Set(findings.map(\.id)),
+            flags: Self.looksSteering(message) ? ["prompt_injection_suspected"] : [])
+    }
+
+    /// - Parameter findings: the most severe first.
+    private func message(_ evidence: [Evidence], _ findings: [Finding], within limit: Int) -> String {
+        let limit = max(limit, Self.shortestMessageBytes)
         let task = Self.escaped(
             .object([
-                "title": .string(input.title.shortened(toBytes: 1_000)),
-                "description": .string(input.description.shortened(toBytes: 4_000)),
+                "title": .string(input.title.shortened(toBytes: min(1_000, limit / 16))),
+                "description": .string(input.description.shortened(toBytes: min(4_000, limit / 8))),
                 "target": .string(input.target ?? input.parameters["filename"]?.stringValue ?? "code"),
             ]))
-        let overview = Self.escaped(.array(evidence.map(Self.overview)))
+        var overview = Self.escaped(.array(evidence.map(Self.overview)))
+        if overview.utf8.count > limit / 3, limit < limits.promptBytes {
+            overview = Self.escaped(.array(evidence.filter { !$0.headline.isEmpty }.map { .string($0.headline) }))
+        }
         let head =
-            "<task>\n\(task)\n</task>\n\(earlier)<evidence kind=\"overview\">\n"
-            + "\(overview.shortened(toBytes: limits.promptBytes / 3))\n</evidence>\n<evidence kind=\"findings\">\n"
-        var room = limits.promptBytes - head.utf8.count - 64
+            "<task>\n\(task)\n</task>\n\(earlier(within: limit / 4))<evidence kind=\"overview\">\n"
+            + "\(overview.shortened(toBytes: limit / 3))\n</evidence>\n<evidence kind=\"findings\">\n"
+        var room = limit - head.utf8.count - 64
         var lines: [String] = []
         for finding in findings {
             let line = Self.escaped(Self.value(finding))
@@ -30,17 +45,16 @@ struct ReasoningPrompt {
             room -= line.utf8.count + 1
             lines.append(line)
         }
-        let message = head + lines.joined(separator: "\n") + "\n</evidence>"
-        return ReasoningRequest(
-            instruction: instruction, message: message, answerSchema: ReasoningReply.schema,
-            maximumTokens: limits.replyTokens, deadline: deadline, knownFindings: Set(findings.map(\.id)),
-            flags: Self.looksSteering(message) ? ["prompt_injection_suspected"] : [])
+        return head + lines.joined(separator: "\n") + "\n</evidence>"
     }
 
+    /// Enough for the task and about one finding.
+    private static let shortestMessageBytes = 1_000
+
     /// What other agents have found before, each as far as its share of the room reaches.
-    private var earlier: String {
+    private func earlier(within limit: Int) -> String {
         guard !input.earlier.isEmpty else { return "" }
-        let room = limits.promptBytes / 4 / input.earlier.count
+        let room = limit / input.earlier.count
         let results = input.earlier.map { result in
             let value: JSONValue = [
                 "from": .string(result.source), "agent": .string(result.agent), "summary": .string(result.summary),

@@ -56,18 +56,33 @@ struct ReasoningReply {
         }
         self.confidence = confidence
     }
+
+    /// Rejects a well-formed response that says nothing, or that refers to findings which do not exist.
+    func check(citing known: Set<String>) throws(Misfit) {
+        guard Self.isProse(summary) else { throw Misfit(reason: "'summary' must be a sentence") }
+        guard keyFindings.allSatisfy(known.contains) else {
+            throw Misfit(reason: "'key_findings' must have only ids from the evidence")
+        }
+    }
+
+    /// Two words, or a few letters of a script that is written without spaces.
+    fileprivate static func isProse(_ text: String) -> Bool {
+        text.split { !$0.isLetter }.count { $0.count > 1 } >= 2 || text.count { $0.isLetter && !$0.isASCII } >= 4
+    }
 }
 
 extension AgentResult {
     /// Takes over a reasoner's answer, or keeps what the synthesiser composed; the attempts and the cost are kept
     /// either way.
     ///
-    /// Findings stay those of the tools: an answer can only put known ones first.
+    /// The findings and recommendations of the tools stay: an answer can put findings first, and add recommendations.
     mutating func apply(_ course: ReasoningLoop.Course, limits: Limits) {
         attempts = course.attempts
         tokens = course.tokens
         costMicroUSD = course.costMicroUSD
         safety.flags = course.flags
+        modelError = course.failure
+        if course.isRejected { qualityScore = Scores.rounded(qualityScore * Scores.rejectedOutputFactor) }
         guard let reply = course.reply else { return }
         provider = course.provider
         model = course.model
@@ -79,11 +94,11 @@ extension AgentResult {
             SafeMarkdown.sanitised(words.shortened(toBytes: limits.reportBytes * 2 / 3, atLine: true)) + "\n\n---\n\n"
             + output.replacing(
                 "_Composed from the evidence", with: "_From here on composed from the evidence")
-        recommendations = reply.recommendations.filter { !$0.trimmed.isEmpty }
-            .map { SecretScanner.masked(SafeMarkdown.sanitised($0.trimmed)) }
+        for text in reply.recommendations.filter(ReasoningReply.isProse).prefix(limits.recommendations) {
+            let recommendation = SecretScanner.masked(SafeMarkdown.sanitised(text.trimmed))
+            if !recommendations.contains(recommendation) { recommendations.append(recommendation) }
+        }
         confidence = Scores.rounded(min(confidence, reply.confidence))
-        let unknown = reply.keyFindings.contains { !course.knownFindings.contains($0) }
-        if unknown { safety.flags.append("unknown_finding_cited") }
         let places = Dictionary(
             reply.keyFindings.enumerated().map { ($1, $0) }, uniquingKeysWith: { first, _ in first })
         let keyed = findings.filter { places[$0.id] != nil }

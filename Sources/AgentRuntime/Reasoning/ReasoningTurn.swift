@@ -25,7 +25,7 @@ public struct ReasoningCall: Sendable, Hashable {
 /// What was said after the question.
 public enum ReasoningTurn: Sendable, Hashable {
     /// The model has asked for tools; a result for each call, as delimited data.
-    case calls([ReasoningCall], results: [String])
+    case calls([ReasoningCall], results: [String], reasoning: String? = nil)
     /// The model's answer does not fit; what it was told.
     case misfit(answer: String, objection: String)
 }

@@ -4,12 +4,15 @@ import AnalysisKit
 ///
 /// - **quality** = ½ · share of the tools that succeeded
 ///   + 3⁄10 · coverage, the mean over the tools of what was examined of what was asked about
-///   + 2⁄10 · grounding, the share of findings that quote evidence at a line.
+///   + 2⁄10 · grounding, the share of findings that quote evidence at a line. It is multiplied by 0.8 if the
+///   model responded and its output was rejected.
 /// - **confidence** = coverage · the mean weight of the findings' certainty (measured 1, likely 0.85, possible 0.6);
 ///   without findings the weight is 0.85, for no rule set sees everything.
 ///
 /// Tools with nothing to examine do not count for coverage. Both are rounded to thousandths.
 struct Scores: Sendable, Hashable {
+    static let rejectedOutputFactor = 0.8
+
     var quality: Double
     var confidence: Double
 

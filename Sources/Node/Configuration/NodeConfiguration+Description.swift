@@ -95,7 +95,10 @@ extension RouterSettings {
         return [
             "router:", "  strategy: \(strategy.rawValue)", "  hedge_percent: \(hedgePercent)",
             "  cache_megabytes: \(cacheBytes >> 20)", "  daily_usd: \(dollars(dailyLimit))",
-            "  daily_usd_per_principal: \(dollars(dailyLimitPerPrincipal))", "breaker:",
+            "  daily_usd_per_principal: \(dollars(dailyLimitPerPrincipal))",
+            "  daily_usd_per_key: \(dollars(dailyLimitPerKey))",
+            "  daily_usd_by_key: \(dailyLimitsByKey.map { "\($0)=\($1.dollars)" }.sorted())",
+            "  model_aliases: \(aliases.map { "\($0)=\($1.map(\.text).joined(separator: " "))" }.sorted())", "breaker:",
             "  failures_in_row: \(breaker.failuresInRow)", "  error_percent: \(breaker.errorPercent)",
             "  fewest_calls: \(breaker.fewestCalls)", "  window_seconds: \(breaker.window.components.seconds)",
             "  first_wait_seconds: \(breaker.firstWait.components.seconds)",

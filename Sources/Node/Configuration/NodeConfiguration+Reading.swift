@@ -79,7 +79,10 @@ extension NodeConfiguration {
         }
         providerKeyFiles = keyFiles.sorted()
         knownProviders = catalogue
-        router = reader.router()
+        var router = reader.router()
+        router.aliases = reader.modelAliases(of: providers)
+        router.dailyLimitsByKey = reader.dailyLimitsByKey()
+        self.router = router
 
         if let certificate = files[0], let key = files[1], let authorities = files[2] {
             peerTLS = PeerTLS(certificate: certificate, privateKey: key, authorities: authorities)

@@ -326,6 +326,15 @@ public struct Setting: Sendable {
             key: "router.daily_usd_per_principal", kind: .integer(0...1_000_000_000), standard: "0",
             meaning: "Daily (UTC) limit on one principal's provider spending. 0: no limit."),
         Setting(
+            key: "router.daily_usd_per_key", kind: .integer(0...1_000_000_000), standard: "0",
+            meaning: "Daily (UTC) limit on what one API key spends through /v1. 0: no limit."),
+        Setting(
+            key: "router.daily_usd_by_key", kind: .list, standard: "",
+            meaning: "Daily limits of single API keys, such as KEY_ID=2.50. They replace router.daily_usd_per_key."),
+        Setting(
+            key: "router.model_aliases", kind: .list, standard: "",
+            meaning: "Further model names, each with the providers to try in order, such as gpt-4o=openai groq."),
+        Setting(
             key: "breaker.failures_in_row", kind: .integer(1...1000), standard: "5",
             meaning: "Consecutive failures, across all nodes, that open a provider's circuit breaker."),
         Setting(

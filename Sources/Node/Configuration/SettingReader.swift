@@ -84,6 +84,7 @@ struct SettingReader {
         router.cacheBytes = integer("router.cache_megabytes") << 20
         router.dailyLimit = dollars("router.daily_usd")
         router.dailyLimitPerPrincipal = dollars("router.daily_usd_per_principal")
+        router.dailyLimitPerKey = dollars("router.daily_usd_per_key")
         router.breaker.failuresInRow = integer("breaker.failures_in_row")
         router.breaker.errorPercent = integer("breaker.error_percent")
         router.breaker.fewestCalls = integer("breaker.fewest_calls")

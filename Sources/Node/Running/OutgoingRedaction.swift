@@ -17,13 +17,30 @@ extension PrivacyPolicy {
     }
 }
 
+extension PrivacyPolicy {
+    /// Images and token arrays cannot be redacted, so confidential data goes only to trusted providers in those forms.
+    var acceptsOpaqueContent: @Sendable (ProviderID) -> Bool {
+        { dataClass < .confidential || trustedProviders.contains($0.text) }
+    }
+}
+
+extension Redactor {
+    fileprivate func redactText(orJSON text: String) -> String {
+        let redacted = redact(text)
+        guard redacted != text, JSONValue.read(Array(text.utf8)) != nil, text.contains(where: { "{[".contains($0) })
+        else { return redacted }
+        return redactJSON(text)
+    }
+}
+
 extension ChatRequest {
     /// Everything that people, tools and models have written, schemas too. Names and settings stay.
     fileprivate func redacted(by redactor: Redactor) -> ChatRequest {
         var request = self
         request.messages = messages.map { message in
             var message = message
-            message.text = redactor.redact(message.text)
+            message.parts = message.parts.map { part in part.text.map { .text(redactor.redactText(orJSON: $0)) } ?? part
+            }
             message.reasoning = message.reasoning.map { redactor.redact($0) }
             message.toolCalls = message.toolCalls.map { call in
                 ToolCall(id: call.id, name: call.name, arguments: redactor.redactJSON(call.arguments))
@@ -37,6 +54,8 @@ extension ChatRequest {
         if case .jsonSchema(let name, let schema, let isStrict) = format {
             request.format = .jsonSchema(name: name, schema: schema.redacted(by: redactor), isStrict: isStrict)
         }
+        request.extras?.members =
+            extras?.members.map { .init(name: $0.name, value: $0.value.redacted(by: redactor)) } ?? []
         request.stop = stop.map { redactor.redact($0) }
         return request
     }

@@ -92,7 +92,8 @@ extension RunningNode {
     ) -> ProviderAgreement {
         let providers = ProviderAgreement(
             configuration.providers, settings: configuration.router, cluster: cluster, client: client,
-            outgoing: configuration.privacy.outgoing, observe: RouterMetrics(registry: registry).observe,
+            outgoing: configuration.privacy.outgoing, acceptsOpaqueContent: configuration.privacy.acceptsOpaqueContent,
+            observe: RouterMetrics(registry: registry).observe,
             logger: logger)
         ModelDeprecation.warn(of: configuration.providers, logger: logger)
         ProviderMetrics.register(providers.router, cluster, in: registry)

@@ -11,6 +11,7 @@ struct StepTelemetry: Sendable {
     private let tokens: CounterFamily
     private let cost: CounterFamily
     private let tools: CounterFamily
+    private let reports: CounterFamily
 
     init(registry: MetricsRegistry) {
         executions = registry.counters(
@@ -29,6 +30,10 @@ struct StepTelemetry: Sendable {
             "amas_agent_cost_usd_total", help: "Cost of agent results.", unit: .usd, labels: ["agent"])
         tools = registry.counters(
             "amas_agent_tool_runs_total", help: "Tool runs by agents: ok or failed.", labels: ["agent", "result"])
+        reports = registry.counters(
+            "amas_agent_model_reports_total",
+            help: "Reports for which a model was configured: with its output (used) or without it (missing).",
+            labels: [.known("model", ["used", "missing"])])
     }
 
     /// - Parameter run: gives nil if it was cancelled.
@@ -50,6 +55,9 @@ struct StepTelemetry: Sendable {
         tokens.with(agent, "input").increment(by: result.tokens.input)
         tokens.with(agent, "output").increment(by: result.tokens.output)
         cost.with(agent).increment(by: Double(result.costMicroUSD) / 1_000_000)
+        if result.modelError != nil || !result.attempts.isEmpty {
+            reports.with(result.modelError == nil ? "used" : "missing").increment()
+        }
         for tool in result.tools { tools.with(agent, tool.ok ? "ok" : "failed").increment() }
     }
 }

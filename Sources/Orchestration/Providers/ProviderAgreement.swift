@@ -39,7 +39,8 @@ public final class ProviderAgreement: Sendable {
         _ providers: [ProviderConfiguration], settings: RouterSettings, cluster: Cluster, client: EgressClient,
         outgoing: @escaping @Sendable (ChatRequest, ProviderID) throws(ProviderFailure) -> ChatRequest = {
             (request, _) throws(ProviderFailure) in request
-        }, observe: @escaping @Sendable (RouterEvent) -> Void = { _ in }, logger: Logger
+        }, acceptsOpaqueContent: @escaping @Sendable (ProviderID) -> Bool = { _ in true },
+        observe: @escaping @Sendable (RouterEvent) -> Void = { _ in }, logger: Logger
     ) {
         self.cluster = cluster
         self.logger = logger
@@ -51,7 +52,8 @@ public final class ProviderAgreement: Sendable {
             providers, settings: settings, run: NodeRun(node: identity.node.rawValue, boot: identity.boot.rawValue),
             client: client,
             hooks: .init(
-                outgoing: outgoing, spentToday: { cluster.state.spentToday($0) },
+                outgoing: outgoing, acceptsOpaqueContent: acceptsOpaqueContent,
+                spentToday: { cluster.state.spentToday($0) },
                 notice: { notice in
                     switch notice {
                     case .outcome: signal.yield()

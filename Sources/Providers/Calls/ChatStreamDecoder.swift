@@ -7,7 +7,8 @@ import JSON
 public struct ChatStreamDecoder: Sendable {
     private let provider: ProviderConfiguration
     private let limits: ProviderLimits
-    private let mayBeEmpty: Bool
+    private let mayBeEmpty: EmptyEndings
+    private var stops: StopFilter
     private var messages: StreamMessages
     private var stream: any WireStream
     private var repeated = RepeatedMessage()
@@ -15,22 +16,26 @@ public struct ChatStreamDecoder: Sendable {
     /// Whether the model was named: that is always the first event, and comes once.
     private var hasModel = false
     private var toolCalls = 0
+    /// The calls for which no argument text has arrived.
+    private var callsWithoutArguments: [Int] = []
     private var hasContent = false
     private var finish = FinishReason.stop
     /// The end mark has come, or the body was one whole answer.
     private var hasEnded = false
 
     /// - Parameter mayBeEmpty: see ``ProviderFailure/init(_:hasContent:mayBeEmpty:)``.
-    init(_ provider: ProviderConfiguration, mayBeEmpty: Bool = false, limits: ProviderLimits) {
+    init(_ provider: ProviderConfiguration, mayBeEmpty: EmptyEndings = [], stops: [String] = [], limits: ProviderLimits)
+    {
         self.provider = provider
         self.mayBeEmpty = mayBeEmpty
+        self.stops = StopFilter(stops)
         self.limits = limits
         messages = StreamMessages(provider.dialect.wire.framing, limitBytes: limits.streamLineBytes)
         stream = provider.dialect.wire.stream()
     }
 
     /// Whether the dialect's own end has come: the rest of the body need not be waited for.
-    public var isComplete: Bool { hasEnded || stream.isComplete }
+    public var isComplete: Bool { hasEnded || stream.isComplete || stops.hasStopped }
 
     /// The events that these bytes complete.
     /// - Throws: for an error inside the stream, for what is not in the dialect, and past a limit. The stream is over then.
@@ -43,7 +48,7 @@ public struct ChatStreamDecoder: Sendable {
         messages.append(bytes)
         var events: [ChatEvent] = []
         while !isComplete, let message = try messages.next() { try read(message, into: &events) }
-        return events
+        return stops.filter(events)
     }
 
     /// The body is over, or need not be waited for: what was left.
@@ -60,7 +65,14 @@ public struct ChatStreamDecoder: Sendable {
             throw .retryable(.connectionLost, "the stream ended before the response was complete")
         }
         if let failure = ProviderFailure(finish, hasContent: hasContent, mayBeEmpty: mayBeEmpty) { throw failure }
-        return events
+        return stops.filter(events + emptyArguments()) + stops.flush()
+    }
+
+    /// Clients parse the arguments that they have collected, so those of a call without any must add up to `{}`.
+    private mutating func emptyArguments() -> [ChatEvent] {
+        defer { callsWithoutArguments = [] }
+        return finish == .length
+            ? [] : callsWithoutArguments.map { .toolCall(index: $0, id: nil, name: nil, arguments: "{}") }
     }
 
     private mutating func read(_ message: [UInt8], into events: inout [ChatEvent]) throws(ProviderFailure) {
@@ -107,7 +119,9 @@ public struct ChatStreamDecoder: Sendable {
         if event.isContent { hasContent = true }
         switch event {
         case .toolCall(let index, let id, let name, let arguments):
+            if !arguments.isEmpty { callsWithoutArguments.removeAll { $0 == index } }
             guard index >= toolCalls else { return event }
+            if arguments.isEmpty { callsWithoutArguments.append(index) }
             toolCalls = index + 1
             guard toolCalls <= limits.toolCalls else {
                 throw .retryable(.tooLarge, "the response has more than \(limits.toolCalls) tool calls")
@@ -117,8 +131,8 @@ public struct ChatStreamDecoder: Sendable {
             return .toolCall(index: index, id: made, name: name, arguments: arguments)
         case .finish(let reason):
             finish = reason
-            if let failure = ProviderFailure(reason, hasContent: true, mayBeEmpty: true) { throw failure }
-        case .text, .reasoning, .model, .usage: break
+            if let failure = ProviderFailure(reason, hasContent: true, mayBeEmpty: []) { throw failure }
+        case .text, .reasoning, .refusal, .model, .usage: break
         }
         return event
     }
@@ -130,6 +144,7 @@ extension ChatCompletion {
         var events: [ChatEvent] = model.isEmpty ? [] : [.model(model)]
         if let reasoning { events.append(.reasoning(reasoning)) }
         if !text.isEmpty { events.append(.text(text)) }
+        if let refusal { events.append(.refusal(refusal)) }
         events += toolCalls.enumerated().map { index, call in
             .toolCall(index: index, id: call.id, name: call.name, arguments: call.arguments)
         }

@@ -13,7 +13,8 @@ public struct ProviderAttempt: Sendable, Hashable {
     /// The model that was asked for.
     public let model: String
     public let outcome: Outcome
-    public let elapsed: Duration
+    /// For a skipped provider: how long the request waited for it.
+    public internal(set) var elapsed: Duration
     /// Nil where the provider does not say; a failed attempt may have cost something too.
     public let usage: TokenUsage?
     public let cost: MicroUSD

@@ -27,7 +27,8 @@ enum ProviderCall {
             throw .refused(.invalid, "\(provider.id) has no embedding model")
         }
         var call = post(
-            provider.dialect.wire.body(request, model: model), to: url, of: provider, key: key, deadlines: deadlines)
+            provider.dialect.wire.body(request, model: model, quirks: provider.quirks), to: url, of: provider, key: key,
+            deadlines: deadlines)
         call.maximumResponseBytes = limits.embeddingResponseBytes
         return call
     }
@@ -52,11 +53,14 @@ extension ProviderCall {
     struct Answer<Value: Sendable>: Sendable {
         var result: Result<Value, ProviderFailure>
         var usage: TokenUsage?
+        /// Whether the provider responded with a 2xx status. It then bills the call, however it ends.
+        var wasAccepted: Bool = false
+        var changes = RequestChanges()
     }
 
     /// - Parameter mayBeEmpty: see ``ProviderFailure/init(_:hasContent:mayBeEmpty:)``.
     static func completion(
-        _ reply: EgressReply, from provider: ProviderConfiguration, key: ProviderKey?, mayBeEmpty: Bool = false,
+        _ reply: EgressReply, from provider: ProviderConfiguration, key: ProviderKey?, mayBeEmpty: EmptyEndings = [],
         limits: ProviderLimits, now: Date
     ) -> Answer<ChatCompletion> {
         answer(reply, key: key, limits: limits, now: now) { json in
@@ -65,6 +69,9 @@ extension ProviderCall {
             for index in completion.toolCalls.indices where completion.toolCalls[index].id.isEmpty {
                 completion.toolCalls[index].id = ToolCallIDForm.made(
                     from: reply.body + [UInt8(truncatingIfNeeded: index)])
+            }
+            for index in completion.toolCalls.indices where completion.finish != .length {
+                if completion.toolCalls[index].arguments.isEmpty { completion.toolCalls[index].arguments = "{}" }
             }
             let failure = ProviderFailure(
                 completion.finish, hasContent: completion.hasContent, mayBeEmpty: mayBeEmpty)

@@ -15,19 +15,41 @@ extension ProviderFailure {
     ///
     /// One without text and without a tool call is no answer: another provider may have one. One that was cut before
     /// its first word is told apart, because a higher limit on tokens cures it.
-    /// - Parameter mayBeEmpty: see ``ChatRequest/mayHaveEmptyAnswer``.
-    init?(_ finish: FinishReason, hasContent: Bool, mayBeEmpty: Bool) {
+    /// A reason that is not known is never reported as a regular end.
+    init?(_ finish: FinishReason, hasContent: Bool, mayBeEmpty: EmptyEndings) {
         switch finish {
-        case .stop where !hasContent && mayBeEmpty: return nil
-        case .other(let reason) where ["error", "timeout", "network_error"].contains(reason.lowercased()):
+        case .stop where !hasContent && mayBeEmpty.contains(.stop): return nil
+        case .length where !hasContent && mayBeEmpty.contains(.length): return nil
+        case .other(let reason)
+        where ["error", "timeout", "network_error", "insufficient_system_resource"].contains(reason.lowercased()):
             self = .retryable(.malformedResponse, "the provider aborted the response (\(reason))")
+        case .other(let reason):
+            self = .retryable(.emptyAnswer, "the model did not finish the response (\(reason.prefix(64)))")
         case .contentFilter where !hasContent:
             self = .refused(.contentPolicy, "the provider withheld the response (content policy)")
         case .length where !hasContent:
             self = .retryable(.cutAnswer, "the token limit was reached before any output text")
-        case .stop where !hasContent, .toolCalls where !hasContent, .other where !hasContent:
+        case .stop where !hasContent, .toolCalls where !hasContent:
             self = .retryable(.emptyAnswer, "the response has no text")
-        case .stop, .length, .contentFilter, .toolCalls, .other: return nil
+        case .stop, .length, .contentFilter, .toolCalls: return nil
         }
+    }
+}
+
+/// The endings with which a response without content is the true result of a request.
+struct EmptyEndings: OptionSet, Sendable {
+    let rawValue: UInt8
+
+    static let stop = EmptyEndings(rawValue: 1)
+    static let length = EmptyEndings(rawValue: 2)
+}
+
+extension ChatRequest {
+    /// The first token may be a stop sequence, a tool result may need no comment, and reasoning may use up the client's
+    /// own limit.
+    var emptyEndings: EmptyEndings {
+        var endings: EmptyEndings = maximumOutputTokens == nil ? [] : .length
+        if !stop.isEmpty || messages.last?.role == .tool { endings.insert(.stop) }
+        return endings
     }
 }

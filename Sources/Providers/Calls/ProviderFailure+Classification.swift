@@ -41,6 +41,7 @@ extension ProviderFailure {
             case .accountExhausted, .rate, .concurrency, .capacity: 429
             case .keyRejected: 401
             case .unservable, .contextLength, .contentPolicy: 400
+            case .modelUnavailable: 404
             case nil: 500
             }
         let wait = error.retryAfter.flatMap { RetryAfter.duration($0, limits) }
@@ -52,13 +53,15 @@ extension ProviderFailure {
     private init(status: Int, _ error: VendorError, retryAfter: Duration?) {
         let text = error.message
         switch (status, error.meaning(status: status)) {
+        case (_, .accountExhausted): self = .credential(.exhausted, text)
+        case (400..<500, .modelUnavailable): self = .unknownModel("status \(status): \(text)")
+        case (413, _) where error.codes.contains("rate_limit_exceeded"): self = .refused(.accountLimit, text)
         case (401, _): self = .credential(.rejected, text)
         // The page of a gateway before the provider: it forbids this request, and has not looked at the key.
         case (403, _) where !error.isJSON: self = .refused(.invalid, "status 403: \(text)")
         case (400..<500, .unservable): self = .refused(.invalid, text)
         case (400..<600, .contentPolicy) where status != 429: self = .refused(.contentPolicy, text)
         case (400..<600, .contextLength) where status != 429: self = .refused(.contextLength, text)
-        case (400..<500, .accountExhausted): self = .credential(.exhausted, text)
         case (400..<500, .keyRejected): self = .credential(.rejected, text)
         case (400..<500, .concurrency), (529, .concurrency):
             self = .limited(.concurrency, retryAfter: retryAfter, text)

@@ -63,6 +63,10 @@ public enum RefusalCause: String, Sendable, Hashable {
     case contextLength
     /// The provider's rules forbid the content.
     case contentPolicy
+    /// The model lacks a capability that the request needs.
+    case unsupported
+    /// The request is larger than this account may send at once. That says nothing about other providers.
+    case accountLimit
 }
 
 extension ProviderFailure {
@@ -71,8 +75,8 @@ extension ProviderFailure {
         switch self {
         case .retryable(let cause, _):
             switch cause {
-            case .overloadedHere, .cutAnswer, .partialAnswer, .emptyAnswer: false
-            case .resolution, .connect, .tls, .connectionLost, .timeout, .serverError, .malformedResponse, .tooLarge:
+            case .overloadedHere, .cutAnswer, .partialAnswer, .emptyAnswer, .tooLarge: false
+            case .resolution, .connect, .tls, .connectionLost, .timeout, .serverError, .malformedResponse:
                 true
             }
         case .limited, .credential, .refused, .unknownModel, .denied, .cancelled: false
@@ -109,6 +113,8 @@ extension ProviderFailure {
             case .invalid: "invalid_request"
             case .contextLength: "context_length"
             case .contentPolicy: "content_policy"
+            case .unsupported: "unsupported"
+            case .accountLimit: "account_limit"
             }
         case .unknownModel: "unknown_model"
         case .denied: "denied"

@@ -9,7 +9,8 @@
 # (`amas config providers`), change it, and give its path as `providers_catalogue`.
 #
 # Prices are US dollars for a million tokens, as of November 2026. `deprecated_after` is the day on which a vendor takes
-# a model away, where it has said so.
+# a model away, where it has said so. Prices and `context_tokens` hold for the model named here. What it supports (`tools`,
+# `stop`, `images` and so on) also holds for other models whose name starts with `model_family`.
 
 # 1: premium speed
 
@@ -25,6 +26,7 @@
   # The whole limit counts against the tokens a minute before the answer begins: keep it tight.
   max_output_tokens: 4096
   output_limit_field: max_completion_tokens
+  format_with_tools: false
 
 # Paid by credits, here at what others take for the model; the trial allows about 40 requests a minute.
 - id: nvidia
@@ -48,6 +50,7 @@
   output_usd_per_million_tokens: 0.60
   context_tokens: 131072
   output_limit_field: max_completion_tokens
+  format_with_tools: false
 
 # 2
 
@@ -61,6 +64,10 @@
   output_usd_per_million_tokens: 1.20
   json_schema: false
   replay_reasoning: true
+  cached_input_usd_per_million_tokens: 0.006
+  model_family: deepseek-v4
+  tool_choice: auto
+  reasoning_tokens: 16000
 
 # Has a key of its own, apart from Mistral's.
 - id: codestral
@@ -76,6 +83,8 @@
   stream_usage: false
   required_tool_choice: any
   tool_call_ids: nine_characters
+  cached_input_usd_per_million_tokens: 0.03
+  images: false
 
 # Most accounts may have one request at a time for each model.
 - id: glm
@@ -89,6 +98,8 @@
   context_tokens: 1000000
   concurrent_requests: 1
   json_schema: false
+  cached_input_usd_per_million_tokens: 0.26
+  reasoning_tokens: 16000
 
 - id: gemini
   tier: 2
@@ -101,6 +112,12 @@
   output_usd_per_million_tokens: 3.75
   # It thinks in silence.
   first_byte_timeout_seconds: 300
+  cached_input_usd_per_million_tokens: 0.075
+  embedding_usd_per_million_tokens: 0.15
+  model_family: gemini-3
+  images: true
+  format_with_tools: true
+  reasoning_tokens: 16000
 
 - id: grok
   tier: 2
@@ -112,6 +129,14 @@
   output_usd_per_million_tokens: 6
   # It thinks in silence.
   first_byte_timeout_seconds: 300
+  cached_input_usd_per_million_tokens: 0.5
+  long_prompt_tokens: 200000
+  long_prompt_input_usd_per_million_tokens: 4
+  long_prompt_output_usd_per_million_tokens: 12
+  model_family: grok-4
+  stop: false
+  images: true
+  reasoning_tokens: 16000
 
 # 3: enterprise
 
@@ -124,6 +149,7 @@
   api_key_env: COHERE_API_KEY
   input_usd_per_million_tokens: 2.50
   output_usd_per_million_tokens: 10
+  embedding_usd_per_million_tokens: 0.12
 
 # 4: fallbacks
 
@@ -141,6 +167,12 @@
   concurrent_requests: 1
   json_schema: false
   replay_reasoning: true
+  cached_input_usd_per_million_tokens: 0.3
+  model_family: kimi-k
+  sampling: false
+  tool_choice: required
+  images: true
+  reasoning_tokens: 16000
 
 - id: qwen
   tier: 4
@@ -151,6 +183,9 @@
   input_usd_per_million_tokens: 2
   output_usd_per_million_tokens: 6
   json_schema: false
+  cached_input_usd_per_million_tokens: 0.25
+  images: true
+  reasoning_tokens: 16000
 
 # Open weights without a host of their own. Reached through OpenRouter, so that it does not fail together with Groq and
 # Cerebras. The price is that of the dearest host.
@@ -191,6 +226,18 @@
   first_byte_timeout_seconds: 300
   output_limit_field: max_completion_tokens
   sampling: false
+  cached_input_usd_per_million_tokens: 0.02
+  long_prompt_tokens: 272000
+  long_prompt_input_usd_per_million_tokens: 0.4
+  long_prompt_output_usd_per_million_tokens: 1.8
+  embedding_usd_per_million_tokens: 0.02
+  embedding_tokens: true
+  model_family: gpt-5.6
+  stop: false
+  reasoning_effort_with_tools: none
+  format_with_tools: true
+  images: true
+  reasoning_tokens: 16000
 
 - id: anthropic
   tier: 5
@@ -201,6 +248,12 @@
   input_usd_per_million_tokens: 0.10
   output_usd_per_million_tokens: 0.50
   sampling: false
+  cached_input_usd_per_million_tokens: 0.01
+  long_prompt_tokens: 100000
+  long_prompt_input_usd_per_million_tokens: 0.5
+  long_prompt_output_usd_per_million_tokens: 2.5
+  format_with_tools: true
+  images: true
 
 - id: mistral
   tier: 5
@@ -216,6 +269,10 @@
   stream_usage: false
   required_tool_choice: any
   tool_call_ids: nine_characters
+  cached_input_usd_per_million_tokens: 0.07
+  embedding_usd_per_million_tokens: 0.1
+  embedding_base64: false
+  images: true
 
 # 6: local
 
@@ -229,3 +286,7 @@
   context_tokens: 8192
   first_byte_timeout_seconds: 60
   total_timeout_seconds: 300
+  model_family: phi3
+  tools: false
+  images: false
+  reasoning_tokens: 0

@@ -3,6 +3,8 @@ public struct ChatCompletion: Sendable, Hashable {
     public var text: String
     /// What a reasoning model thought, where the provider shows it. Never part of the answer.
     public var reasoning: String?
+    /// Why the model declined, where the provider reports that apart from the text.
+    public var refusal: String?
     public var toolCalls: [ToolCall]
     /// The model as the provider names it, which may be more exact than what was asked for.
     public var model: String
@@ -23,7 +25,7 @@ public struct ChatCompletion: Sendable, Hashable {
     }
 
     /// Whether somebody who asked has got something.
-    public var hasContent: Bool { !text.isEmpty || !toolCalls.isEmpty }
+    public var hasContent: Bool { !text.isEmpty || !toolCalls.isEmpty || refusal != nil }
 }
 
 /// Why a model stopped.
@@ -41,6 +43,7 @@ public enum FinishReason: Sendable, Hashable {
 public enum ChatEvent: Sendable, Hashable {
     case text(String)
     case reasoning(String)
+    case refusal(String)
     /// Begins the tool call with this number, or adds to its arguments. Numbers count from 0 without gaps.
     case toolCall(index: Int, id: String?, name: String?, arguments: String)
     /// The model as the provider names it.
@@ -52,7 +55,7 @@ public enum ChatEvent: Sendable, Hashable {
     /// Of what the model wrote, thoughts included.
     var textBytes: Int {
         switch self {
-        case .text(let text), .reasoning(let text): text.utf8.count
+        case .text(let text), .reasoning(let text), .refusal(let text): text.utf8.count
         case .toolCall(_, _, _, let arguments): arguments.utf8.count
         case .model, .usage, .finish: 0
         }
@@ -68,7 +71,7 @@ public enum ChatEvent: Sendable, Hashable {
     public var isContent: Bool {
         switch self {
         case .text(let text): !text.isEmpty
-        case .toolCall: true
+        case .toolCall, .refusal: true
         case .reasoning, .model, .usage, .finish: false
         }
     }
@@ -83,6 +86,7 @@ extension ChatCompletion {
         switch event {
         case .text(let more): text += more
         case .reasoning(let more): reasoning = (reasoning ?? "") + more
+        case .refusal(let more): refusal = (refusal ?? "") + more
         case .toolCall(let index, let id, let name, let arguments):
             guard toolCalls.indices.contains(index) else {
                 toolCalls.append(ToolCall(id: id ?? "call_\(index)", name: name ?? "", arguments: arguments))

@@ -18,7 +18,7 @@ extension ChatRequest {
     }
 
     /// Added to the first system message, because some servers take no more than one.
-    private func instructed(_ instruction: String) -> ChatRequest {
+    func instructed(_ instruction: String) -> ChatRequest {
         var request = self
         if let first = messages.first, first.role == .system {
             request.messages[0].text = first.text + "\n\n" + instruction

@@ -17,6 +17,14 @@ public struct ChatRequest: Sendable, Hashable {
     /// Makes answers repeatable where the provider can.
     public var seed: Int?
     public var format: ResponseFormat
+    /// Whether a model without tool support may be called without them.
+    public var toolsAreOptional: Bool = false
+    /// The expected length of the response, where `maximumOutputTokens` is nil. The limit that is sent adds room for
+    /// reasoning, and the next provider is tried if it cuts the response.
+    public var answerTokens: Int?
+    public var extras: ExtraParameters?
+    /// Set for a provider that requires it.
+    var reasoningEffort: String?
 
     public init(
         _ messages: [ChatMessage], tools: [ToolDefinition] = [], toolChoice: ToolChoice = .automatic,
@@ -35,6 +43,17 @@ public struct ChatRequest: Sendable, Hashable {
     }
 }
 
+/// A client's further parameters, which only a provider of the client's dialect receives.
+public struct ExtraParameters: Sendable, Hashable {
+    public var dialect: Dialect
+    public var members: [JSONObject.Member]
+
+    public init(dialect: Dialect, members: [JSONObject.Member]) {
+        self.dialect = dialect
+        self.members = members
+    }
+}
+
 /// One message of a conversation.
 public struct ChatMessage: Sendable, Hashable {
     public enum Role: String, Sendable, Hashable, Codable, CaseIterable {
@@ -44,7 +63,7 @@ public struct ChatMessage: Sendable, Hashable {
     }
 
     public var role: Role
-    public var text: String
+    public var parts: [ContentPart]
     /// Of an assistant: the functions that it asked for.
     public var toolCalls: [ToolCall]
     /// Of a tool: the call that it answers.
@@ -56,10 +75,16 @@ public struct ChatMessage: Sendable, Hashable {
         _ role: Role, _ text: String, toolCalls: [ToolCall] = [], toolCallID: String? = nil, reasoning: String? = nil
     ) {
         self.role = role
-        self.text = text
+        parts = [.text(text)]
         self.toolCalls = toolCalls
         self.toolCallID = toolCallID
         self.reasoning = reasoning
+    }
+
+    /// The text parts as paragraphs. Setting it replaces all parts.
+    public var text: String {
+        get { parts.count == 1 ? parts[0].text ?? "" : parts.compactMap(\.text).joined(separator: "\n\n") }
+        set { parts = [.text(newValue)] }
     }
 }
 

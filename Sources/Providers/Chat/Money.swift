@@ -44,6 +44,13 @@ public struct TokenUsage: Sendable, Hashable {
 
     private static let greatestCount = 1_000_000_000
 
+    /// With at least the counts of an estimate.
+    func raised(to estimate: TokenUsage) -> TokenUsage {
+        TokenUsage(
+            input: max(input, estimate.input), output: max(output, estimate.output), cachedInput: cachedInput,
+            reasoning: reasoning)
+    }
+
     /// Saturates.
     public static func + (left: TokenUsage, right: TokenUsage) -> TokenUsage {
         TokenUsage(
@@ -65,6 +72,16 @@ public struct TokenUsage: Sendable, Hashable {
 public struct ProviderPrice: Sendable, Hashable {
     public var inputPerMillionTokens: MicroUSD
     public var outputPerMillionTokens: MicroUSD
+    /// Nil: the same as other input.
+    public var cachedInputPerMillionTokens: MicroUSD?
+    public var longPrompt: LongPrompt?
+
+    /// The prices of a whole call whose input has more than `tokens`. Cached input keeps its discount.
+    public struct LongPrompt: Sendable, Hashable {
+        public var tokens: Int
+        public var inputPerMillionTokens: MicroUSD
+        public var outputPerMillionTokens: MicroUSD
+    }
 
     public init(inputPerMillionTokens: MicroUSD, outputPerMillionTokens: MicroUSD) {
         self.inputPerMillionTokens = inputPerMillionTokens
@@ -73,12 +90,15 @@ public struct ProviderPrice: Sendable, Hashable {
 
     public static let free = ProviderPrice(inputPerMillionTokens: .zero, outputPerMillionTokens: .zero)
 
-    /// Rounded half up to a whole micro-dollar, once, after the sum. Cached tokens cost as much as others, so it is
-    /// never less than what the provider bills for them.
+    /// Rounded half up to a whole micro-dollar, once, after the sum.
     public func cost(of usage: TokenUsage) -> MicroUSD {
-        let total =
-            Int128(usage.input) * Int128(inputPerMillionTokens.amount) + Int128(usage.output)
-            * Int128(outputPerMillionTokens.amount)
+        let long = longPrompt.flatMap { usage.input > $0.tokens ? $0 : nil }
+        let usual = Int128(inputPerMillionTokens.amount)
+        let input = long.map { Int128($0.inputPerMillionTokens.amount) } ?? usual
+        let output = Int128((long?.outputPerMillionTokens ?? outputPerMillionTokens).amount)
+        let cached = cachedInputPerMillionTokens.map { Int128($0.amount) * max(1, input) / max(1, usual) } ?? input
+        let cachedTokens = Int128(min(usage.cachedInput ?? 0, usage.input))
+        let total = (Int128(usage.input) - cachedTokens) * input + cachedTokens * cached + Int128(usage.output) * output
         return MicroUSD(Int64(clamping: (total + 500_000) / 1_000_000))
     }
 }

@@ -6,9 +6,29 @@ extension ProviderCheck {
         if (settings.inputUSDPerMillionTokens == nil) != (settings.outputUSDPerMillionTokens == nil) {
             report("input_usd_per_million_tokens", "and output_usd_per_million_tokens must be set together")
         }
-        return ProviderPrice(
+        var price = ProviderPrice(
             inputPerMillionTokens: checkedAmount("input_usd_per_million_tokens", settings.inputUSDPerMillionTokens),
             outputPerMillionTokens: checkedAmount("output_usd_per_million_tokens", settings.outputUSDPerMillionTokens))
+        price.cachedInputPerMillionTokens = settings.cachedInputUSDPerMillionTokens.map {
+            checkedAmount("cached_input_usd_per_million_tokens", $0)
+        }
+        let (input, output) = (
+            settings.longPromptInputUSDPerMillionTokens, settings.longPromptOutputUSDPerMillionTokens
+        )
+        if let tokens = checkedCount("long_prompt_tokens", settings.longPromptTokens), let input, let output {
+            price.longPrompt = ProviderPrice.LongPrompt(
+                tokens: tokens, inputPerMillionTokens: checkedAmount("long_prompt_input_usd_per_million_tokens", input),
+                outputPerMillionTokens: checkedAmount("long_prompt_output_usd_per_million_tokens", output))
+        } else if settings.longPromptTokens != nil || input != nil || output != nil {
+            report("long_prompt_tokens", "and both long_prompt prices must be set together")
+        }
+        return price
+    }
+
+    /// Without a price of its own, embedding costs as much as chat input.
+    mutating func checkedEmbeddingPrice(chat: ProviderPrice) -> ProviderPrice {
+        let own = settings.embeddingUSDPerMillionTokens.map { checkedAmount("embedding_usd_per_million_tokens", $0) }
+        return ProviderPrice(inputPerMillionTokens: own ?? chat.inputPerMillionTokens, outputPerMillionTokens: .zero)
     }
 
     private mutating func checkedAmount(_ field: String, _ dollars: Double?) -> MicroUSD {

@@ -2,6 +2,20 @@ extension ProviderCheck {
     mutating func checkedQuirks(_ dialect: Dialect?) -> ProviderQuirks {
         var quirks = ProviderQuirks()
         quirks.takesSampling = settings.sampling ?? quirks.takesSampling
+        quirks.takesTools = settings.tools ?? quirks.takesTools
+        quirks.toolChoice = checkedWord("tool_choice", settings.toolChoice) ?? dialect?.toolChoice ?? quirks.toolChoice
+        quirks.takesFormatWithTools = settings.formatWithTools ?? (dialect == .cohereChat ? false : nil)
+        quirks.takesStop = settings.stop ?? quirks.takesStop
+        quirks.takesImages = settings.images
+        quirks.reasoningTokens = settings.reasoningTokens
+        if !(0...limits.outputTokens).contains(settings.reasoningTokens ?? 0) {
+            report("reasoning_tokens", "must be 0 to \(limits.outputTokens)")
+        }
+        quirks.embeddingBatch =
+            checkedCount("embedding_batch", settings.embeddingBatch) ?? dialect?.embeddingBatch ?? quirks.embeddingBatch
+        quirks.reasoningEffortWithTools = settings.reasoningEffortWithTools
+        quirks.returnsBase64Embeddings = settings.embeddingBase64 ?? quirks.returnsBase64Embeddings
+        quirks.takesEmbeddingTokens = settings.embeddingTokens ?? quirks.takesEmbeddingTokens
         quirks.outputLimitField =
             checkedWord("output_limit_field", settings.outputLimitField) ?? quirks.outputLimitField
         quirks.seedField = checkedWord("seed_field", settings.seedField) ?? quirks.seedField
@@ -18,6 +32,9 @@ extension ProviderCheck {
                 ("required_tool_choice", settings.requiredToolChoice != nil),
                 ("json_schema", settings.jsonSchema != nil), ("replay_reasoning", settings.replayReasoning != nil),
                 ("tool_call_ids", settings.toolCallIDs != nil),
+                ("reasoning_effort_with_tools", settings.reasoningEffortWithTools != nil),
+                ("embedding_base64", settings.embeddingBase64 != nil),
+                ("embedding_tokens", settings.embeddingTokens != nil),
             ]
             for (field, isGiven) in given where isGiven {
                 report(field, "is for the \(Dialect.openAIChat.rawValue) dialect only")

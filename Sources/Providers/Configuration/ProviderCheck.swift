@@ -32,6 +32,7 @@ struct ProviderCheck {
         let urls = checkedURLs(dialect, model: model, embeddingModel: embeddingModel)
         let keys = checkedKeys(secret, of: id)
         let price = checkedPrice()
+        let embeddingPrice = checkedEmbeddingPrice(chat: price)
         let deadlines = checkedDeadlines()
         let rates = ProviderRateLimits(
             requestsPerMinute: checkedCount("requests_per_minute", settings.requestsPerMinute),
@@ -45,7 +46,8 @@ struct ProviderCheck {
         guard problems.isEmpty, let id, let tier, let dialect, let urls, let model else { return nil }
         return ProviderConfiguration(
             id: id, tier: tier, dialect: dialect, baseURL: settings.baseURL ?? "", urls: urls, model: model,
-            embeddingModel: embeddingModel, keys: keys, price: price, deadlines: deadlines,
+            embeddingModel: embeddingModel, keys: keys, price: price, embeddingPrice: embeddingPrice,
+            deadlines: deadlines,
             wholeAnswerTime: settings.firstByteTimeoutSeconds == nil ? deadlines.total : deadlines.firstByte,
             limits: rates,
             contextTokens: contextTokens, maximumOutputTokens: outputTokens, deprecatedAfter: deprecation,

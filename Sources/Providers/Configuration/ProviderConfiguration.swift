@@ -16,6 +16,7 @@ public struct ProviderConfiguration: Sendable, Hashable {
     /// In the order of the configuration; none for a server that asks for none.
     public let keys: [ProviderKey]
     public let price: ProviderPrice
+    public let embeddingPrice: ProviderPrice
     public let deadlines: EgressDeadlines
     /// For an answer that comes as a whole, whose first byte waits for its last word.
     let wholeAnswerTime: Duration
@@ -32,6 +33,8 @@ public struct ProviderConfiguration: Sendable, Hashable {
 
     /// Whether an answer may be cut though the request sets no limit: Anthropic's dialect always wants one.
     var limitsAnswers: Bool { maximumOutputTokens != nil || dialect == .anthropicMessages }
+
+    func price(of kind: ProviderGate.CallKind) -> ProviderPrice { kind == .embeddings ? embeddingPrice : price }
 
     /// What the outbound policy must know as an operator's endpoint (``EgressPolicy/operatorEndpoints``).
     public var endpoint: Endpoint { urls.chat.endpoint }

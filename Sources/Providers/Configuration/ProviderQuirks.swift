@@ -1,8 +1,26 @@
 /// In what models and the servers of OpenAI's dialect differ. The defaults are what most of them take.
 public struct ProviderQuirks: Sendable, Hashable {
-    /// Whether the model takes a temperature and `top_p`, which some reasoning models refuse. Then they are not sent. The
-    /// other quirks are those of OpenAI's dialect.
+    /// Whether the model takes a temperature and `top_p`, which some reasoning models refuse. Then they are not sent.
     public var takesSampling = true
+    public var takesTools = true
+    public var toolChoice = ToolChoiceSupport.named
+    /// Whether a response format may accompany tools; nil if that is not known.
+    public var takesFormatWithTools: Bool?
+    /// Whether the model takes stop sequences. If not, the router cuts the text.
+    public var takesStop = true
+    /// Nil if that is not known.
+    public var takesImages: Bool?
+    /// Output tokens that an agent's call allows for reasoning; nil for the default.
+    public var reasoningTokens: Int?
+    /// The most inputs in one embeddings call.
+    public var embeddingBatch = Int.max
+
+    // The other quirks are those of OpenAI's dialect.
+
+    /// The only `reasoning_effort` with which the model takes tools.
+    public var reasoningEffortWithTools: String?
+    public var returnsBase64Embeddings = true
+    public var takesEmbeddingTokens = false
     /// What the field for the longest answer is called.
     public var outputLimitField = OutputLimitField.maxTokens
     public var seedField = SeedField.seed
@@ -17,6 +35,12 @@ public struct ProviderQuirks: Sendable, Hashable {
     public var toolCallIDs = ToolCallIDForm.any
 
     init() {}
+}
+
+/// The most specific `tool_choice` that a model takes. The router emulates the more specific ones.
+public enum ToolChoiceSupport: String, Sendable, Hashable, CaseIterable {
+    case automatic = "auto"
+    case required, named
 }
 
 public enum OutputLimitField: String, Sendable, Hashable, CaseIterable {

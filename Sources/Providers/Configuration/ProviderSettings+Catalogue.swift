@@ -33,16 +33,35 @@ extension ProviderSettings {
             fill(\.apiKeyEnv)
             fill(\.apiKeyFile)
         }
+        if filled.model == known.model, inputUSDPerMillionTokens == nil {
+            fill(\.cachedInputUSDPerMillionTokens)
+            fill(\.longPromptTokens)
+            fill(\.longPromptInputUSDPerMillionTokens)
+            fill(\.longPromptOutputUSDPerMillionTokens)
+        }
         if filled.model == known.model {
             fill(\.inputUSDPerMillionTokens)
             fill(\.outputUSDPerMillionTokens)
             fill(\.contextTokens)
             fill(\.maxOutputTokens)
-            fill(\.sampling)
             fill(\.deprecatedAfter)
+        }
+        if filled.model == known.model || known.modelFamily.map({ filled.model?.hasPrefix($0) }) == true {
+            fill(\.sampling)
+            fill(\.tools)
+            fill(\.toolChoice)
+            fill(\.formatWithTools)
+            fill(\.stop)
+            fill(\.images)
+            fill(\.reasoningTokens)
+            if filled.dialect == known.dialect { fill(\.reasoningEffortWithTools) }
         }
         if filled.dialect == known.dialect {
             fill(\.embeddingModel)
+            if filled.embeddingModel == known.embeddingModel { fill(\.embeddingUSDPerMillionTokens) }
+            fill(\.embeddingBatch)
+            fill(\.embeddingBase64)
+            fill(\.embeddingTokens)
             fill(\.outputLimitField)
             fill(\.seedField)
             fill(\.streamUsage)

@@ -1,6 +1,22 @@
 extension ProviderSettings: Decodable {
     public enum CodingKeys: String, CodingKey, CaseIterable {
         case id, tier, dialect, model, sampling
+        case modelFamily = "model_family"
+        case cachedInputUSDPerMillionTokens = "cached_input_usd_per_million_tokens"
+        case embeddingUSDPerMillionTokens = "embedding_usd_per_million_tokens"
+        case longPromptTokens = "long_prompt_tokens"
+        case longPromptInputUSDPerMillionTokens = "long_prompt_input_usd_per_million_tokens"
+        case longPromptOutputUSDPerMillionTokens = "long_prompt_output_usd_per_million_tokens"
+        case tools
+        case toolChoice = "tool_choice"
+        case reasoningEffortWithTools = "reasoning_effort_with_tools"
+        case formatWithTools = "format_with_tools"
+        case stop
+        case images
+        case reasoningTokens = "reasoning_tokens"
+        case embeddingBatch = "embedding_batch"
+        case embeddingBase64 = "embedding_base64"
+        case embeddingTokens = "embedding_tokens"
         case baseURL = "base_url"
         case embeddingModel = "embedding_model"
         case apiKeyEnv = "api_key_env"
@@ -72,6 +88,22 @@ extension ProviderSettings: Decodable {
         maxOutputTokens = value(.maxOutputTokens)
         sampling = value(.sampling)
         deprecatedAfter = value(.deprecatedAfter)
+        modelFamily = value(.modelFamily)
+        cachedInputUSDPerMillionTokens = value(.cachedInputUSDPerMillionTokens)
+        embeddingUSDPerMillionTokens = value(.embeddingUSDPerMillionTokens)
+        longPromptTokens = value(.longPromptTokens)
+        longPromptInputUSDPerMillionTokens = value(.longPromptInputUSDPerMillionTokens)
+        longPromptOutputUSDPerMillionTokens = value(.longPromptOutputUSDPerMillionTokens)
+        tools = value(.tools)
+        toolChoice = value(.toolChoice)
+        reasoningEffortWithTools = value(.reasoningEffortWithTools)
+        formatWithTools = value(.formatWithTools)
+        stop = value(.stop)
+        images = value(.images)
+        reasoningTokens = value(.reasoningTokens)
+        embeddingBatch = value(.embeddingBatch)
+        embeddingBase64 = value(.embeddingBase64)
+        embeddingTokens = value(.embeddingTokens)
         caFile = value(.caFile)
         outputLimitField = value(.outputLimitField)
         seedField = value(.seedField)

@@ -31,6 +31,24 @@ public struct ProviderSettings: Sendable, Equatable {
     public var deprecatedAfter: String?
     /// A PEM file with the only authorities that this provider's certificate may come from.
     public var caFile: String?
+    /// In the catalogue: the rules of its model also hold for other models whose name starts with this.
+    public var modelFamily: String?
+    public var cachedInputUSDPerMillionTokens: Double?
+    public var embeddingUSDPerMillionTokens: Double?
+    public var longPromptTokens: Int?
+    public var longPromptInputUSDPerMillionTokens: Double?
+    public var longPromptOutputUSDPerMillionTokens: Double?
+    // What the model supports, see ``ProviderQuirks``.
+    public var tools: Bool?
+    public var toolChoice: String?
+    public var reasoningEffortWithTools: String?
+    public var formatWithTools: Bool?
+    public var stop: Bool?
+    public var images: Bool?
+    public var reasoningTokens: Int?
+    public var embeddingBatch: Int?
+    public var embeddingBase64: Bool?
+    public var embeddingTokens: Bool?
     // The quirks of OpenAI's dialect, see ``ProviderQuirks``.
     public var outputLimitField: String?
     public var seedField: String?

@@ -26,7 +26,7 @@ enum AnthropicMessages: WireDialect {
             ])
         }
         let takesSampling = provider.quirks.takesSampling
-        return .fields([
+        return JSONValue.fields([
             "model": .string(provider.model),
             "max_tokens": .whole(
                 chat.maximumOutputTokens ?? provider.maximumOutputTokens ?? outputTokensWhereNoneAreSet),
@@ -40,10 +40,10 @@ enum AnthropicMessages: WireDialect {
             "output_config": format(chat.format),
             "tools": chat.tools.isEmpty ? nil : .array(chat.tools.map(tool)),
             "tool_choice": chat.tools.isEmpty ? nil : choice(chat.toolChoice),
-        ])
+        ]).adding(chat.extras)
     }
 
-    static func body(_ embeddings: EmbeddingRequest, model: String) -> JSONValue {
+    static func body(_ embeddings: EmbeddingRequest, model: String, quirks: ProviderQuirks) -> JSONValue {
         preconditionFailure("no settings with an embedding model are valid for this dialect")
     }
 
@@ -52,14 +52,25 @@ enum AnthropicMessages: WireDialect {
             let id = ToolCallIDForm.token.fitting(message.toolCallID ?? "")
             return [["type": "tool_result", "tool_use_id": .string(id), "content": .string(message.text)]]
         }
-        let text: [JSONValue] = message.text.isEmpty ? [] : [["type": "text", "text": .string(message.text)]]
-        return text
+        return message.parts.compactMap(block)
             + message.toolCalls.map { call in
                 [
                     "type": "tool_use", "id": .string(ToolCallIDForm.token.fitting(call.id)),
                     "name": .string(call.name), "input": call.argumentObject,
                 ]
             }
+    }
+
+    /// The vendor rejects blank text.
+    private static func block(_ part: ContentPart) -> JSONValue? {
+        switch part {
+        case .text(let text): return text.isBlank ? nil : ["type": "text", "text": .string(text)]
+        case .image(let image):
+            let source: JSONValue? = image.inline.map {
+                ["type": "base64", "media_type": .string($0.mediaType), "data": .string($0.base64)]
+            }
+            return ["type": "image", "source": source ?? ["type": "url", "url": .string(image.url)]]
+        }
     }
 
     private static func tool(_ tool: ToolDefinition) -> JSONValue {

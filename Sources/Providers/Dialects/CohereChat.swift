@@ -18,7 +18,7 @@ enum CohereChat: WireDialect {
             "stream": .bool(isStream),
             "max_tokens": limit.map(JSONValue.whole),
             "temperature": takesSampling ? chat.temperature.map(JSONValue.number) : nil,
-            "p": takesSampling ? chat.topP.map(JSONValue.number) : nil,
+            "p": takesSampling ? chat.topP.map { .number(min(max($0, 0.01), 0.99)) } : nil,
             "stop_sequences": chat.stop.isEmpty ? nil : .array(chat.stop.map(JSONValue.string)),
             "seed": chat.seed.map(JSONValue.whole),
             "response_format": format(chat.format),
@@ -28,7 +28,7 @@ enum CohereChat: WireDialect {
     }
 
     /// The vendor wants to know what for; texts to be found again are the commonest.
-    static func body(_ embeddings: EmbeddingRequest, model: String) -> JSONValue {
+    static func body(_ embeddings: EmbeddingRequest, model: String, quirks: ProviderQuirks) -> JSONValue {
         .fields([
             "model": .string(model), "texts": .array(embeddings.inputs.map(JSONValue.string)),
             "input_type": "search_document", "embedding_types": ["float"],
@@ -39,16 +39,16 @@ enum CohereChat: WireDialect {
     private static func message(_ message: ChatMessage) -> JSONValue {
         let calls = message.toolCalls.map { call in
             JSONValue.object([
-                "id": .string(call.id), "type": "function",
+                "id": .string(SignedCallID(call.id).id), "type": "function",
                 "function": ["name": .string(call.name), "arguments": .string(call.arguments)],
             ])
         }
         return .fields([
             "role": .string(message.role.rawValue),
-            "content": message.text.isEmpty && !calls.isEmpty ? nil : .string(message.text),
+            "content": message.text.isEmpty && !calls.isEmpty ? nil : OpenAIChat.content(message),
             "tool_plan": calls.isEmpty ? nil : message.reasoning.map(JSONValue.string),
             "tool_calls": calls.isEmpty ? nil : .array(calls),
-            "tool_call_id": message.toolCallID.map(JSONValue.string),
+            "tool_call_id": message.toolCallID.map { .string(SignedCallID($0).id) },
         ])
     }
 

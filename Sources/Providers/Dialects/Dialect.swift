@@ -9,6 +9,27 @@ public enum Dialect: String, Sendable, Hashable, CaseIterable {
     /// Ollama's own `/api/chat`.
     case ollamaChat = "ollama"
 
+    /// The most specific `tool_choice` that the wire format can express.
+    var toolChoice: ToolChoiceSupport {
+        switch self {
+        case .openAIChat, .geminiContent, .anthropicMessages: .named
+        case .cohereChat: .required
+        case .ollamaChat: .automatic
+        }
+    }
+
+    /// The vendor's limit on the inputs of one call.
+    var embeddingBatch: Int? {
+        switch self {
+        case .geminiContent: 100
+        case .cohereChat: 96
+        case .openAIChat, .anthropicMessages, .ollamaChat: nil
+        }
+    }
+
+    /// Whether an image can be given by an http(s) URL.
+    var fetchesImages: Bool { self != .geminiContent && self != .ollamaChat }
+
     var wire: any WireDialect.Type {
         switch self {
         case .openAIChat: OpenAIChat.self

@@ -54,9 +54,12 @@ private struct GeminiStream: WireStream {
         for part in candidate?["content"]?["parts"]?.arrayValue ?? [] {
             if let call = part["functionCall"] {
                 hasCalls = true
+                let signature = part["thoughtSignature"]?.stringValue
+                let id = call["id"]?.stringValue ?? signature.map { ToolCallIDForm.made(from: Array($0.utf8)) } ?? ""
                 events.append(
                     .toolCall(
-                        index: calls.next(), id: call["id"]?.stringValue ?? "", name: call["name"]?.stringValue,
+                        index: calls.next(), id: SignedCallID(id: id, signature: signature).text,
+                        name: call["name"]?.stringValue,
                         arguments: call["args"]?.asArguments ?? "{}"))
             } else if let text = part["text"]?.stringValue, !text.isEmpty {
                 events.append(part["thought"] == true ? .reasoning(text) : .text(text))

@@ -33,7 +33,7 @@ enum GeminiContent: WireDialect {
         ])
     }
 
-    static func body(_ embeddings: EmbeddingRequest, model: String) -> JSONValue {
+    static func body(_ embeddings: EmbeddingRequest, model: String, quirks: ProviderQuirks) -> JSONValue {
         let requests = embeddings.inputs.map { input in
             JSONValue.fields([
                 "model": .string("models/\(model)"), "content": ["parts": [["text": .string(input)]]],
@@ -65,23 +65,37 @@ enum GeminiContent: WireDialect {
         if message.role == .tool {
             let id = message.toolCallID ?? ""
             let value = JSONValue.read(Array(message.text.utf8))
-            // Must be an object.
+            // Must be an object. The vendor would read a member named $ref as a reference to another part.
             let response: JSONValue =
-                if let value, case .object = value { value } else { ["result": .string(message.text)] }
+                if let value, case .object = value, !message.text.contains("$ref") { value } else {
+                    ["result": .string(message.text)]
+                }
             return [
-                ["functionResponse": ["id": .string(id), "name": .string(names[id] ?? id), "response": response]]
+                [
+                    "functionResponse": [
+                        "id": .string(SignedCallID(id).id), "name": .string(names[id] ?? id), "response": response,
+                    ]
+                ]
             ]
         }
-        let text: [JSONValue] = message.text.isEmpty ? [] : [["text": .string(message.text)]]
-        return text + message.toolCalls.enumerated().map { place, call in functionCall(call, isFirst: place == 0) }
+        let content = message.parts.compactMap { part -> JSONValue? in
+            switch part {
+            case .text(let text): text.isEmpty ? nil : ["text": .string(text)]
+            case .image(let image):
+                image.inline.map { ["inlineData": ["mimeType": .string($0.mediaType), "data": .string($0.base64)]] }
+            }
+        }
+        return content + message.toolCalls.enumerated().map { place, call in functionCall(call, isFirst: place == 0) }
     }
 
     /// The first call of a turn must carry a signature of the thoughts that led to it. A conversation that may have been
     /// led by another provider has none; this is the word that the vendor takes in its place.
     private static func functionCall(_ call: ToolCall, isFirst: Bool) -> JSONValue {
-        .fields([
-            "functionCall": ["id": .string(call.id), "name": .string(call.name), "args": call.argumentObject],
-            "thoughtSignature": isFirst ? "skip_thought_signature_validator" : nil,
+        let signed = SignedCallID(call.id)
+        return .fields([
+            "functionCall": ["id": .string(signed.id), "name": .string(call.name), "args": call.argumentObject],
+            "thoughtSignature": signed.signature.map(JSONValue.string)
+                ?? (isFirst ? "skip_thought_signature_validator" : nil),
         ])
     }
 

@@ -26,7 +26,7 @@ enum OllamaChat: WireDialect {
         ])
     }
 
-    static func body(_ embeddings: EmbeddingRequest, model: String) -> JSONValue {
+    static func body(_ embeddings: EmbeddingRequest, model: String, quirks: ProviderQuirks) -> JSONValue {
         .fields([
             "model": .string(model), "input": .array(embeddings.inputs.map(JSONValue.string)),
             "dimensions": embeddings.dimensions.map(JSONValue.whole),
@@ -50,8 +50,10 @@ enum OllamaChat: WireDialect {
         let calls = message.toolCalls.map { call in
             JSONValue.object(["function": ["name": .string(call.name), "arguments": call.argumentObject]])
         }
+        let images = message.parts.compactMap { $0.image?.inline.map { JSONValue.string($0.base64) } }
         return .fields([
             "role": .string(message.role.rawValue), "content": .string(message.text),
+            "images": images.isEmpty ? nil : .array(images),
             "thinking": calls.isEmpty ? nil : message.reasoning.map(JSONValue.string),
             "tool_calls": calls.isEmpty ? nil : .array(calls),
             "tool_name": message.toolCallID.flatMap { names[$0] }.map(JSONValue.string),

@@ -12,11 +12,17 @@ extension OpenAIChat {
                 id: call["id"]?.stringValue ?? "", name: call["function"]?["name"]?.stringValue ?? "",
                 arguments: call["function"]?["arguments"]?.asArguments ?? "")
         }
-        return ChatCompletion(
+        var completion = ChatCompletion(
             text: text(message) ?? "", reasoning: reasoning(message), toolCalls: calls,
             model: answer["model"]?.stringValue ?? "",
             finish: choice["finish_reason"]?.stringValue.map(finish) ?? .stop,
             usage: usage(in: answer))
+        completion.refusal = refusal(message)
+        return completion
+    }
+
+    static func refusal(_ message: JSONValue) -> String? {
+        message["refusal"]?.stringValue.flatMap { $0.isEmpty ? nil : $0 }
     }
 
     static func embeddings(_ answer: JSONValue) -> Embeddings? {
@@ -32,8 +38,7 @@ extension OpenAIChat {
     /// Of a message or of what a stream adds to one.
     static func text(_ message: JSONValue) -> String? {
         if let text = message["content"]?.stringValue { return text }
-        if let parts = message["content"]?.arrayValue { return parts.compactMap { $0["text"]?.stringValue }.joined() }
-        return message["refusal"]?.stringValue
+        return message["content"]?.arrayValue?.compactMap { $0["text"]?.stringValue }.joined()
     }
 
     static func reasoning(_ message: JSONValue) -> String? {
@@ -45,11 +50,11 @@ extension OpenAIChat {
     }
 
     static func finish(_ reason: String) -> FinishReason {
-        switch reason {
-        case "stop", "eos": .stop
-        case "length", "model_length": .length
-        case "content_filter", "sensitive": .contentFilter
-        case "tool_calls", "function_call": .toolCalls
+        switch reason.lowercased() {
+        case "stop", "eos", "eos_token", "end", "end_turn", "stop_sequence", "complete", "completed", "": .stop
+        case "length", "model_length", "max_tokens", "model_context_window_exceeded": .length
+        case "content_filter", "sensitive", "safety", "refusal": .contentFilter
+        case "tool_calls", "tool_call", "tool_use", "function_call": .toolCalls
         default: .other(reason)
         }
     }
@@ -89,7 +94,7 @@ struct OpenAIChatStream: WireStream {
         if let model = message["model"]?.stringValue { events.append(.model(model)) }
         if let choice = message["choices"]?[0] {
             if let delta = choice["delta"] ?? choice["message"] { add(delta, to: &events) }
-            if let reason = choice["finish_reason"]?.stringValue {
+            if let reason = choice["finish_reason"]?.stringValue, !reason.isEmpty {
                 hasFinished = true
                 events.append(.finish(OpenAIChat.finish(reason)))
             }
@@ -101,6 +106,7 @@ struct OpenAIChatStream: WireStream {
     private mutating func add(_ delta: JSONValue, to events: inout [ChatEvent]) {
         if let thought = OpenAIChat.reasoning(delta) { events.append(.reasoning(thought)) }
         if let text = OpenAIChat.text(delta), !text.isEmpty { events.append(.text(text)) }
+        if let refusal = OpenAIChat.refusal(delta) { events.append(.refusal(refusal)) }
         for call in delta["tool_calls"]?.arrayValue ?? [] {
             let id = call["id"]?.stringValue
             events.append(

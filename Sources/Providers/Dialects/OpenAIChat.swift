@@ -13,7 +13,7 @@ enum OpenAIChat: WireDialect {
         let quirks = provider.quirks
         let messages = chat.instructed(takesJSONSchema: quirks.takesJSONSchema).messages
         let limit = (chat.maximumOutputTokens ?? provider.maximumOutputTokens).map(JSONValue.whole)
-        return .fields([
+        return JSONValue.fields([
             "model": .string(provider.model),
             "messages": .array(messages.map { message($0, quirks) }),
             "stream": .bool(isStream),
@@ -26,12 +26,16 @@ enum OpenAIChat: WireDialect {
             "response_format": format(chat.format, quirks),
             "tools": chat.tools.isEmpty ? nil : .array(chat.tools.map { tool($0, isStrict: $0.isStrict) }),
             "tool_choice": chat.tools.isEmpty ? nil : choice(chat.toolChoice, quirks),
-        ])
+            "reasoning_effort": chat.reasoningEffort.map(JSONValue.string),
+        ]).adding(chat.extras)
     }
 
-    static func body(_ embeddings: EmbeddingRequest, model: String) -> JSONValue {
+    static func body(_ embeddings: EmbeddingRequest, model: String, quirks: ProviderQuirks) -> JSONValue {
         .fields([
-            "model": .string(model), "input": .array(embeddings.inputs.map(JSONValue.string)),
+            "model": .string(model),
+            "input": .array(
+                embeddings.inputs.map(JSONValue.string) + embeddings.tokens.map { .array($0.map(JSONValue.whole)) }),
+            "encoding_format": quirks.returnsBase64Embeddings ? "base64" : nil,
             "dimensions": embeddings.dimensions.map(JSONValue.whole),
         ])
     }
@@ -46,11 +50,27 @@ enum OpenAIChat: WireDialect {
         let replaysReasoning = quirks.replaysReasoning && !calls.isEmpty
         return .fields([
             "role": .string(message.role.rawValue),
-            "content": message.text.isEmpty && !calls.isEmpty ? .null : .string(message.text),
+            "content": message.text.isEmpty && !calls.isEmpty ? .null : content(message),
             "reasoning_content": replaysReasoning ? .string(message.reasoning ?? "") : nil,
             "tool_calls": calls.isEmpty ? nil : .array(calls),
             "tool_call_id": message.toolCallID.map { .string(quirks.toolCallIDs.fitting($0)) },
         ])
+    }
+
+    /// Also Cohere's form. Only a message with an image is sent as parts, because some servers take nothing but a string.
+    static func content(_ message: ChatMessage) -> JSONValue {
+        guard message.parts.contains(where: { $0.image != nil }) else { return .string(message.text) }
+        return .array(
+            message.parts.map { part in
+                switch part {
+                case .text(let text): ["type": "text", "text": .string(text)]
+                case .image(let image):
+                    [
+                        "type": "image_url",
+                        "image_url": .fields(["url": .string(image.url), "detail": image.detail.map(JSONValue.string)]),
+                    ]
+                }
+            })
     }
 
     /// Two more dialects write tools like this.

@@ -15,7 +15,7 @@ struct Turns {
 
     /// `parts` gives what a message consists of on the wire, nothing for an empty one.
     init(_ messages: [ChatMessage], parts: (ChatMessage) -> [JSONValue]) {
-        let systems = messages.filter { $0.role == .system }.map(\.text).filter { !$0.isEmpty }
+        let systems = messages.filter { $0.role == .system }.map(\.text).filter { !$0.isBlank }
         var spoken = messages.filter { $0.role != .system }
         // Without a turn there is nothing to answer.
         let isOnlySystem = spoken.isEmpty

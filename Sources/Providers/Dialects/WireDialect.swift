@@ -11,7 +11,7 @@ protocol WireDialect {
     static func headers(_ key: ProviderKey?) -> [HTTPHeader]
 
     static func body(_ chat: ChatRequest, for provider: ProviderConfiguration, isStream: Bool) -> JSONValue
-    static func body(_ embeddings: EmbeddingRequest, model: String) -> JSONValue
+    static func body(_ embeddings: EmbeddingRequest, model: String, quirks: ProviderQuirks) -> JSONValue
 
     /// The answer in the body of a 2xx response, nil where there is none. Ids that are missing are left empty.
     static func completion(_ answer: JSONValue) -> ChatCompletion?

@@ -2,11 +2,16 @@
 struct AttemptLog: Sendable {
     private(set) var attempts: [ProviderAttempt] = []
     private var lastRefusal: (cause: RefusalCause, text: String)?
+    /// The provider that was skipped last for a reason that can pass.
+    private var awaited: ProviderAttempt?
 
     /// Once for each provider that was not called, however often it was looked at.
     mutating func skip(
         _ provider: ProviderID, _ model: String, _ reason: Unavailability, until moment: ContinuousClock.Instant?
     ) {
+        if !reason.isFinal {
+            awaited = ProviderAttempt(provider: provider, model: model, outcome: .skipped(reason), elapsed: .zero)
+        }
         if let known = attempts.lastIndex(where: { $0.provider == provider }) {
             attempts[known].availableAt = moment
             return
@@ -16,14 +21,28 @@ struct AttemptLog: Sendable {
         attempts.append(attempt)
     }
 
+    /// Adds a time in which no call ran to the entry of the provider that the request waited for.
+    mutating func waited(_ time: Duration) {
+        guard var awaited else { return }
+        let last = attempts.lastIndex { $0.provider == awaited.provider }
+        if let last, case .skipped = attempts[last].outcome {
+            attempts[last].elapsed += time
+        } else {
+            awaited.elapsed = time
+            awaited.availableAt = last.flatMap { attempts[$0].availableAt }
+            attempts.append(awaited)
+        }
+    }
+
     mutating func end(
         _ provider: ProviderConfiguration, _ pass: ProviderGate.Pass, _ outcome: ProviderAttempt.Outcome,
         _ usage: TokenUsage?
     ) {
-        if case .failed(.refused(let cause, let text)) = outcome { lastRefusal = (cause, text) }
+        if awaited?.provider == provider.id { awaited = nil }
+        if case .failed(.refused(let cause, let text)) = outcome, cause != .accountLimit { lastRefusal = (cause, text) }
         var attempt = ProviderAttempt(
             provider: provider.id, model: provider.model, outcome: outcome, elapsed: .now - pass.start, usage: usage,
-            cost: usage.map(provider.price.cost) ?? .zero)
+            cost: usage.map(provider.price(of: pass.kind).cost) ?? .zero)
         if case .failed(.limited(_, let wait?, _)) = outcome { attempt.availableAt = ContinuousClock.now + wait }
         attempts.append(attempt)
     }
@@ -38,8 +57,12 @@ struct AttemptLog: Sendable {
             if case .failed(let failure) = attempt.outcome { return failure }
             return nil
         }
-        let refusals = failures.count { if case .refused = $0 { true } else { false } }
-        if let lastRefusal, refusals == failures.count || refusals >= CallPlan.Pacing().refusals {
+        let causes = failures.compactMap { if case .refused(let cause, _) = $0 { cause } else { nil } }
+        let refusals = causes.count { $0 != .unsupported && $0 != .accountLimit }
+        // A provider that was skipped may support what the others lack.
+        let isUnsupported = causes.allSatisfy { $0 == .unsupported }
+        let isComplete = causes.count == (isUnsupported ? attempts.count : failures.count)
+        if let lastRefusal, isComplete || refusals >= CallPlan.Pacing().refusals {
             return .refused(lastRefusal.cause, lastRefusal.text, attempts)
         }
         let isOverBudget = !attempts.isEmpty && attempts.allSatisfy { $0.outcome == .skipped(.budget) }

@@ -1,3 +1,5 @@
+import Egress
+
 /// Who is asked next for one request, and when nobody is any more. A value: it is told what happened and says what to do.
 ///
 /// Providers are asked one after the other; the first answer wins. One that keeps the request waiting for longer than it nearly ever
@@ -21,6 +23,8 @@ struct CallPlan: Sendable {
         var hedgeAfter: Duration?
         /// That take turns: a limit or a refusal may be of one of them only.
         var keys = 1
+        /// False if it was disabled, or its breaker not closed, when the request began.
+        var isAvailable = true
     }
 
     private enum Standing: Sendable, Equatable {
@@ -49,6 +53,10 @@ struct CallPlan: Sendable {
     private let candidates: [Candidate]
     private let end: ContinuousClock.Instant
     private let pacing: Pacing
+    /// No new round begins after this.
+    private let retryEnd: ContinuousClock.Instant
+    /// The longest that one call keeps the next provider waiting.
+    private let longestTurn: Duration?
     private var standings: [Standing]
     /// In this round, by candidate.
     private var refusedKeys: [Int]
@@ -68,8 +76,10 @@ struct CallPlan: Sendable {
     ///   - seed: of the pauses.
     init(
         _ candidates: [Candidate], until end: ContinuousClock.Instant, pacing: Pacing = Pacing(),
-        asksOnce: Bool = false, seed: UInt64
+        asksOnce: Bool = false, retryTime: (from: ContinuousClock.Instant, length: Duration)? = nil, seed: UInt64
     ) {
+        retryEnd = min(retryTime.map { $0.from + $0.length } ?? end, end)
+        longestTurn = retryTime?.length
         self.asksOnce = asksOnce
         self.candidates = candidates
         self.end = end
@@ -83,7 +93,7 @@ struct CallPlan: Sendable {
         let ready = standings.firstIndex(of: .ready)
         if let (first, latest, count) = running {
             guard let ready, mayCall(at: now), count < pacing.callsAtOnce else { return .wait(until: nil) }
-            let late = latest + (end - latest) / 2
+            let late = latest + min((end - latest) / 2, longestTurn ?? end - latest)
             if late <= now { return begin(ready, isHedge: false, at: now) }
             let hedge = hasHedged ? nil : candidates[first.candidate].hedgeAfter.map { first.since + $0 }
             guard let hedge, hedge <= now else { return .wait(until: min(hedge ?? late, late)) }
@@ -109,7 +119,7 @@ struct CallPlan: Sendable {
             begin = max(now + pause(), earliest)
             nextRound = begin
         }
-        guard begin + pacing.shortestAttempt <= end else { return .giveUp }
+        guard begin + pacing.shortestAttempt <= retryEnd else { return .giveUp }
         guard begin <= now else { return .wait(until: begin) }
         nextRound = nil
         if calls > callsBeforeRound { round += 1 }
@@ -153,6 +163,12 @@ struct CallPlan: Sendable {
         return (first, latest, running.count)
     }
 
+    /// Whether no other provider is left to try instead of this one.
+    func isLastResort(_ candidate: Int) -> Bool {
+        round > 0
+            || !standings.indices.contains { $0 != candidate && standings[$0] == .ready && candidates[$0].isAvailable }
+    }
+
     // MARK: What happened
 
     /// The candidate was not called after all. It costs no call; a hedge may ask the next one.
@@ -176,8 +192,14 @@ struct CallPlan: Sendable {
         standings[candidate] = .ready
     }
 
-    mutating func failed(_ candidate: Int, _ failure: ProviderFailure, at now: ContinuousClock.Instant) {
+    /// - Parameter hadFullTime: whether a further call would get no more time than this one had.
+    mutating func failed(
+        _ candidate: Int, _ failure: ProviderFailure, hadFullTime: Bool = false, at now: ContinuousClock.Instant
+    ) {
         switch failure {
+        // The same limit would end the call again, and the provider would bill it again.
+        case .retryable(.tooLarge, _): standings[candidate] = .out
+        case .retryable(.timeout(let phase), _) where hadFullTime && phase != .connect: standings[candidate] = .out
         // The same question would get the same answer.
         case .retryable(.emptyAnswer, _):
             standings[candidate] = .out
@@ -196,6 +218,7 @@ struct CallPlan: Sendable {
             standings[candidate] = .out
             switch cause {
             case .invalid, .contentPolicy: refusals += 1
+            case .unsupported, .accountLimit: break
             case .contextLength: leaveOut(noLargerThan: candidates[candidate].contextTokens)
             }
         }

@@ -22,10 +22,12 @@ final class OpenStream: Sendable {
     /// The provider's time begins when it is asked, not while the request waits for its turn here.
     /// - Parameters:
     ///   - mayBeEmpty: see ``ProviderFailure/init(_:hasContent:mayBeEmpty:)``.
+    ///   - accepted: called when the provider has responded with a 2xx status.
     ///   - end: when nobody waits for a word any more, however soon the answer began.
     static func open(
-        _ request: EgressRequest, _ provider: ProviderConfiguration, _ key: ProviderKey?, mayBeEmpty: Bool,
-        client: EgressClient, limits: ProviderLimits, until end: ContinuousClock.Instant
+        _ request: EgressRequest, _ provider: ProviderConfiguration, _ key: ProviderKey?, mayBeEmpty: EmptyEndings,
+        stops: [String] = [],
+        client: EgressClient, limits: ProviderLimits, until end: ContinuousClock.Instant, accepted: () -> Void = {}
     ) async throws(ProviderFailure) -> OpenStream {
         let response: EgressResponse
         do {
@@ -36,7 +38,8 @@ final class OpenStream: Sendable {
         guard (200..<300).contains(response.status) else {
             throw await failure(response, provider, key, limits)
         }
-        let decoder = ChatStreamDecoder(provider, mayBeEmpty: mayBeEmpty, limits: limits)
+        accepted()
+        let decoder = ChatStreamDecoder(provider, mayBeEmpty: mayBeEmpty, stops: stops, limits: limits)
         let body = response.body
         // Comments that keep the connection alive are no words.
         let last = min(ContinuousClock.now + request.deadlines.firstByte, end)

@@ -6,7 +6,7 @@ struct ProviderGate: Sendable {
     struct Pass: Sendable, Hashable {
         fileprivate let number: UInt64
         let provider: ProviderID
-        fileprivate let kind: CallKind
+        let kind: CallKind
         /// Nil where the provider has none.
         let key: ProviderKey?
         fileprivate let epoch: UInt64

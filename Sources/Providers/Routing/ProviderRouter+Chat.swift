@@ -1,33 +1,41 @@
-import Egress
-import FoundationEssentials
-import JSON
 import Synchronization
 
 extension ProviderRouter {
     /// A whole answer from the first provider that gives one.
+    /// - Parameter fit: returns the request for a provider with this context size, in tokens.
     public func complete(
-        _ request: ChatRequest, _ options: RoutingOptions
+        _ request: ChatRequest, _ options: RoutingOptions, fit: (@Sendable (Int) -> ChatRequest)? = nil
     ) async throws(RoutingError) -> RoutedAnswer<ChatCompletion> {
         try check(request)
         let key = { ResponseCache.Key(account: options.account, request: request, providers: options.providers ?? []) }
         if let age = options.cacheLifetime {
             let kept = state.withLock { $0.cache.answer(to: key(), notOlderThan: age, at: .now) }
             hooks.observe(.cacheLookup(isHit: kept != nil))
-            if let kept { return RoutedAnswer(value: kept.completion, provider: kept.provider, attempts: []) }
+            if let kept {
+                return RoutedAnswer(
+                    value: kept.completion, provider: kept.provider, attempts: [], changes: kept.changes)
+            }
         }
-        let call = call(request, options, .unary)
+        let call = try call(request, options, .unary)
         // The next provider may write to the end what our own limit has cut; if none does, a part is better than nothing.
         let cut = Mutex<RoutedAnswer<ChatCompletion>?>(nil)
         let won: Won<ChatCompletion>
         do throws(RoutingError) {
             won = try await route(call) { provider, key, deadlines -> ProviderCall.Answer<ChatCompletion> in
+                let request = provider.contextTokens.flatMap { fit?($0) } ?? request
                 var answer = await self.ask(request, provider, key, deadlines)
                 guard case .success(let completion) = answer.result else { return answer }
-                if answer.usage == nil {
-                    answer.usage = Self.estimate(call, receivedBytes: completion.events.reduce(0) { $0 + $1.textBytes })
+                if answer.usage?.input ?? 0 == 0, answer.usage?.output ?? 0 == 0 {
+                    let bytes = completion.events.reduce(0) { $0 + $1.textBytes }
+                    answer.usage = TokenUsage(input: request.estimatedTokens, output: bytes / ChatRequest.bytesPerToken)
                 }
-                if completion.finish == .length, request.maximumOutputTokens == nil, provider.limitsAnswers {
-                    cut.withLock { $0 = RoutedAnswer(value: completion, provider: provider.id, attempts: []) }
+                if completion.finish == .length, request.maximumOutputTokens == nil,
+                    provider.limitsAnswers || request.answerTokens != nil
+                {
+                    cut.withLock {
+                        $0 = RoutedAnswer(
+                            value: completion, provider: provider.id, attempts: [], changes: answer.changes)
+                    }
                     answer.result = .failure(
                         .retryable(.partialAnswer, "the response was truncated at the configured token limit"))
                 }
@@ -41,28 +49,27 @@ extension ProviderRouter {
         finish(won, .succeeded, won.usage, for: options.account)
         if let lifetime = options.cacheLifetime {
             let entry = ResponseCache.Entry(
-                completion: won.value, provider: won.provider.id, made: .now, end: .now + lifetime)
+                completion: won.value, provider: won.provider.id, changes: won.changes, made: .now, end: .now + lifetime
+            )
             state.withLock { $0.cache.insert(entry, for: key()) }
         }
-        return RoutedAnswer(value: won.value, provider: won.provider.id, attempts: won.attempts)
+        return RoutedAnswer(value: won.value, provider: won.provider.id, attempts: won.attempts, changes: won.changes)
     }
 
     /// An answer as it is written. Returns with its first word: until then another provider can take over, and afterwards none
     /// does, so that no answer is made of two.
     public func stream(_ request: ChatRequest, _ options: RoutingOptions) async throws(RoutingError) -> RoutedStream {
         try check(request)
-        let call = call(request, options, .stream)
+        let call = try call(request, options, .stream)
         let won = try await route(call) { provider, key, deadlines in
             await self.open(request, provider, key, deadlines, until: call.end)
         }
         state.withLock { $0.board.received(won.pass, at: .now) }
         return RoutedStream(
             provider: won.provider.id, model: won.provider.model, attempts: won.attempts,
-            stream: won.value
-        ) { [weak self] ending, usage, receivedBytes in
-            // Who leaves before the provider has counted pays for what came, and for what was asked.
-            let estimate = Self.estimate(call, receivedBytes: receivedBytes)
-            self?.finish(won, ending, usage ?? estimate, for: options.account)
+            changes: won.changes, estimatedInput: call.estimate.input, stream: won.value
+        ) { [weak self] ending, usage in
+            self?.finish(won, ending, usage, for: options.account)
             var outcome = ProviderAttempt.Outcome.completed
             if case .failed(let failure) = ending {
                 outcome = .failed(failure)
@@ -77,110 +84,34 @@ extension ProviderRouter {
         }
     }
 
-    /// Vectors from the first provider that gives them. Another provider's model has other vectors: who compares them names one
-    /// provider in the options.
-    public func embed(
-        _ request: EmbeddingRequest, _ options: RoutingOptions
-    ) async throws(RoutingError) -> RoutedAnswer<Embeddings> {
-        guard (1...limits.embeddingInputs).contains(request.inputs.count) else {
-            throw .invalidRequest("a request must have 1 to \(limits.embeddingInputs) inputs")
-        }
-        let bytes = request.inputs.reduce(0) { $0 + $1.utf8.count }
-        guard bytes <= limits.promptBytes else {
-            throw .invalidRequest("the inputs are longer than \(limits.promptBytes) bytes")
-        }
-        let estimate = TokenUsage(input: bytes / Self.bytesPerToken, output: 0)
-        let call = RoutedCall(options: options, kind: .embeddings, estimate: estimate)
-        let won = try await route(call) { provider, key, deadlines in
-            await self.exchange(provider, key) { () throws(ProviderFailure) in
-                // What may not leave as a message may not leave as a text either.
-                let messages = ChatRequest(request.inputs.map { ChatMessage(.user, $0) })
-                let inputs = try self.hooks.outgoing(messages, provider.id).messages.map(\.text)
-                return try ProviderCall.embeddings(
-                    EmbeddingRequest(inputs, dimensions: request.dimensions), to: provider, key: key,
-                    deadlines: deadlines,
-                    limits: self.limits)
-            } read: {
-                ProviderCall.embeddings(
-                    $0, of: request.inputs.count, from: provider, key: key, limits: self.limits, now: Date())
-            }
-        }
-        finish(won, .succeeded, won.usage, for: options.account)
-        return RoutedAnswer(value: won.value, provider: won.provider.id, attempts: won.attempts)
-    }
-
     /// An answer is over for which its request has waited.
-    private func finish<Value>(
+    func finish<Value>(
         _ won: Won<Value>, _ ending: ProviderGate.Ending, _ usage: TokenUsage?, for account: SpendingAccount
     ) {
         finish(won.pass, ending, usage, of: won.provider, for: account)
         release(won.reserved, of: account)
     }
 
-    // MARK: One call
-
-    private func ask(
-        _ request: ChatRequest, _ provider: ProviderConfiguration, _ key: ProviderKey?, _ deadlines: EgressDeadlines
-    ) async -> ProviderCall.Answer<ChatCompletion> {
-        await exchange(provider, key) { () throws(ProviderFailure) in
-            try ProviderCall.chat(
-                try self.hooks.outgoing(request, provider.id), to: provider, key: key, isStream: false,
-                deadlines: deadlines, limits: self.limits)
-        } read: {
-            ProviderCall.completion(
-                $0, from: provider, key: key, mayBeEmpty: request.mayHaveEmptyAnswer, limits: self.limits, now: Date())
-        }
-    }
-
-    private func exchange<Value>(
-        _ provider: ProviderConfiguration, _ key: ProviderKey?,
-        _ make: () throws(ProviderFailure) -> EgressRequest, read: (EgressReply) -> ProviderCall.Answer<Value>
-    ) async -> ProviderCall.Answer<Value> {
-        do throws(ProviderFailure) {
-            let request = try make()
-            do throws(EgressError) {
-                return read(try await client.collect(request))
-            } catch {
-                throw ProviderFailure(error)
-            }
-        } catch {
-            return ProviderCall.Answer(result: .failure(error), usage: nil)
-        }
-    }
-
-    /// A stream that has begun to answer.
-    private func open(
-        _ request: ChatRequest, _ provider: ProviderConfiguration, _ key: ProviderKey?, _ deadlines: EgressDeadlines,
-        until end: ContinuousClock.Instant
-    ) async -> ProviderCall.Answer<OpenStream> {
-        do throws(ProviderFailure) {
-            let call = try ProviderCall.chat(
-                try hooks.outgoing(request, provider.id), to: provider, key: key, isStream: true, deadlines: deadlines,
-                limits: limits)
-            let stream = try await OpenStream.open(
-                call, provider, key, mayBeEmpty: request.mayHaveEmptyAnswer, client: client, limits: limits,
-                until: end)
-            return ProviderCall.Answer(result: .success(stream), usage: nil)
-        } catch {
-            return ProviderCall.Answer(result: .failure(error), usage: nil)
-        }
-    }
-
     // MARK: Before the calls
 
-    private func call(_ request: ChatRequest, _ options: RoutingOptions, _ kind: ProviderGate.CallKind) -> RoutedCall {
-        let output = request.maximumOutputTokens ?? limits.estimatedOutputTokens
-        let estimate = TokenUsage(input: request.promptBytes / Self.bytesPerToken, output: output)
-        return RoutedCall(options: options, kind: kind, estimate: estimate)
+    private func call(
+        _ request: ChatRequest, _ options: RoutingOptions, _ kind: ProviderGate.CallKind
+    ) throws(RoutingError) -> RoutedCall {
+        let output = request.maximumOutputTokens ?? request.answerTokens ?? limits.estimatedOutputTokens
+        var call = RoutedCall(
+            options: options, kind: kind, estimate: TokenUsage(input: request.estimatedTokens, output: output))
+        let images = request.images
+        guard !images.isEmpty else { return call }
+        let isInline = images.allSatisfy { $0.url.hasPrefix("data:") }
+        let able = providers.filter { provider in
+            provider.quirks.takesImages != false && (isInline || provider.dialect.fetchesImages)
+                && hooks.acceptsOpaqueContent(provider.id) && options.providers?.contains(provider.id) ?? true
+        }
+        // A provider that declares nothing is tried only if none declares support.
+        let declared = able.filter { $0.quirks.takesImages == true }
+        try restrict(&call, to: declared.isEmpty ? able : declared, isInline ? "images" : "image URLs")
+        return call
     }
-
-    /// Where the provider does not say.
-    private static func estimate(_ call: RoutedCall, receivedBytes: Int) -> TokenUsage {
-        TokenUsage(input: call.estimate.input, output: receivedBytes / bytesPerToken)
-    }
-
-    /// Of English text; others have more tokens, which the providers' own counts tell afterwards.
-    private static let bytesPerToken = 4
 
     private func check(_ request: ChatRequest) throws(RoutingError) {
         guard !request.messages.isEmpty, request.messages.count <= limits.messages else {
@@ -202,28 +133,5 @@ extension ProviderRouter {
             throw .invalidRequest("temperature must be 0 to 2")
         }
         if let topP = request.topP, !(0...1).contains(topP) { throw .invalidRequest("top_p must be 0 to 1") }
-    }
-}
-
-extension ChatRequest {
-    /// The first word may be one at which the model shall stop; and after a tool's result there may be nothing to add.
-    var mayHaveEmptyAnswer: Bool { !stop.isEmpty || messages.last?.role == .tool }
-
-    /// Of everything that the model reads.
-    var promptBytes: Int {
-        messages.reduce(schemaBytes) { sum, message in
-            message.toolCalls.reduce(sum + message.text.utf8.count + (message.reasoning?.utf8.count ?? 0)) {
-                $0 + $1.arguments.utf8.count
-            }
-        }
-    }
-
-    /// Of the tools, and of the form that the answer shall have.
-    var schemaBytes: Int {
-        var bytes = tools.reduce(0) { sum, tool in
-            sum + tool.name.utf8.count + tool.description.utf8.count + tool.parameters.written().count
-        }
-        if case .jsonSchema(_, let schema, _) = format { bytes += schema.written().count }
-        return bytes
     }
 }

@@ -40,7 +40,7 @@ extension ProviderRouter {
         // Nodes may have different configurations for a moment.
         guard let gate = found else { return .retryable(.overloadedHere, "this node does not know the provider") }
         let provider = gate.provider
-        let key = provider.keys.first { gate.standing.keys[$0.fingerprint]?.isDisabled != true } ?? provider.keys.first
+        let key = usableKey(of: provider)
         var deadlines = provider.deadlines
         deadlines.total = min(deadlines.total, time)
         do throws(ProviderFailure) {
@@ -55,6 +55,7 @@ extension ProviderRouter {
             } catch {
                 throw ProviderFailure(error)
             }
+            book(answer.usage, at: provider.price, for: SpendingAccount(principal: "(probe)"))
             _ = try answer.result.get()
             return nil
         } catch {
@@ -102,4 +103,12 @@ extension ProviderRouter {
     public var providers: [ProviderConfiguration] { state.withLock(\.board.providers) }
 
     public var settings: RouterSettings { state.withLock(\.settings) }
+}
+
+extension ProviderRouter {
+    /// The key for a call outside the rotation.
+    func usableKey(of provider: ProviderConfiguration) -> ProviderKey? {
+        let standing = state.withLock { $0.board.gates.first { $0.provider.id == provider.id }?.standing }
+        return provider.keys.first { standing?.keys[$0.fingerprint]?.isDisabled != true } ?? provider.keys.first
+    }
 }

@@ -1,3 +1,4 @@
+import Egress
 import Logging
 import Synchronization
 
@@ -12,10 +13,13 @@ extension ProviderRouter {
         case .success(let value):
             log.end(provider, pass, .completed, answer.usage)
             return .success(
-                Won(value: value, usage: answer.usage, provider: provider, pass: pass, attempts: log.attempts))
+                Won(
+                    value: value, usage: answer.usage, provider: provider, pass: pass, attempts: log.attempts,
+                    changes: answer.changes))
         case .failure(let failure):
-            if close(answered.asked, failure, answer.usage, for: call) { blame.add(pass, failure) }
-            log.end(provider, pass, .failed(failure), answer.usage)
+            let usage = billedUsage(of: answer, failure, call)
+            if close(answered.asked, failure, usage, for: call) { blame.add(pass, failure) }
+            log.end(provider, pass, .failed(failure), usage)
             logger.info(
                 "provider failed",
                 metadata: ["provider": "\(provider.id)", "outcome": "\(failure.kind)", "error": "\(failure.detail)"])
@@ -33,7 +37,7 @@ extension ProviderRouter {
                 asked.pass, .succeeded, answer.usage ?? presumedUsage(of: call), of: asked.provider,
                 for: call.options.account)
         case .failure(let failure):
-            if close(asked, failure, answer.usage, for: call) { count([asked.pass]) }
+            if close(asked, failure, billedUsage(of: answer, failure, call), for: call) { count([asked.pass]) }
         }
     }
 
@@ -50,12 +54,33 @@ extension ProviderRouter {
         let isGivenUp = failure == .cancelled || (isTimeUp && !isFault)
         finish(
             asked.pass, isGivenUp ? .givenUp : .failed(failure),
-            usage ?? (isGivenUp ? presumedUsage(of: call) : nil), of: asked.provider, for: call.options.account)
+            usage, of: asked.provider, for: call.options.account)
         return isFault
     }
 
     /// By which a deadline may be early or late.
     private static let timerSlack: Duration = .milliseconds(50)
+
+    /// What a failed call is booked at: nothing if the provider rejected it or never received it, else the greater of
+    /// its reported counts and our estimate.
+    private func billedUsage<Value>(
+        of answer: ProviderCall.Answer<Value>, _ failure: ProviderFailure, _ call: RoutedCall
+    ) -> TokenUsage? {
+        if let reported = answer.usage { return reported.raised(to: TokenUsage(input: call.estimate.input, output: 0)) }
+        switch failure {
+        case .cancelled, .retryable(.tooLarge, _): return presumedUsage(of: call)
+        case .retryable(.timeout(let phase), _): return phase == .connect ? nil : presumedUsage(of: call)
+        // An error in the body of a 2xx response.
+        case .retryable(.serverError, _), .limited, .credential, .unknownModel, .denied: return nil
+        case .retryable, .refused: return answer.wasAccepted ? presumedUsage(of: call) : nil
+        }
+    }
+
+    /// Books a call that was made outside the routing of a request.
+    func book(_ usage: TokenUsage?, at price: ProviderPrice, for account: SpendingAccount) {
+        guard let usage else { return }
+        state.withLock { $0.ledger.book(account, usage, price.cost(of: usage)) }
+    }
 
     /// Of a call whose provider does not say. It bills those too that nobody waited for.
     func presumedUsage(of call: RoutedCall) -> TokenUsage {
@@ -73,7 +98,7 @@ extension ProviderRouter {
         _ pass: ProviderGate.Pass, _ ending: ProviderGate.Ending, _ usage: TokenUsage?,
         of provider: ProviderConfiguration, for account: SpendingAccount
     ) {
-        let cost = usage.map(provider.price.cost) ?? .zero
+        let cost = usage.map(provider.price(of: pass.kind).cost) ?? .zero
         let notices = state.withLock { state in
             if usage != nil { state.ledger.book(account, usage, cost) }
             return state.board.ended(pass, ending, usage: usage, cost: cost, at: .now)

@@ -25,6 +25,8 @@ struct AskedProvider: Sendable {
     var position: Int
     var provider: ProviderConfiguration
     var pass: ProviderGate.Pass
+    /// See ``CallPlan/failed(_:_:hadFullTime:at:)``.
+    var hasFullTime: Bool
 }
 
 /// What came of it.
@@ -40,6 +42,7 @@ struct Won<Value: Sendable>: Sendable {
     var provider: ProviderConfiguration
     var pass: ProviderGate.Pass
     var attempts: [ProviderAttempt]
+    var changes: RequestChanges
     /// To be given back as well, see ``ProviderRouter/release(_:of:)``.
     var reserved = MicroUSD.zero
 }
@@ -56,7 +59,8 @@ extension ProviderRouter {
         let reserved = try reserve(candidates.first?.cost ?? .zero, for: call.options.account)
         let isOutage = state.withLock { $0.fruitlessRequests >= $0.settings.breaker.failuresInRow }
         var plan = CallPlan(
-            candidates.map(\.plan), until: call.end, asksOnce: isOutage, seed: .random(in: 0 ... .max))
+            candidates.map(\.plan), until: call.end, asksOnce: isOutage,
+            retryTime: call.options.retryTime.map { (.now, $0) }, seed: .random(in: 0 ... .max))
         var log = AttemptLog()
         var blame = Blame()
         var asked: [AskedProvider] = []
@@ -69,13 +73,16 @@ extension ProviderRouter {
                     plan.staysAlone(position)
                     continue
                 }
-                switch admit(candidates[position].id, call, spent: log.cost) {
+                let hasFullTime = call.kind != .stream || plan.isLastResort(position)
+                switch admit(candidates[position].id, call, spent: log.cost, hasFullTime: hasFullTime) {
                 case .admitted(let provider, let pass, let deadlines):
                     if !asked.isEmpty {
                         state.withLock { $0.hedges.spend() }
                         hooks.observe(.hedge)
                     }
-                    let this = AskedProvider(position: position, provider: provider, pass: pass)
+                    let this = AskedProvider(
+                        position: position, provider: provider, pass: pass,
+                        hasFullTime: hasFullTime || provider.deadlines.firstByte == provider.wholeAnswerTime)
                     asked.append(this)
                     calls.begin {
                         let answer = await call.kind.traced(provider) { await ask(provider, pass.key, deadlines) }
@@ -87,14 +94,17 @@ extension ProviderRouter {
                 }
             case .wait(let moment):
                 if asked.isEmpty { count(blame.judge(isAnswered: false)) }
+                let start = ContinuousClock.now
                 guard let answered = await calls.next(until: moment, alarms) else {
+                    if asked.isEmpty { log.waited(.now - start) }
                     if let moment, ContinuousClock.now < moment { plan.lookAgain() }
                     continue
                 }
                 asked.removeAll { $0.position == answered.asked.position }
                 switch settle(answered, for: call, &log, &blame) {
                 case .success(let winner): won = winner
-                case .failure(let failure): plan.failed(answered.asked.position, failure, at: .now)
+                case .failure(let failure):
+                    plan.failed(answered.asked.position, failure, hadFullTime: answered.asked.hasFullTime, at: .now)
                 }
             case .giveUp: break routing
             }
@@ -120,6 +130,16 @@ extension ProviderRouter {
 
     // MARK: Before a call
 
+    /// Limits a call to the providers that can serve it.
+    /// - Parameter need: what the others lack, for the error.
+    func restrict(_ call: inout RoutedCall, to able: [ProviderConfiguration], _ need: String) throws(RoutingError) {
+        let ids = able.map(\.id)
+        call.options.providers = call.options.providers?.filter(ids.contains) ?? ids
+        guard call.options.providers?.isEmpty == true, !providers.isEmpty else { return }
+        throw .invalidRequest(
+            "under the configuration and the privacy policy, no provider of this model accepts \(need)")
+    }
+
     private struct Candidate: Sendable {
         var id: ProviderID
         /// Estimated.
@@ -138,16 +158,21 @@ extension ProviderRouter {
             }
             guard !able.isEmpty else { return nil }
             var order = state.order(able, strategy, call.kind, call.estimate)
+            if call.options.keepsOrder, let chain = call.options.providers {
+                order = chain.compactMap { id in able.first { gates[$0].provider.id == id } }
+            }
             if let first = order.firstIndex(where: { gates[$0].provider.id == call.options.preferred }) {
                 order.insert(order.remove(at: first), at: 0)
             }
             return order.map { place in
                 Candidate(
-                    id: gates[place].provider.id, cost: gates[place].provider.price.cost(of: call.estimate),
+                    id: gates[place].provider.id,
+                    cost: gates[place].provider.price(of: call.kind).cost(of: call.estimate),
                     plan: .init(
                         contextTokens: gates[place].provider.contextTokens,
                         hedgeAfter: gates[place].hedgeAfter(call.kind),
-                        keys: gates[place].provider.keys.count))
+                        keys: gates[place].provider.keys.count,
+                        isAvailable: !gates[place].standing.isDisabled && gates[place].standing.breaker == .closed))
             }
         }
         guard let found else { throw .noProvider }
@@ -160,20 +185,22 @@ extension ProviderRouter {
     }
 
     /// - Parameter spent: on the attempts before.
-    private func admit(_ id: ProviderID, _ call: RoutedCall, spent: MicroUSD) -> Admission {
+    private func admit(_ id: ProviderID, _ call: RoutedCall, spent: MicroUSD, hasFullTime: Bool) -> Admission {
         state.withLock { state in
             // The configuration may have changed since the request began.
             guard let position = state.board.position(of: id) else {
                 return .refused(model: "", .disabled, until: nil)
             }
             let provider = state.board.gates[position].provider
-            if let most = call.options.maximumCost, spent + provider.price.cost(of: call.estimate) > most {
+            if let most = call.options.maximumCost, spent + provider.price(of: call.kind).cost(of: call.estimate) > most
+            {
                 return .refused(model: provider.model, .budget, until: nil)
             }
             let tokens = call.estimate.input + call.estimate.output
             switch state.board.admit(position, call.kind, tokens: tokens, at: .now) {
             case .admitted(let pass):
-                return .admitted(provider, pass, deadlines(for: provider, call.kind, until: call.end))
+                return .admitted(
+                    provider, pass, deadlines(for: provider, call.kind, hasFullTime: hasFullTime, until: call.end))
             case .refused(let reason, let until): return .refused(model: provider.model, reason, until: until)
             }
         }
@@ -181,7 +208,8 @@ extension ProviderRouter {
 
     /// The provider's own, cut to what is left. A stream has to begin within them, and then goes on as long as words come.
     private func deadlines(
-        for provider: ProviderConfiguration, _ kind: ProviderGate.CallKind, until end: ContinuousClock.Instant
+        for provider: ProviderConfiguration, _ kind: ProviderGate.CallKind, hasFullTime: Bool,
+        until end: ContinuousClock.Instant
     ) -> EgressDeadlines {
         var deadlines = provider.deadlines
         switch kind {
@@ -191,7 +219,8 @@ extension ProviderRouter {
             deadlines.firstByte = provider.wholeAnswerTime
             deadlines.total = min(deadlines.total, end - .now)
         case .stream:
-            deadlines.firstByte = min(deadlines.firstByte, end - .now)
+            // A model may think in silence. The short default applies only while another provider could take over.
+            deadlines.firstByte = min(hasFullTime ? provider.wholeAnswerTime : deadlines.firstByte, end - .now)
             deadlines.total = limits.longestStream
         }
         // Many send the head at once, and then nothing while the model thinks.
@@ -203,18 +232,24 @@ extension ProviderRouter {
     /// did cost is booked.
     private func reserve(_ cost: MicroUSD, for account: SpendingAccount) throws(RoutingError) -> MicroUSD {
         let settings = state.withLock(\.settings)
-        guard settings.dailyLimit != nil || settings.dailyLimitPerPrincipal != nil else { return .zero }
+        let keyLimit = account.keyID.flatMap { settings.dailyLimitsByKey[$0] ?? settings.dailyLimitPerKey }
+        guard settings.dailyLimit != nil || settings.dailyLimitPerPrincipal != nil || keyLimit != nil else {
+            return .zero
+        }
         let (pending, pendingOfAll) = state.withLock { state in
             defer { state.ledger.reserve(cost, for: account) }
-            return (state.ledger.pending(of: account), state.ledger.pending(ofTenant: account.tenant))
+            return (account.entries.map(state.ledger.pending), state.ledger.pending(ofTenant: account.tenant))
         }
         let spent = hooks.spentToday(account)
         var refusal: String?
         if let limit = settings.dailyLimit, spent.tenant + pendingOfAll >= limit {
             refusal = "the cluster's daily spending limit is \(limit.dollars) USD"
         }
-        if let limit = settings.dailyLimitPerPrincipal, spent.account + pending >= limit {
+        if let limit = settings.dailyLimitPerPrincipal, spent.account + pending[0] >= limit {
             refusal = "the daily spending limit of \(account.principal) is \(limit.dollars) USD"
+        }
+        if let keyLimit, let key = account.ofKey, hooks.spentToday(key).account + pending[1] >= keyLimit {
+            refusal = "the daily spending limit of this API key is \(keyLimit.dollars) USD"
         }
         if let refusal {
             release(cost, of: account)
@@ -238,7 +273,7 @@ extension ProviderRouter.State {
         let measures = positions.map { position in
             RoutingMeasure(
                 rank: position, expectedTime: board.gates[position].expectedTime(kind),
-                cost: board.gates[position].provider.price.cost(of: estimate))
+                cost: board.gates[position].provider.price(of: kind).cost(of: estimate))
         }
         return strategy.order(measures).map { positions[$0] }
     }

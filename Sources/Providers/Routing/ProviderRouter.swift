@@ -11,6 +11,7 @@ public final class ProviderRouter: Sendable {
         var board: ProviderBoard
         var settings: RouterSettings
         var cache: ResponseCache
+        var learned: [ProviderID: LearnedQuirks] = [:]
         var ledger = SpendingLedger()
         var hedges = HedgeAllowance()
         /// Requests one after the other to which nobody had an answer. When providers fail alike no circuit opens, so that requests must
@@ -22,6 +23,8 @@ public final class ProviderRouter: Sendable {
     public struct Hooks: Sendable {
         /// Every request passes here before it leaves, for each provider that it goes to: what comes back is sent.
         public var outgoing: @Sendable (ChatRequest, ProviderID) throws(ProviderFailure) -> ChatRequest
+        /// Whether a provider may receive what cannot be redacted: images and token arrays.
+        public var acceptsOpaqueContent: @Sendable (ProviderID) -> Bool
         /// What the log says was spent today: by the account, and by its whole tenant.
         public var spentToday: @Sendable (SpendingAccount) -> (account: MicroUSD, tenant: MicroUSD)
         /// Something that all nodes should know. Called on the thread that found out: must not wait.
@@ -33,6 +36,7 @@ public final class ProviderRouter: Sendable {
             outgoing: @escaping @Sendable (ChatRequest, ProviderID) throws(ProviderFailure) -> ChatRequest = {
                 (request, _) throws(ProviderFailure) in request
             },
+            acceptsOpaqueContent: @escaping @Sendable (ProviderID) -> Bool = { _ in true },
             spentToday: @escaping @Sendable (SpendingAccount) -> (account: MicroUSD, tenant: MicroUSD) = { _ in
                 (.zero, .zero)
             },
@@ -40,6 +44,7 @@ public final class ProviderRouter: Sendable {
             observe: @escaping @Sendable (RouterEvent) -> Void = { _ in }
         ) {
             self.outgoing = outgoing
+            self.acceptsOpaqueContent = acceptsOpaqueContent
             self.spentToday = spentToday
             self.notice = notice
             self.observe = observe
@@ -77,6 +82,7 @@ public final class ProviderRouter: Sendable {
                 state.cache = ResponseCache(capacityBytes: settings.cacheBytes)
             }
             state.settings = settings
+            state.learned = [:]
         }
     }
 

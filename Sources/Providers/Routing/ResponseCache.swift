@@ -20,6 +20,7 @@ struct ResponseCache: Sendable {
     struct Entry: Sendable {
         var completion: ChatCompletion
         var provider: ProviderID
+        var changes = RequestChanges()
         var made: ContinuousClock.Instant
         /// How long it is kept, as whoever brought it wished.
         var end: ContinuousClock.Instant
@@ -50,7 +51,8 @@ struct ResponseCache: Sendable {
     }
 
     private static func bytes(of key: Key, _ entry: Entry) -> Int {
-        key.request.promptBytes + key.request.schemaBytes * treeFactor + entry.completion.text.utf8.count
+        key.request.images.reduce(key.request.promptBytes) { $0 + $1.url.utf8.count } + key.request.schemaBytes
+            * treeFactor + entry.completion.text.utf8.count
             + (entry.completion.reasoning?.utf8.count ?? 0)
             + entry.completion.toolCalls.reduce(0) { $0 + $1.arguments.utf8.count } + overheadBytes
     }

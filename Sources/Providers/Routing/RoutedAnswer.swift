@@ -4,11 +4,20 @@ public struct RoutedAnswer<Value: Sendable>: Sendable {
     public var provider: ProviderID
     /// In order; the one that answered is among them. Empty for an answer that was kept.
     public var attempts: [ProviderAttempt]
+    public var changes = RequestChanges()
 
     /// Of all attempts.
     public var cost: MicroUSD { attempts.reduce(.zero) { $0 + $1.cost } }
     /// Of all attempts that said.
     public var usage: TokenUsage { attempts.compactMap(\.usage).reduce(TokenUsage(input: 0, output: 0), +) }
+}
+
+/// How the request that the provider received differs from the caller's.
+public struct RequestChanges: Sendable, Hashable {
+    /// The parameters that had no effect.
+    public var dropped: [String] = []
+    /// Whether the privacy policy removed something.
+    public var isRedacted: Bool = false
 }
 
 /// Why nothing came.

@@ -12,26 +12,41 @@ public final class RoutedStream: AsyncSequence, Sendable {
     public let model: String
     /// Up to the one that answers.
     public let attempts: [ProviderAttempt]
+    public let changes: RequestChanges
+    private let estimatedInput: Int
 
     private struct State: Sendable {
         var usage: TokenUsage?
         var receivedBytes = 0
         var hasEnded = false
+        var hasFinished = false
     }
 
     private let stream: OpenStream
     private let state = Mutex(State())
-    private let end: @Sendable (ProviderGate.Ending, TokenUsage?, _ receivedBytes: Int) -> Void
+    private let end: @Sendable (ProviderGate.Ending, TokenUsage) -> Void
 
     init(
-        provider: ProviderID, model: String, attempts: [ProviderAttempt], stream: OpenStream,
-        end: @escaping @Sendable (ProviderGate.Ending, TokenUsage?, _ receivedBytes: Int) -> Void
+        provider: ProviderID, model: String, attempts: [ProviderAttempt], changes: RequestChanges, estimatedInput: Int,
+        stream: OpenStream,
+        end: @escaping @Sendable (ProviderGate.Ending, TokenUsage) -> Void
     ) {
         self.provider = provider
         self.model = model
         self.attempts = attempts
+        self.changes = changes
+        self.estimatedInput = estimatedInput
         self.stream = stream
         self.end = end
+    }
+
+    /// What is booked: the provider's counts, raised to an estimate if the response is incomplete or has none.
+    public var usage: TokenUsage {
+        state.withLock { state in
+            let estimate = TokenUsage(input: estimatedInput, output: state.receivedBytes / ChatRequest.bytesPerToken)
+            guard let reported = state.usage else { return estimate }
+            return state.hasFinished && reported.output > 1 ? reported : reported.raised(to: estimate)
+        }
     }
 
     deinit { settle(.succeeded) }
@@ -62,6 +77,7 @@ public final class RoutedStream: AsyncSequence, Sendable {
             state.withLock { state in
                 for event in events {
                     if case .usage(let usage) = event { state.usage = usage }
+                    if case .finish = event { state.hasFinished = true }
                     state.receivedBytes += event.textBytes
                 }
             }
@@ -79,6 +95,6 @@ public final class RoutedStream: AsyncSequence, Sendable {
             state.hasEnded = true
             return state
         }
-        if let final { end(ending, final.usage, final.receivedBytes) }
+        if final != nil { end(ending, usage) }
     }
 }

@@ -10,6 +10,12 @@ public struct RouterSettings: Sendable, Hashable {
     public var dailyLimitPerPrincipal: MicroUSD?
     /// What all principals of a tenant may spend in a day (UTC); nil: no limit.
     public var dailyLimit: MicroUSD?
+    /// What one API key may spend in a day (UTC); nil: no limit.
+    public var dailyLimitPerKey: MicroUSD?
+    /// Replaces `dailyLimitPerKey` for single keys, by their IDs.
+    public var dailyLimitsByKey: [String: MicroUSD] = [:]
+    /// Further model names, each with the providers to try, in order.
+    public var aliases: [String: [ProviderID]] = [:]
 
     public init() {}
 }
@@ -23,6 +29,10 @@ public struct RoutingOptions: Sendable {
     public var strategy: RoutingStrategy?
     /// Only these, in the strategy's order; nil: all.
     public var providers: [ProviderID]?
+    /// Whether `providers` also gives the order.
+    public var keepsOrder: Bool = false
+    /// After this time no provider is retried or waited for, though a running call may use the whole budget. Nil: the budget.
+    public var retryTime: Duration?
     /// Asked before all others, if it can be.
     public var preferred: ProviderID?
     /// Providers that would cost more by an estimate are passed over; nil: no limit.

@@ -2,6 +2,15 @@
 public struct SpendingAccount: Sendable, Hashable {
     public var tenant: String
     public var principal: String
+    /// The ID of the API key that made the call, if one did.
+    public var keyID: String?
+
+    /// A key's spending is booked a second time, under a tenant of its own so that the cluster's total counts it once.
+    var ofKey: SpendingAccount? { keyID.map { SpendingAccount(tenant: "\(tenant).keys", principal: $0) } }
+    /// The accounts that a call is booked to.
+    var entries: [SpendingAccount] {
+        [SpendingAccount(tenant: tenant, principal: principal)] + (ofKey.map { [$0] } ?? [])
+    }
 
     public init(tenant: String = "default", principal: String) {
         self.tenant = tenant
@@ -50,13 +59,15 @@ struct SpendingLedger: Sendable {
         spending.inputTokens = usage?.input ?? 0
         spending.outputTokens = usage?.output ?? 0
         spending.cost = cost
-        pending[account, default: Spending()].add(spending)
+        for entry in account.entries { pending[entry, default: Spending()].add(spending) }
     }
 
     mutating func reserve(_ cost: MicroUSD, for account: SpendingAccount) {
         guard cost != .zero else { return }
-        let sum = reserved[account, default: .zero] + cost
-        reserved[account] = sum == .zero ? nil : sum
+        for entry in account.entries {
+            let sum = reserved[entry, default: .zero] + cost
+            reserved[entry] = sum == .zero ? nil : sum
+        }
     }
 
     func pending(of account: SpendingAccount) -> MicroUSD {

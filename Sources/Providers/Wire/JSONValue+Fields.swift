@@ -1,3 +1,4 @@
+import FoundationEssentials
 import JSON
 
 extension JSONValue {
@@ -6,6 +7,12 @@ extension JSONValue {
         var members: [JSONObject.Member] = []
         for (name, value) in fields { if let value { members.append(.init(name: name, value: value)) } }
         return .object(JSONObject(members))
+    }
+
+    /// This object with a client's further parameters.
+    func adding(_ extras: ExtraParameters?) -> JSONValue {
+        guard let extras, case .object(let object) = self else { return self }
+        return .object(JSONObject(object.members + extras.members))
     }
 
     static func whole(_ number: Int) -> JSONValue { .integer(Int64(number)) }
@@ -22,8 +29,17 @@ extension JSONValue {
         }
     }
 
-    /// An array of numbers.
+    /// An array of numbers, or little-endian 32-bit floats in base64.
     var vector: [Float]? {
+        if let text = stringValue {
+            guard let data = Data(base64Encoded: text), data.count.isMultiple(of: 4) else { return nil }
+            let floats = data.withUnsafeBytes { bytes in
+                stride(from: 0, to: bytes.count, by: 4).map {
+                    Float(bitPattern: UInt32(littleEndian: bytes.loadUnaligned(fromByteOffset: $0, as: UInt32.self)))
+                }
+            }
+            return floats.allSatisfy(\.isFinite) ? floats : nil
+        }
         guard let elements = arrayValue else { return nil }
         var vector: [Float] = []
         vector.reserveCapacity(elements.count)

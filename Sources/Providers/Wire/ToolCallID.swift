@@ -1,6 +1,7 @@
 extension ToolCallIDForm {
     /// The id, or always the same other one where the server would refuse it.
     func fitting(_ id: String) -> String {
+        let id = SignedCallID(id).id
         let isTaken =
             switch self {
             case .any: true
@@ -15,6 +16,28 @@ extension ToolCallIDForm {
         let letters = Array("0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz".utf8)
         return String(decoding: Digest.sha256(bytes).prefix(9).map { letters[Int($0) % letters.count] }, as: UTF8.self)
     }
+}
+
+/// The ID of a tool call that carries Gemini's thought signature. Clients return IDs unchanged, but drop unknown fields.
+struct SignedCallID {
+    private static let separator = "__thought__"
+
+    let id: String
+    let signature: String?
+
+    init(id: String, signature: String?) {
+        self.id = id
+        self.signature = signature
+    }
+
+    init(_ text: String) {
+        let range = text.firstRange(of: Self.separator)
+        self.init(
+            id: range.map { String(text[..<$0.lowerBound]) } ?? text,
+            signature: range.map { String(text[$0.upperBound...]) })
+    }
+
+    var text: String { signature.map { id + Self.separator + $0 } ?? id }
 }
 
 extension UInt8 {

@@ -2,7 +2,8 @@ extension VendorError {
     /// What a vendor says by its codes and words, where the status alone does not tell.
     enum Meaning: Sendable, CaseIterable {
         /// `unservable`: this request asks for what there is not; others may be served.
-        case accountExhausted, keyRejected, unservable, contextLength, contentPolicy, rate, concurrency, capacity
+        case accountExhausted, keyRejected, modelUnavailable, unservable, contextLength, contentPolicy
+        case rate, concurrency, capacity
 
         /// Exact, lower case.
         fileprivate var codes: [String] {
@@ -10,9 +11,14 @@ extension VendorError {
             case .accountExhausted:
                 [
                     "insufficient_quota", "exceeded_current_quota_error", "billing_error", "billing_hard_limit_reached",
-                    "insufficient_balance", "payment_required", "1113",
+                    "insufficient_balance", "payment_required", "arrearage", "1113",
                 ]
             case .keyRejected: ["invalid_api_key", "api_key_invalid", "authentication_error"]
+            case .modelUnavailable:
+                [
+                    "model_not_found", "model_not_available", "model_decommissioned", "model.accessdenied",
+                    "model_permission_blocked_org", "model_permission_blocked_project",
+                ]
             case .unservable: []
             case .contextLength: ["context_length_exceeded", "string_above_max_length", "request_too_large", "1261"]
             case .contentPolicy:
@@ -30,9 +36,9 @@ extension VendorError {
         /// How messages about the account or the key begin, lower case.
         fileprivate var openings: [String] {
             switch self {
-            case .accountExhausted: ["your credit balance", "insufficient balance"]
+            case .accountExhausted: ["your credit balance", "insufficient balance", "you have reached your specified"]
             case .keyRejected: ["api key not valid", "incorrect api key", "invalid api key", "blocked token"]
-            case .unservable, .contextLength, .contentPolicy, .rate, .concurrency, .capacity: []
+            case .modelUnavailable, .unservable, .contextLength, .contentPolicy, .rate, .concurrency, .capacity: []
             }
         }
 
@@ -41,6 +47,8 @@ extension VendorError {
             switch self {
             case .accountExhausted: ["credit balance", "insufficient balance", "available credits", "any credits"]
             case .keyRejected: ["api key not valid", "incorrect api key", "invalid api key", "blocked token"]
+            case .modelUnavailable:
+                ["access to model", "access to the model", "access to this model", "must be verified to"]
             case .unservable: ["fewer max_tokens", "no endpoints found that"]
             case .contextLength:
                 [
@@ -75,6 +83,7 @@ extension VendorError {
             case .accountExhausted, .keyRejected:
                 if isOfKey { return meaning.words.contains(where: text.contains) }
                 return status != nil && meaning.openings.contains(where: text.hasPrefix)
+            case .modelUnavailable: return status == 403 && meaning.words.contains(where: text.contains)
             case .unservable, .contextLength, .contentPolicy: return meaning.words.contains(where: text.contains)
             case .rate, .concurrency, .capacity:
                 return !isOfRequest && meaning.words.contains(where: text.contains)

@@ -1,7 +1,7 @@
 import JSON
 import Providers
 
-extension ChatBody {
+extension ChatCompletionsFormat {
     static func messages(_ value: JSONNode) throws(Problem) -> [ChatMessage] {
         let elements = try value.elements("messages")
         var messages: [ChatMessage] = []
@@ -19,7 +19,7 @@ extension ChatBody {
         case "tool": role = .tool
         default: throw .badRequest("messages[\(place)].role", "must be system, developer, user, assistant or tool")
         }
-        var message = ChatMessage(role, try text(value, place))
+        var message = ChatMessage(role, parts: try parts(value, place))
         switch role {
         case .assistant:
             message.reasoning = value["reasoning_content"]?.stringValue
@@ -35,23 +35,22 @@ extension ChatBody {
     }
 
     /// An assistant that has only asked for tools has said nothing.
-    private static func text(_ message: JSONNode, _ place: Int) throws(Problem) -> String {
+    private static func parts(_ message: JSONNode, _ place: Int) throws(Problem) -> [ContentPart] {
         let field = { "messages[\(place)].content" }
         switch message["content"]?.value {
-        case .string(let text): return text
+        case .string(let text): return [.text(text)]
         case .array(let parts):
-            var text = ""
-            for part in parts {
-                guard let more = part["text"]?.stringValue ?? part["refusal"]?.stringValue else {
-                    throw .badRequest(field(), "supports only parts of type text")
+            return try parts.map { part throws(Problem) in
+                if let text = part["text"]?.stringValue ?? part["refusal"]?.stringValue { return .text(text) }
+                guard let image = part["image_url"], message["role"]?.stringValue == "user" else {
+                    throw .badRequest(field(), "supports only text parts, and image_url parts in a user's message")
                 }
-                text += more
+                return try .image(url: image["url"]?.stringValue, detail: image["detail"]?.stringValue, field())
             }
-            return text
         case nil, .null:
-            if let refusal = message["refusal"]?.stringValue { return refusal }
+            if let refusal = message["refusal"]?.stringValue { return [.text(refusal)] }
             guard message.given("tool_calls") != nil else { throw .badRequest(field(), "is required") }
-            return ""
+            return []
         case .bool, .integer, .number, .object: throw .badRequest(field(), "must be a string or an array of parts")
         }
     }

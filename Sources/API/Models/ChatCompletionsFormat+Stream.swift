@@ -1,40 +1,46 @@
 import JSON
 import Providers
 
-extension ChatAnswer {
+extension ChatCompletionsFormat {
+    func stream(model: String, _ identity: ResponseIdentity) -> Stream {
+        Stream(identity, model: model, includesUsage: includesUsage)
+    }
+
     /// The events of a stream, each with the bytes that are the same in all.
-    struct Pieces {
-        private let answer: ChatAnswer
+    struct Stream: StreamEncoder {
+        private let identity: ResponseIdentity
+        private let includesUsage: Bool
         private var model: String
         private var opening: [UInt8] = []
         private var finish = FinishReason.stop
-        private var usage: TokenUsage?
         private var hasBegun = false
 
-        init(_ answer: ChatAnswer, model: String) {
-            self.answer = answer
+        fileprivate init(_ identity: ResponseIdentity, model: String, includesUsage: Bool) {
+            self.identity = identity
+            self.includesUsage = includesUsage
             self.model = model
         }
 
         /// What is to be sent for these events, which may be nothing.
-        mutating func text(of events: [ChatEvent]) -> [UInt8] {
+        mutating func encode(_ events: [ChatEvent]) -> [UInt8] {
             var text: [UInt8] = []
             for event in events {
                 switch event {
                 case .text(let more): delta(&text) { $0.field("content", more) }
                 case .reasoning(let more): delta(&text) { $0.field("reasoning_content", more) }
+                case .refusal(let more): delta(&text) { $0.field("refusal", more) }
                 case .toolCall(let index, let id, let name, let arguments):
                     delta(&text) { json in
                         json.name("tool_calls")
                         json.array { json in
                             json.object { json in
                                 json.field("index", index)
-                                ChatAnswer.toolCall(id: id, name: name, arguments: arguments, &json)
+                                ChatCompletionsFormat.toolCall(id: id, name: name, arguments: arguments, &json)
                             }
                         }
                     }
                 case .model(let name): model = name
-                case .usage(let counts): usage = counts
+                case .usage: break
                 case .finish(let reason): finish = reason
                 }
             }
@@ -42,15 +48,15 @@ extension ChatAnswer {
         }
 
         /// After the last event.
-        mutating func end(withUsage: Bool) -> [UInt8] {
+        mutating func end(usage: TokenUsage) -> [UInt8] {
             var text: [UInt8] = []
             delta(&text, finish: finish) { _ in }
-            if withUsage, let usage {
+            if includesUsage {
                 Self.event(&text) { json in
                     json.object { json in
-                        answer.head("chat.completion.chunk", model, &json)
+                        ChatCompletionsFormat.head("chat.completion.chunk", model, identity, &json)
                         json.field("choices", array: { _ in })
-                        ChatAnswer.usage(usage, &json)
+                        ChatCompletionsFormat.usage(usage, &json)
                     }
                 }
             }
@@ -63,7 +69,7 @@ extension ChatAnswer {
             if opening.isEmpty {
                 let head = JSONWriter.document { json in
                     json.object { json in
-                        answer.head("chat.completion.chunk", model, &json)
+                        ChatCompletionsFormat.head("chat.completion.chunk", model, identity, &json)
                         json.name("choices")
                     }
                 }
@@ -78,7 +84,7 @@ extension ChatAnswer {
                     body(&json)
                 }
             }
-            let reason = finish.map { "\"\(ChatAnswer.word(for: $0))\"" } ?? "null"
+            let reason = finish.map { "\"\(ChatCompletionsFormat.word(for: $0))\"" } ?? "null"
             text += Array(",\"finish_reason\":\(reason)}]}\n\n".utf8)
         }
 
@@ -89,9 +95,9 @@ extension ChatAnswer {
         }
 
         /// What has ended the answer before its end.
-        static func failure(_ problem: Problem) -> [UInt8] {
+        func fail(_ problem: Problem) -> [UInt8] {
             var text: [UInt8] = []
-            event(&text) { $0.object { problem.openAIError(&$0) } }
+            Self.event(&text) { $0.object { problem.openAIError(&$0) } }
             return text
         }
     }

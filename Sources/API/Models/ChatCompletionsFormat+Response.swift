@@ -1,22 +1,11 @@
 import JSON
 import Providers
 
-/// Answers of models as clients of the OpenAI API read them, whole or piece by piece.
-struct ChatAnswer {
-    /// What every piece of one answer says of itself.
-    private let id: String
-    private let created: Int64
-
-    /// - Parameter created: in seconds since 1970.
-    init(id: String, created: Int64) {
-        self.id = "chatcmpl-\(id)"
-        self.created = created
-    }
-
-    func whole(_ completion: ChatCompletion) -> [UInt8] {
+extension ChatCompletionsFormat {
+    func response(_ completion: ChatCompletion, _ identity: ResponseIdentity) -> [UInt8] {
         JSONWriter.document(capacity: completion.text.utf8.count + 512) { json in
             json.object { json in
-                head("chat.completion", completion.model, &json)
+                Self.head("chat.completion", completion.model, identity, &json)
                 json.name("choices")
                 json.array { json in
                     json.object { json in
@@ -30,17 +19,18 @@ struct ChatAnswer {
         }
     }
 
-    func head(_ object: String, _ model: String, _ json: inout JSONWriter) {
-        json.field("id", id)
+    static func head(_ object: String, _ model: String, _ identity: ResponseIdentity, _ json: inout JSONWriter) {
+        json.field("id", "chatcmpl-\(identity.id)")
         json.field("object", object)
-        json.field("created", created)
+        json.field("created", identity.created)
         json.field("model", model)
     }
 
     private static func message(_ completion: ChatCompletion, _ json: inout JSONWriter) {
         json.field("role", "assistant")
-        let isSilent = completion.text.isEmpty && !completion.toolCalls.isEmpty
+        let isSilent = completion.text.isEmpty && completion.hasContent
         json.field("content", isSilent ? nil : completion.text)
+        if let refusal = completion.refusal { json.field("refusal", refusal) }
         if let reasoning = completion.reasoning { json.field("reasoning_content", reasoning) }
         guard !completion.toolCalls.isEmpty else { return }
         json.name("tool_calls")

@@ -1,0 +1,139 @@
+import JSON
+import Providers
+
+extension MessagesFormat {
+    func response(_ completion: ChatCompletion, _ identity: ResponseIdentity) -> [UInt8] {
+        var blocks: [JSONValue] = showsReasoning ? completion.reasoning.map { [Self.thinking($0)] } ?? [] : []
+        let text = completion.text + (completion.refusal ?? "")
+        if !text.isEmpty { blocks.append(Self.text(text)) }
+        blocks += completion.toolCalls.map { Self.toolUse($0, input: Self.input(of: $0)) }
+        return Self.message(
+            blocks, model: completion.model, stopReason: .string(Self.stopReason(completion)), completion.usage,
+            identity
+        ).written()
+    }
+
+    func stream(model: String, _ identity: ResponseIdentity) -> Stream {
+        Stream(showsReasoning: showsReasoning, model: model, identity)
+    }
+
+    private static func message(
+        _ blocks: [JSONValue], model: String, stopReason: JSONValue, _ usage: TokenUsage?, _ identity: ResponseIdentity
+    ) -> JSONValue {
+        [
+            "id": .string("msg_\(identity.id)"), "type": "message", "role": "assistant", "model": .string(model),
+            "content": .array(blocks), "stop_reason": stopReason, "stop_sequence": .null, "usage": counts(usage),
+        ]
+    }
+
+    /// Anthropic counts cached tokens beside the input.
+    private static func counts(_ usage: TokenUsage?) -> JSONValue {
+        let input = Int64(usage?.input ?? 0)
+        let cached = min(Int64(usage?.cachedInput ?? 0), input)
+        return [
+            "input_tokens": .integer(input - cached), "cache_read_input_tokens": .integer(cached),
+            "output_tokens": .integer(Int64(usage?.output ?? 0)),
+        ]
+    }
+
+    private static func stopReason(_ completion: ChatCompletion) -> String {
+        if completion.finish == .length { return "max_tokens" }
+        if completion.finish == .contentFilter || completion.refusal != nil { return "refusal" }
+        return completion.toolCalls.isEmpty ? "end_turn" : "tool_use"
+    }
+
+    private static func text(_ text: String) -> JSONValue { ["type": "text", "text": .string(text)] }
+
+    private static func thinking(_ text: String) -> JSONValue {
+        ["type": "thinking", "thinking": .string(text), "signature": ""]
+    }
+
+    private static func toolUse(_ call: ToolCall, input: JSONValue) -> JSONValue {
+        ["type": "tool_use", "id": .string(call.id), "name": .string(call.name), "input": input]
+    }
+
+    /// The format has no way to pass on arguments that are not an object.
+    private static func input(of call: ToolCall) -> JSONValue {
+        guard let value = JSONValue.read(Array(call.arguments.utf8)), case .object = value else { return [:] }
+        return value
+    }
+
+    /// Text is sent as it arrives. Tool calls are sent at the end: providers interleave them, and blocks cannot overlap.
+    struct Stream: StreamEncoder {
+        private let showsReasoning: Bool
+        /// All but the text.
+        private var completion = ChatCompletion()
+        private var blockCount: Int = 0
+        /// The type of the block that has been started and not stopped.
+        private var openBlock: JSONValue?
+        private var output: [UInt8] = []
+
+        fileprivate init(showsReasoning: Bool, model: String, _ identity: ResponseIdentity) {
+            self.showsReasoning = showsReasoning
+            send("message_start", ["message": message([], model: model, stopReason: .null, nil, identity)])
+        }
+
+        mutating func encode(_ events: [ChatEvent]) -> [UInt8] {
+            for event in events {
+                switch event {
+                case .text(let more), .refusal(let more):
+                    if case .refusal = event { completion.append(event) }
+                    append(["type": "text_delta", "text": .string(more)], to: text(""))
+                case .reasoning(let more):
+                    if showsReasoning {
+                        append(["type": "thinking_delta", "thinking": .string(more)], to: thinking(""))
+                    }
+                case .toolCall, .model, .usage, .finish: completion.append(event)
+                }
+            }
+            return takeOutput()
+        }
+
+        mutating func end(usage: TokenUsage) -> [UInt8] {
+            for call in completion.toolCalls {
+                stopBlock()
+                let json = String(decoding: input(of: call).written(), as: UTF8.self)
+                append(["type": "input_json_delta", "partial_json": .string(json)], to: toolUse(call, input: [:]))
+            }
+            stopBlock()
+            let delta: JSONValue = ["stop_reason": .string(stopReason(completion)), "stop_sequence": .null]
+            send("message_delta", ["delta": delta, "usage": counts(usage)])
+            send("message_stop", [:])
+            return takeOutput()
+        }
+
+        mutating func fail(_ problem: Problem) -> [UInt8] {
+            send("error", ["error": ["type": "api_error", "message": .string(problem.detail ?? problem.code.title)]])
+            return takeOutput()
+        }
+
+        private mutating func append(_ delta: JSONValue, to emptyBlock: JSONValue) {
+            if openBlock != emptyBlock["type"] {
+                stopBlock()
+                openBlock = emptyBlock["type"]
+                send("content_block_start", ["index": .integer(Int64(blockCount)), "content_block": emptyBlock])
+            }
+            send("content_block_delta", ["index": .integer(Int64(blockCount)), "delta": delta])
+        }
+
+        private mutating func stopBlock() {
+            guard openBlock != nil else { return }
+            send("content_block_stop", ["index": .integer(Int64(blockCount))])
+            (openBlock, blockCount) = (nil, blockCount + 1)
+        }
+
+        private mutating func send(_ type: String, _ members: KeyValuePairs<String, JSONValue>) {
+            output.appendEvent(type) { json in
+                for (name, value) in members {
+                    json.name(name)
+                    json.value(value)
+                }
+            }
+        }
+
+        private mutating func takeOutput() -> [UInt8] {
+            defer { output = [] }
+            return output
+        }
+    }
+}

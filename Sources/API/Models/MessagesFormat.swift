@@ -1,0 +1,121 @@
+import JSON
+import Providers
+
+/// Anthropic's `POST /v1/messages`.
+struct MessagesFormat: ClientFormat {
+    /// `thinking` is not among them: it needs signed thinking blocks, which the router does not keep.
+    private static let forwarded: Set<String> = ["metadata", "top_k"]
+
+    private(set) var request = ModelRequest()
+    /// Whether the client asked for thinking blocks. Others expect the text in the first block.
+    private(set) var showsReasoning: Bool = false
+
+    init(_ members: [JSONMember]) throws(Problem) {
+        for member in members where !member.value.isNull { try take(member.name, member.value) }
+        guard request.chat.messages.contains(where: { $0.role != .system }) else {
+            throw .badRequest("messages", "is required")
+        }
+    }
+
+    private mutating func take(_ name: String, _ value: JSONNode) throws(Problem) {
+        switch name {
+        case "messages":
+            for (index, message) in try value.elements(name).enumerated() {
+                try takeMessage(message, "messages[\(index)]")
+            }
+        case "system": request.chat.messages.insert(ChatMessage(.system, parts: try Self.parts(value, name)), at: 0)
+        case "model": request.model = try value.text(name)
+        case "stream": request.isStream = try value.flag(name)
+        case "max_tokens": request.chat.maximumOutputTokens = try value.count(name)
+        case "temperature": request.chat.temperature = try value.fraction(name)
+        case "top_p": request.chat.topP = try value.fraction(name)
+        case "stop_sequences": request.chat.stop = try value.texts(name)
+        case "tools":
+            for (index, tool) in try value.elements(name).enumerated() {
+                // Tools with a versioned type run at Anthropic, or have a schema that only its models know.
+                if let type = tool["type"]?.stringValue, type != "custom" {
+                    request.dropped.append("tools.\(type)")
+                } else {
+                    request.chat.tools.append(try tool.toolDefinition("tools[\(index)]", schemaName: "input_schema"))
+                }
+            }
+        case "tool_choice": try takeToolChoice(value)
+        case "output_config", "output_format":
+            let format = name == "output_format" ? value : try value.object(name).given("format")
+            if let schema = format?.given("schema") {
+                request.chat.format = .jsonSchema(name: "response", schema: JSONValue(schema), isStrict: false)
+            }
+            if value.given("effort") != nil { request.dropped.append("output_config.effort") }
+        case "thinking":
+            showsReasoning = value["type"]?.stringValue != "disabled"
+            if showsReasoning { request.dropped.append(name) }
+        default: request.forward(name, JSONValue(value), to: .anthropicMessages, ifAmong: Self.forwarded)
+        }
+    }
+
+    private mutating func takeToolChoice(_ value: JSONNode) throws(Problem) {
+        switch value["type"]?.stringValue {
+        case "auto": request.chat.toolChoice = .automatic
+        case "any": request.chat.toolChoice = .required
+        case "none": request.chat.toolChoice = .none
+        case "tool": request.chat.toolChoice = .function(try value.required("name", in: "tool_choice"))
+        default: throw .badRequest("tool_choice.type", "must be auto, any, tool or none")
+        }
+        let field = "disable_parallel_tool_use"
+        request.takesOneToolCall = try value.given(field)?.flag("tool_choice.\(field)") ?? false
+    }
+
+    /// A user's tool results become messages of their own, before the rest.
+    private mutating func takeMessage(_ value: JSONNode, _ field: String) throws(Problem) {
+        guard let role = ChatMessage.Role(rawValue: try value.required("role", in: field)), role != .tool else {
+            throw .badRequest("\(field).role", "must be user or assistant")
+        }
+        let field = "\(field).content"
+        guard let content = value["content"] else { throw .badRequest(field, "is required") }
+        if let text = content.stringValue { return request.chat.messages.append(ChatMessage(role, text)) }
+        var (parts, calls, reasoning) = ([ContentPart](), [ToolCall](), "")
+        for block in try content.elements(field) {
+            switch block["type"]?.stringValue {
+            case "tool_use":
+                let arguments = (block["input"].map { JSONValue($0) } ?? [:]).written()
+                calls.append(
+                    ToolCall(
+                        id: try block.required("id", in: field), name: try block.required("name", in: field),
+                        arguments: String(decoding: arguments, as: UTF8.self)))
+            case "tool_result":
+                var content =
+                    try block.given("content").map { node throws(Problem) in try Self.parts(node, field) } ?? []
+                if block["is_error"].map({ JSONValue($0) }) == true { content.insert(.text("The tool failed."), at: 0) }
+                let (result, images) = ChatMessage.toolResult(
+                    content, for: try block.required("tool_use_id", in: field))
+                request.chat.messages.append(result)
+                parts += images
+            case "thinking": reasoning += block["thinking"]?.stringValue ?? ""
+            case "redacted_thinking": break
+            default: parts.append(try Self.part(block, field))
+            }
+        }
+        guard !parts.isEmpty || !calls.isEmpty else { return }
+        var message = ChatMessage(role, parts: parts)
+        (message.toolCalls, message.reasoning) = (calls, reasoning.isEmpty ? nil : reasoning)
+        request.chat.messages.append(message)
+    }
+
+    private static func parts(_ content: JSONNode, _ field: String) throws(Problem) -> [ContentPart] {
+        if let text = content.stringValue { return [.text(text)] }
+        return try content.elements(field).map { block throws(Problem) in try part(block, field) }
+    }
+
+    private static func part(_ block: JSONNode, _ field: String) throws(Problem) -> ContentPart {
+        switch block["type"]?.stringValue {
+        case "text": return .text(try block.required("text", in: field))
+        case "image":
+            let source = block["source"]
+            let inline = source?["data"]?.stringValue.map {
+                "data:\(source?["media_type"]?.stringValue ?? "image/png");base64,\($0)"
+            }
+            return try .image(url: inline ?? source?["url"]?.stringValue, field)
+        default: throw .badRequest(field, "supports only text, image, tool_use, tool_result and thinking blocks")
+        }
+    }
+}

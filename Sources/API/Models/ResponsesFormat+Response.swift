@@ -1,0 +1,113 @@
+import JSON
+import Providers
+
+extension ResponsesFormat {
+    /// An element of a response's `output`.
+    enum Item {
+        case reasoning(String)
+        case text(String)
+        case refusal(String)
+        case call(ToolCall)
+    }
+
+    func response(_ completion: ChatCompletion, _ identity: ResponseIdentity) -> [UInt8] {
+        var items: [Item] = completion.reasoning.map { [.reasoning($0)] } ?? []
+        if !completion.text.isEmpty || !completion.hasContent { items.append(.text(completion.text)) }
+        if let refusal = completion.refusal { items.append(.refusal(refusal)) }
+        items += completion.toolCalls.map(Item.call)
+        return JSONWriter.document(capacity: completion.text.utf8.count + 1024) { json in
+            json.object { write(items, of: completion, status: Self.status(completion.finish), identity, to: &$0) }
+        }
+    }
+
+    static func status(_ finish: FinishReason) -> String {
+        finish == .length || finish == .contentFilter ? "incomplete" : "completed"
+    }
+
+    static func id(of item: Item, at index: Int, _ identity: ResponseIdentity) -> String {
+        let prefix =
+            switch item {
+            case .reasoning: "rs"
+            case .text, .refusal: "msg"
+            case .call: "fc"
+            }
+        return "\(prefix)_\(identity.id)_\(index)"
+    }
+
+    /// The members of the response object.
+    func write(
+        _ items: [Item], of completion: ChatCompletion, status: String, failure: Problem? = nil,
+        _ identity: ResponseIdentity, to json: inout JSONWriter
+    ) {
+        json.field("id", "resp_\(identity.id)")
+        json.field("object", "response")
+        json.field("created_at", identity.created)
+        json.field("model", completion.model)
+        json.field("status", status)
+        json.name("error")
+        json.value(failure.map { ["code": "server_error", "message": .string($0.detail ?? $0.code.title)] } ?? .null)
+        json.name("incomplete_details")
+        let reason = completion.finish == .length ? "max_output_tokens" : "content_filter"
+        json.value(status == "incomplete" ? ["reason": .string(reason)] : .null)
+        json.name("output")
+        json.array(of: items.enumerated()) { json, element in
+            json.object { write(element.element, at: element.offset, isDone: true, identity, to: &$0) }
+        }
+        for name in ["parallel_tool_calls", "tool_choice", "tools"] {
+            json.name(name)
+            json.value(echoed[name] ?? .null)
+        }
+        json.field("store", false)
+        guard let usage = completion.usage else { return }
+        json.field(
+            "usage",
+            object: { json in
+                json.field("input_tokens", usage.input)
+                json.field("output_tokens", usage.output)
+                json.field("total_tokens", usage.input + usage.output)
+                json.field("input_tokens_details", object: { $0.field("cached_tokens", usage.cachedInput ?? 0) })
+                json.field("output_tokens_details", object: { $0.field("reasoning_tokens", usage.reasoning ?? 0) })
+            })
+    }
+
+    /// - Parameter isDone: false for the item as a stream announces it, without content.
+    func write(_ item: Item, at index: Int, isDone: Bool, _ identity: ResponseIdentity, to json: inout JSONWriter) {
+        json.field("id", Self.id(of: item, at: index, identity))
+        switch item {
+        case .reasoning:
+            json.field("type", "reasoning")
+            json.name("summary")
+            json.value(isDone ? [Self.part(item)] : [])
+            return
+        case .text, .refusal:
+            json.field("type", "message")
+            json.field("role", "assistant")
+            json.name("content")
+            json.value(isDone ? [Self.part(item)] : [])
+        case .call(let call):
+            let wrapped = wrappedTools[call.name]
+            json.field("call_id", call.id)
+            json.field("name", wrapped?.name ?? call.name)
+            if let namespace = wrapped?.namespace { json.field("namespace", namespace) }
+            if wrapped?.isCustom == true {
+                let input = JSONValue.read(Array(call.arguments.utf8))?["input"]?.stringValue ?? call.arguments
+                json.field("type", "custom_tool_call")
+                json.field("input", isDone ? input : "")
+            } else {
+                json.field("type", "function_call")
+                json.field("arguments", isDone ? call.arguments : "")
+            }
+        }
+        json.field("status", isDone ? "completed" : "in_progress")
+    }
+
+    /// The item's one content part.
+    static func part(_ item: Item) -> JSONValue {
+        switch item {
+        case .reasoning(let text): ["type": "summary_text", "text": .string(text)]
+        case .text(let text): ["type": "output_text", "text": .string(text), "annotations": [], "logprobs": []]
+        case .refusal(let text): ["type": "refusal", "refusal": .string(text)]
+        case .call: .null
+        }
+    }
+}

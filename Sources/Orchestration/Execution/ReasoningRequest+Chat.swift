@@ -1,0 +1,49 @@
+import AgentRuntime
+import JSON
+import Providers
+
+extension ReasoningRequest {
+    /// The conversation so far in the providers' terms.
+    var chat: ChatRequest {
+        var messages = [ChatMessage(.system, instruction), ChatMessage(.user, message)]
+        var hasCalls = false
+        for turn in turns {
+            switch turn {
+            case .calls(let calls, let results, let reasoning):
+                hasCalls = true
+                let asked = calls.map { ToolCall(id: $0.id, name: $0.tool, arguments: $0.arguments) }
+                messages.append(ChatMessage(.assistant, "", toolCalls: asked, reasoning: reasoning))
+                messages += zip(calls, results).map { ChatMessage(.tool, $1, toolCallID: $0.id) }
+            case .misfit(let answer, let objection):
+                messages += [ChatMessage(.assistant, answer), ChatMessage(.user, objection)]
+            }
+        }
+        // Not strict: a vendor that does not take the schema as it is would reject the request.
+        var chat = ChatRequest(messages, format: .jsonSchema(name: "report", schema: answerSchema, isStrict: false))
+        chat.answerTokens = maximumTokens
+        chat.toolsAreOptional = true
+        // Some vendors want the tools described as long as the conversation mentions them.
+        if mayCall || hasCalls {
+            chat.tools = tools.map { ToolDefinition(name: $0.name, description: $0.summary, parameters: $0.schema) }
+            chat.toolChoice = mayCall ? .automatic : .none
+        }
+        return chat
+    }
+
+    /// The same within a model's context, leaving a quarter of it for the response. The instruction stays whole; the tools,
+    /// the later turns and the least severe evidence give way.
+    func chat(fitting contextTokens: Int) -> ChatRequest {
+        let room = (contextTokens - min(contextTokens / 4, 2 * maximumTokens)) * ChatRequest.bytesPerDenseToken
+        var chat = chat
+        guard chat.promptBytes > room else { return chat }
+        if chat.schemaBytes > room / 4, !chat.messages.contains(where: { $0.role == .tool }) { chat.tools = [] }
+        let later = chat.messages.indices.dropFirst(2)
+        for index in later {
+            let share = max(256, room / 4 / later.count)
+            chat.messages[index].text = String(decoding: chat.messages[index].text.utf8.prefix(share), as: UTF8.self)
+        }
+        chat.messages[1].text = ""
+        chat.messages[1].text = messageWithin(room - chat.promptBytes)
+        return chat
+    }
+}
