@@ -107,6 +107,8 @@ DASHBOARDS = {
               quantile(0.95, "amas_agent_duration_seconds", "agent")),
         graph("Result quality", "Mean quality score per agent.", "percentunit",
               rate("amas_agent_quality_ratio_sum", "agent") + " / " + rate("amas_agent_quality_ratio_count", "agent")),
+        graph("Reports without the model", "Fraction of reports built without the configured model.", "percentunit",
+              share("amas_agent_model_reports_total", "", 'model="missing"')),
         graph("Tool failure rate", "Fraction of tool runs that failed.", "percentunit",
               share("amas_agent_tool_runs_total", "agent", 'result="failed"')),
         graph("Cost per hour", "Cost of the agents' model calls.", "currencyUSD",

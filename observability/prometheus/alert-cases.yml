@@ -77,6 +77,9 @@ AmasProviderBreakerOpen:
   amas_breaker_state{provider="a"}: ["2 2 2 0+0", "2+0"]
 AmasProviderKeyRefused:
   amas_ai_provider_keys{provider="a", state="disabled"}: ["0+0", "1+0"]
+AmasReportsWithoutModel:
+  amas_agent_model_reports_total{model="used"}: "0+100"
+  amas_agent_model_reports_total{model="missing"}: ["0+10", "0+12"]
 AmasDiskTrouble:
   amas_raft_wal_trouble{kind="full"}: ["0+0", "1+0"]
 AmasDiskFilling:

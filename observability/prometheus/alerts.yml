@@ -248,6 +248,16 @@ groups:
           summary: "Provider {{ $labels.provider }} rejects an API key."
           runbook: observability/runbooks.md#amasproviderkeyrefused
           dashboard: /d/amas-providers
+      - alert: AmasReportsWithoutModel
+        expr: |
+          sum by (job) (rate(amas_agent_model_reports_total{model="missing"}[1h]))
+          / sum by (job) (rate(amas_agent_model_reports_total[1h])) > 0.1
+        for: 15m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value | humanizePercentage }} of the last hour's agent reports were built without the configured model."
+          runbook: observability/runbooks.md#amasreportswithoutmodel
+          dashboard: /d/amas-tasks
 
   - name: amas-data
     rules:
