@@ -5,6 +5,7 @@ import os
 import subprocess
 
 from browser import log_in
+from demo_cluster import eventually, request
 from playwright.sync_api import expect
 
 CODE = "import os\ndef run(command):\n    os.system('ls ' + command)  # it's \"$HOME\" `id`\n"
@@ -183,6 +184,46 @@ def test_providers_and_members_are_controlled(page, cluster):
     page.get_by_role("button", name="Transfer leadership").click()
     expect(row.locator(".badge", has_text="leader")).to_be_visible()
     expect(page.get_by_role("region", name="Service levels")).to_contain_text("without a server error")
+
+
+def test_a_provider_test_shows_each_check(page, cluster):
+    # The first call takes longer than the load balancer allows a request without Prefer.
+    cluster.simulate("groq", latency_ms=7000)
+    try:
+        log_in(page, "/ui/providers")
+        page.get_by_role("button", name="Test groq").click()
+        dialog = page.get_by_role("dialog", name="Test of groq")
+        expect(dialog.get_by_role("status")).to_have_text("Testing chat…")
+        eventually(lambda: request("GET", f"{cluster.simulator_url}/control/groq")["calls"], "the first call")
+        # For the stream, and instead of the tool call.
+        cluster.simulate("groq", replies=[{"text": "Hello"}] * 2)
+        expect(dialog.locator(".badge")).to_have_text(["ok", "ok", "failed", "ok", "unsupported"])
+        checks = dialog.get_by_role("log", name="Checks").locator("p")
+        expect(checks.nth(2)).to_contain_text("tools failed the model did not call the tool To fix: set tools: false")
+        expect(checks.nth(4)).to_have_text("embeddings unsupported embedding_model is not set")
+        expect(dialog.get_by_role("status")).to_have_count(0)
+        dialog.get_by_role("button", name="Close").click()
+        expect(dialog).to_have_count(0)
+    finally:
+        cluster.simulate("groq")
+
+
+def test_a_report_without_the_model_shows_the_reason(page, cluster):
+    notice = page.get_by_role("status").filter(has_text="The configured model was not used.")
+    cluster.simulate("groq", replies=[{"text": "1.0.0"}] * 9)
+    try:
+        task = cluster.wait_for(cluster.submit("Rejected output"))
+    finally:
+        cluster.simulate("groq")
+    [result] = task["agent_results"].values()
+    assert result["model_error"].startswith("groq: unusable response")
+    log_in(page, f"/ui/tasks/{task['task_id']}")
+    expect(notice).to_contain_text(result["model_error"])
+
+    task = cluster.wait_for(cluster.submit("Accepted output", parameters={"code": CODE, "language": "python"}))
+    page.goto(f"/ui/tasks/{task['task_id']}")
+    expect(status(page)).to_have_text("completed")
+    expect(notice).to_have_count(0)
 
 
 def test_a_rejection_is_named_and_a_selected_row_stays_current(page, cluster):

@@ -15,6 +15,11 @@ interface AnyOptions {
 /** Longer than a node holds a request during an election, plus the load balancer's retry. */
 const timeoutMilliseconds = 20_000;
 
+/** Seconds that a slow operation adds to this timeout. `Prefer` makes the load balancer wait too. */
+const slowOperations: Partial<Record<Operation, number>> = {
+  "POST /api/v1/agents/ai-providers/{provider_id}/test": 60,
+};
+
 /** A problem response, or status 0 if there was no response. */
 export class ApiError extends Error {
   constructor(
@@ -70,8 +75,10 @@ export async function send<O extends Operation>(operation: O, options: Options<O
   if (body !== undefined) headers["Content-Type"] = "application/json";
   if (idempotencyKey) headers["Idempotency-Key"] = idempotencyKey;
   if (ifMatch) headers["If-Match"] = ifMatch;
+  const waitSeconds = slowOperations[operation] ?? 0;
+  if (waitSeconds) headers.Prefer = `wait=${waitSeconds}`;
   const abort = new AbortController();
-  const timer = setTimeout(() => abort.abort(), timeoutMilliseconds);
+  const timer = setTimeout(() => abort.abort(), timeoutMilliseconds + waitSeconds * 1000);
   let response: Response;
   let text: string;
   try {

@@ -290,6 +290,7 @@ export interface Schemas {
         "title": string;
       }>;
       "model": string;
+      "model_error"?: string;
       "notes"?: Array<string>;
       "omitted_findings": number;
       "output": string;
@@ -391,11 +392,19 @@ export interface Schemas {
     "messages": Array<{
       "content": string | Array<{
         "text": string;
+      } | {
+        "image_url": {
+          "url": string;
+        };
       }>;
       "role": "system" | "developer" | "user" | "assistant";
     } | {
       "content"?: string | Array<{
         "text": string;
+      } | {
+        "image_url": {
+          "url": string;
+        };
       }> | null;
       "role": "assistant";
       "tool_calls": Array<{
@@ -408,6 +417,10 @@ export interface Schemas {
     } | {
       "content": string | Array<{
         "text": string;
+      } | {
+        "image_url": {
+          "url": string;
+        };
       }>;
       "role": "tool";
       "tool_call_id": string;
@@ -437,6 +450,11 @@ export interface Schemas {
       "function": {
         "name": string;
       };
+    } | {
+      "allowed_tools": {
+        "tools": Array<unknown>;
+      };
+      "type": "allowed_tools";
     } | null;
     "tools"?: Array<{
       "function": {
@@ -453,7 +471,7 @@ export interface Schemas {
   "EmbeddingRequest": {
     "dimensions"?: number | null;
     "encoding_format"?: "float" | "base64" | null;
-    "input": string | Array<string>;
+    "input": string | Array<string> | Array<number> | Array<Array<number>>;
     "model"?: string | null;
   };
   "Embeddings": {
@@ -475,6 +493,38 @@ export interface Schemas {
     "id"?: string;
     "object"?: string;
     "owned_by"?: string;
+  };
+  "MessageRequest": {
+    "messages": Array<{
+      "content": string | Array<unknown>;
+      "role": string;
+    }>;
+    "model"?: string | null;
+    "stream"?: boolean | null;
+  };
+  "ModelMessage": {
+    "content": Array<{
+      "type": string;
+    }>;
+    "id": string;
+    "model": string;
+    "stop_reason": string;
+  };
+  "ModelResponse": {
+    "id": string;
+    "model": string;
+    "output": Array<{
+      "type": string;
+    }>;
+    "status": string;
+  };
+  "ResponseRequest": {
+    "input": string | Array<unknown>;
+    "model"?: string | null;
+    "stream"?: boolean | null;
+  };
+  "TokenCount": {
+    "input_tokens": number;
   };
   "ModelList": {
     "data"?: Array<Schemas["Model"]>;
@@ -867,6 +917,15 @@ export interface Schemas {
     "latency": Schemas["ServiceLevel"];
     "latency_limit_seconds": number;
     "window_seconds": number;
+  };
+  "ProviderCheck": {
+    "advice": string | null;
+    "check": "chat" | "stream" | "tools" | "schema" | "embeddings";
+    "detail": string | null;
+    "status": "ok" | "failed" | "unsupported";
+  };
+  "ProviderCheckRequest": {
+    "check": "chat" | "stream" | "tools" | "schema" | "embeddings";
   };
 }
 
@@ -1460,5 +1519,14 @@ export interface Operations {
   "GET /api/v1/system/service-levels": {
     "options": Record<string, unknown>;
     "response": Schemas["ServiceLevels"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/test": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "body": Schemas["ProviderCheckRequest"];
+    };
+    "response": Schemas["ProviderCheck"];
   };
 }

@@ -10,6 +10,7 @@ import { Card, Page } from "../components/Layout";
 import { Table } from "../components/Table";
 import { Badge, CodeBlock, Time } from "../components/Values";
 import { count, dollars, duration, percent, sentence, words } from "../format";
+import { ProviderTest } from "./ProviderTest";
 
 type Provider = Schemas["Provider"];
 
@@ -130,6 +131,7 @@ function Actions({ provider: { provider_id, enabled } }: { provider: Provider })
   const path = { provider_id };
   return (
     <>
+      <ProviderTest id={provider_id} />
       {enabled ? (
         <DialogButton
           className="small"

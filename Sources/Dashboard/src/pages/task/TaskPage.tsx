@@ -72,6 +72,7 @@ export function TaskPage({ id }: { id: string }): ReactElement {
         {({ task, executions }) => (
           <>
             <State task={task} progress={progress.data} />
+            <ModelErrors task={task} />
             <Stats>
               <Stat label="Duration" value={duration(task.duration_seconds ?? progress.data?.elapsed_seconds)} />
               <Stat
@@ -178,6 +179,21 @@ function State({ task, progress }: { task: Task; progress?: Progress }): ReactEl
       )}
       <Approvals task={task} progress={progress} />
     </>
+  );
+}
+
+function ModelErrors({ task }: { task: Task }): ReactElement | null {
+  const affected = Object.entries(task.agent_results).filter(([, result]) => result.model_error);
+  if (affected.length === 0) return null;
+  return (
+    <Notice>
+      <strong>The configured model was not used.</strong> These results contain only tool evidence:{" "}
+      {affected.map(([step, { model_error }]) => (
+        <span key={step} className="block">
+          <code>{step}</code> {model_error}
+        </span>
+      ))}
+    </Notice>
   );
 }
 
