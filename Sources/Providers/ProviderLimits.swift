@@ -5,7 +5,7 @@ import JSON
 /// | Limit | Default | Beyond it |
 /// |---|---|---|
 /// | `providers`, `keysPerProvider` | 64, 16 | the configuration is refused |
-/// | `messages`, `promptBytes` | 256, 1 MiB | the request is refused |
+/// | `messages`, `promptBytes` | 4,096, 4 MiB | the request is refused |
 /// | `stopSequences`, `toolDefinitions` | 4, 128 | the request is refused |
 /// | `embeddingInputs` | 2,048 | the request is refused |
 /// | `responseBytes`, `embeddingResponseBytes` | 4 MiB, 32 MiB | the attempt fails with `tooLarge` |

@@ -64,7 +64,7 @@ struct ChatTests {
         let sent = try JSONReader.read(asked.withLock { $0 })
         let messages = try #require(sent["messages"]?.array)
         #expect(messages.map { $0["role"]?.stringValue } == ["system", "user", "assistant", "tool"])
-        #expect(messages[1]["content"]?.stringValue == "what time?")
+        #expect(messages[1]["content"]?.stringValue == "what \n\ntime?")
         #expect(messages[2]["tool_calls"]?.array?.first?["id"]?.stringValue == "c1")
         #expect(messages[3]["tool_call_id"]?.stringValue == "c1")
         #expect(sent["tool_choice"]?.stringValue == "required" && sent["tools"]?.array?.count == 1)

@@ -64,7 +64,8 @@ struct ReasoningTests {
         ] {
             let result = try await run(ScriptedReasoner { _ in outcome(wrapped) })
             #expect(result.provider == "groq" && result.model == "m")
-            #expect(result.summary == "Two dangerous calls." && result.recommendations == ["Drop both."])
+            #expect(result.summary == "Two dangerous calls." && result.modelError == nil)
+            #expect(!plain.recommendations.isEmpty && result.recommendations == plain.recommendations + ["Drop both."])
             #expect(result.output.hasPrefix("The report.\n\n---\n\n# Code analysis"))
             #expect(result.findings.first?.id == last)
             #expect(Set(result.findings) == Set(plain.findings))
@@ -151,7 +152,7 @@ struct ReasoningTests {
         }
         let result = try await run(reasoner, code: "def f(x):\n    if x:\n        return 1\n    return 2\n")
         let results = reasoner.asked.withLock { $0.last?.turns ?? [] }.flatMap { turn -> [String] in
-            if case .calls(_, let results) = turn { results } else { [] }
+            if case .calls(_, let results, _) = turn { results } else { [] }
         }
         let isGiven = results.map { $0.hasPrefix("<evidence") }
         #expect(isGiven == [true, true, false, false, false, false, false, true, false], "\(results)")
@@ -232,6 +233,27 @@ struct ReasoningTests {
         let result = try await run(ScriptedReasoner { _ in outcome(reply(["invented-1"])) })
         #expect(result.safety.flags == ["unknown_finding_cited"])
         #expect(!result.findings.contains { $0.id == "invented-1" })
+        #expect(result.provider == "builtin" && result.modelError?.contains("key_findings") == true)
+    }
+
+    @Test("a response without content leaves the tools' report, and lowers its quality score")
+    func noContent() async throws {
+        let plain = try await run(ScriptedReasoner { _ in outcome(nil) })
+        let text = reply([]).replacing("Two dangerous calls.", with: "1.0.0")
+        let result = try await run(ScriptedReasoner { _ in outcome(text) })
+        #expect(result.summary == plain.summary && result.recommendations == plain.recommendations)
+        #expect(result.qualityScore < plain.qualityScore)
+        #expect(plain.modelError == "cerebras: slow; groq: server_error")
+    }
+
+    @Test("a shorter prompt keeps the most severe evidence")
+    func shortPrompt() async throws {
+        let reasoner = ScriptedReasoner { _ in outcome(nil) }
+        let result = try await run(reasoner, code: (0..<40).map { "# TODO \($0)\n" }.joined() + "eval(x)\n")
+        let request = try #require(reasoner.asked.withLock { $0.first })
+        let short = request.messageWithin(1_500)
+        #expect(short.utf8.count <= 1_500 && request.message.utf8.count > 1_500)
+        #expect(short.contains(try #require(result.findings.first?.id)) && short.hasSuffix("</evidence>"))
     }
 
     @Test("a model's report is made harmless and shows no secret")

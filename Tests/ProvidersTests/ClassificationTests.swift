@@ -137,7 +137,7 @@ struct ClassificationTests {
             (.policyDenied(denial), "denied", false), (.invalidRequest("x"), "invalid_request", false),
             (.resolution(.notFound), "resolution", true), (.connect("x"), "connect", true), (.tls("x"), "tls", true),
             (.timeout(.connect), "timeout_connect", true), (.timeout(.firstByte), "timeout_first_byte", true),
-            (.timeout(.idle), "timeout_idle", true), (.tooLarge(.responseBody(limitBytes: 1)), "too_large", true),
+            (.timeout(.idle), "timeout_idle", true), (.tooLarge(.responseBody(limitBytes: 1)), "too_large", false),
             (.tooLarge(.requestBody(limitBytes: 1)), "context_length", false), (.cancelled, "cancelled", false),
             (.shutDown, "cancelled", false), (.overloaded, "overloaded", false),
             (.connectionLost("x"), "connection_lost", true),

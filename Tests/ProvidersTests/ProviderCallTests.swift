@@ -91,7 +91,7 @@ struct ProviderCallTests {
     func emptyAnswer() throws {
         let body = #"{"choices":[{"message":{"content":""},"finish_reason":"stop"}]}"#
         let answer = ProviderCall.completion(
-            try reply(200, [], body), from: try provider(.openAIChat), key: nil, mayBeEmpty: true, limits: limits,
+            try reply(200, [], body), from: try provider(.openAIChat), key: nil, mayBeEmpty: .stop, limits: limits,
             now: Date())
         #expect(try answer.result.get().text.isEmpty)
     }

@@ -8,6 +8,7 @@ extension Handlers {
         var model = ModelChoice.automatic
         var request = EmbeddingRequest([])
         var isBase64 = false
+        var dropped: [String] = []
         for member in try promptBody(call) where !member.value.isNull {
             let (name, value) = (member.name, member.value)
             switch name {
@@ -18,7 +19,7 @@ extension Handlers {
                 let format = try value.text(name)
                 guard ["float", "base64"].contains(format) else { throw .badRequest(name, "must be float or base64") }
                 isBase64 = format == "base64"
-            default: break
+            default: dropped.append(name)
             }
         }
         let choice = try ModelChoice(model, among: router.providers, aliases: router.settings.aliases) {
@@ -29,9 +30,13 @@ extension Handlers {
         let named = options.providers?.compactMap { id in configured.first { $0.id == id } }
         options.providers = Self.makersOfEqualVectors(among: named ?? configured)
         do throws(RoutingError) {
-            let routed = try await router.embed(request, options)
+            var routed = try await router.embed(request, options)
+            routed.changes.dropped = dropped
             return described(.json(Self.document(routed.value, isBase64: isBase64)), routed)
         } catch {
+            if case .invalidRequest(let text) = error, !request.tokens.isEmpty {
+                throw .badRequest("input", "is rejected: \(text)")
+            }
             throw Problem(error, of: router)
         }
     }

@@ -41,6 +41,10 @@ struct AdaptedRequest: Sendable {
             }
             return request.removeTools()
         }
+        // An agent that needs no further tool needs its schema instead.
+        if request.toolsAreOptional, request.toolChoice == .none, quirks.takesFormatWithTools != true {
+            return request.removeTools()
+        }
         if let effort = quirks.reasoningEffortWithTools {
             var extras = request.extras ?? ExtraParameters(dialect: .openAIChat, members: [])
             let name = "reasoning_effort"

@@ -21,6 +21,12 @@ public struct MicroUSD: Sendable, Hashable, Comparable, AdditiveArithmetic, Cust
     /// For display; sums are made of ``amount``.
     public var dollars: Double { Double(amount) / 1_000_000 }
 
+    /// In dollars, never with an exponent.
+    var decimal: String {
+        let fraction = String(1_000_000 + amount % 1_000_000).dropFirst().reversed().drop { $0 == "0" }.reversed()
+        return "\(amount / 1_000_000).\(fraction.isEmpty ? "0" : String(fraction))"
+    }
+
     public var description: String { "\(amount) µUSD" }
 }
 

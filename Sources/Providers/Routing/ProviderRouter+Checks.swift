@@ -29,10 +29,14 @@ extension ProviderRouter {
         let key = usableKey(of: provider)
         var deadlines = provider.deadlines
         (deadlines.firstByte, deadlines.idle, deadlines.total) = (time, time, time)
+        let estimate = TokenUsage(input: limits.checkTokens, output: limits.checkTokens)
+        let call = RoutedCall(options: RoutingOptions(account: account), kind: .unary, estimate: estimate)
         func booked<Value>(_ answer: ProviderCall.Answer<Value>, _ price: ProviderPrice) throws(ProviderFailure)
             -> Value
         {
-            book(answer.usage, at: price, for: account)
+            var usage = answer.usage
+            if case .failure(let failure) = answer.result { usage = billedUsage(of: answer, failure, call) }
+            book(usage, at: price, for: account)
             return try answer.result.get()
         }
         func complete(_ request: ChatRequest) async throws(ProviderFailure) -> ChatCompletion {
@@ -44,7 +48,8 @@ extension ProviderRouter {
             switch kind {
             case .chat: _ = try await complete(request)
             case .stream:
-                let stream = try await open(request, provider, key, deadlines, until: .now + time).result.get()
+                let stream = try booked(
+                    await open(request, provider, key, deadlines, until: .now + time), provider.price)
                 var completion = ChatCompletion()
                 defer { book(completion.usage, at: provider.price, for: account) }
                 while let events = try await stream.next() { for event in events { completion.append(event) } }

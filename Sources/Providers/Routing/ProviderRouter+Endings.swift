@@ -63,7 +63,7 @@ extension ProviderRouter {
 
     /// What a failed call is booked at: nothing if the provider rejected it or never received it, else the greater of
     /// its reported counts and our estimate.
-    private func billedUsage<Value>(
+    func billedUsage<Value>(
         of answer: ProviderCall.Answer<Value>, _ failure: ProviderFailure, _ call: RoutedCall
     ) -> TokenUsage? {
         if let reported = answer.usage { return reported.raised(to: TokenUsage(input: call.estimate.input, output: 0)) }

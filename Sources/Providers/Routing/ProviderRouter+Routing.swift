@@ -243,13 +243,13 @@ extension ProviderRouter {
         let spent = hooks.spentToday(account)
         var refusal: String?
         if let limit = settings.dailyLimit, spent.tenant + pendingOfAll >= limit {
-            refusal = "the cluster's daily spending limit is \(limit.dollars) USD"
+            refusal = "the cluster's daily spending limit is \(limit.decimal) USD"
         }
         if let limit = settings.dailyLimitPerPrincipal, spent.account + pending[0] >= limit {
-            refusal = "the daily spending limit of \(account.principal) is \(limit.dollars) USD"
+            refusal = "the daily spending limit of \(account.principal) is \(limit.decimal) USD"
         }
         if let keyLimit, let key = account.ofKey, hooks.spentToday(key).account + pending[1] >= keyLimit {
-            refusal = "the daily spending limit of this API key is \(keyLimit.dollars) USD"
+            refusal = "the daily spending limit of this API key is \(keyLimit.decimal) USD"
         }
         if let refusal {
             release(cost, of: account)

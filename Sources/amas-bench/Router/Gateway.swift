@@ -6,13 +6,16 @@ struct Gateway: Sendable {
     /// What stands before the name of every model.
     var modelPrefix = ""
     var mayFail = false
+    var hasResponsesAPI: Bool = false
 
     /// Asked as each of the gateways asks it: what it needs by itself is not what they add.
     static func standIn(_ url: String) -> Gateway { Gateway(name: "the simulator", url: url) }
 
     func load(_ prompt: RouterCase, key: String) -> HTTPLoad {
-        HTTPLoad(
-            name: "\(name), \(prompt.rawValue)", url: "\(url)/chat/completions", body: prompt.body(modelPrefix),
+        let isResponses = prompt == .responses && hasResponsesAPI
+        return HTTPLoad(
+            name: "\(name), \(prompt.rawValue)", url: url + (isResponses ? "/responses" : "/chat/completions"),
+            body: isResponses ? RouterCase.responsesBody : prompt.body(modelPrefix),
             key: key,
             mayFail: mayFail)
     }

@@ -4,6 +4,8 @@ enum RouterCase: String, CaseIterable, Sendable {
     case healthy
     /// Both are well, and the answer comes in pieces.
     case stream
+    /// Both are healthy, and AMAS is called at `/v1/responses`. The others get a chat completion request.
+    case responses
     /// Answers with status 500.
     case failing
     /// Takes the request and says nothing.
@@ -12,7 +14,7 @@ enum RouterCase: String, CaseIterable, Sendable {
     func body(_ modelPrefix: String) -> String {
         let model =
             switch self {
-            case .healthy, .stream: Self.healthy
+            case .healthy, .stream, .responses: Self.healthy
             case .failing, .hanging: self
             }
         let rest = self == .stream ? #","stream":true"# : ""
@@ -20,12 +22,14 @@ enum RouterCase: String, CaseIterable, Sendable {
             #"{"model":"\#(modelPrefix)\#(model.rawValue)","messages":[{"role":"user","content":"\#(Self.prompt)"}]\#(rest)}"#
     }
 
+    static let responsesBody: String = #"{"model":"\#(healthy.rawValue)","input":"\#(prompt)"}"#
+
     private static let prompt = "Which of the three members may fail, and what happens to the tasks that it had?"
 
     /// Before the first measurement: time enough for a gateway to leave a provider alone that does not answer.
     var settlingSeconds: Int {
         switch self {
-        case .healthy, .stream, .failing: 2
+        case .healthy, .stream, .responses, .failing: 2
         case .hanging: 10
         }
     }

@@ -25,7 +25,7 @@ struct RouterLoad: AsyncParsableCommand {
             Gateway(name: tensorzeroName, url: tensorzero, modelPrefix: "tensorzero::model_name::", mayFail: true),
             Gateway(name: litellmName, url: litellm, mayFail: true),
         ]
-        let all = [Gateway.standIn(standIn), Gateway(name: "AMAS", url: ours)] + peers
+        let all = [Gateway.standIn(standIn), Gateway(name: "AMAS", url: ours, hasResponsesAPI: true)] + peers
         var healthy: [Double] = []
         for prompt in RouterCase.allCases {
             for gateway in all {

@@ -35,6 +35,19 @@ struct RedactorTests {
         #expect(redactor.redactJSON(json) == #"{"a\"":"to <EMAIL>","n":"<CREDIT_CARD>","m":["<CREDIT_CARD>"]}"#)
     }
 
+    @Test("a number that is labelled as an ID is not a card, unless it is a card's")
+    func identifiers() {
+        let redactor = Redactor { _ in .replace }
+        for text in [#"{"id":4111111111111111}"#, "order_id=4111111111111111", #""userIds": [7, 4111111111111111]"#] {
+            #expect(redactor.redact(text) == text)
+        }
+        for text in [
+            "card_id=4111111111111111", "paid 4111111111111111", "id: 4111 1111 1111 1111", "VALID 4111111111111111",
+        ] {
+            #expect(redactor.redact(text).hasSuffix("<CREDIT_CARD>"), "\(text)")
+        }
+    }
+
     @Test("a chart without the cards in it is still a chart, and a report is still a text")
     func results() {
         var policy = PrivacyPolicy()

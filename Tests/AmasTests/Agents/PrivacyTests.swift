@@ -1,6 +1,7 @@
 import AgentRuntime
 import Foundation
 import JSON
+import LoopbackClient
 import Testing
 
 /// Each place that texts leave a real node for.
@@ -41,6 +42,20 @@ struct PrivacyTests {
                     sent["messages"]?.arrayValue?.last?["content"] == "Charge <CREDIT_CARD> of john@example.com.")
                 #expect(try !text(sent).contains(Self.card))
             }
+        }
+    }
+
+    @Test("redaction keeps a tool result valid JSON, and is reported in a header")
+    func json() async throws {
+        try await run { nodes, _, model in
+            try await model.say([["text": "Yes."]])
+            let body = #"{"input": "{\"id\":\#(Self.card),\"paid_with\":\#(Self.card)}"}"#
+            let connection = try await RawConnection.open(port: try #require(URL(string: nodes.url(1))?.port))
+            defer { connection.close() }
+            let reply = try await connection.request("POST", "/v1/responses", body: body, key: TestNodes.key)
+            #expect(reply.headers["x-amas-redacted"] == "true")
+            let sent = try await model.lastRequest()["messages"]?.arrayValue?.last?["content"]
+            #expect(sent?.stringValue == #"{"id":\#(Self.card),"paid_with":"<CREDIT_CARD>"}"#)
         }
     }
 

@@ -31,7 +31,8 @@ struct ProviderRouterTests {
                 "server_error", "limited_rate", "credential_rejected", "unknown_model", "malformed_response",
                 "connection_lost", "completed",
             ])
-        #expect(answer.cost == MicroUSD(100))
+        // The provider with the malformed response bills its call, estimated at one token.
+        #expect(answer.cost == MicroUSD(101))
         #expect(answer.attempts.allSatisfy { $0.errorText?.contains("key-of-E") != true })
     }
 
