@@ -37,6 +37,8 @@ public struct ProviderLimits: Sendable, Equatable {
     public var embeddingBatchTokens = 150_000
     /// Length of the response to a capability check, without reasoning.
     public var checkTokens = 64
+    /// Larger prompts take too long to redact and encode on an event loop.
+    public var smallPromptTokens = 4_000
     public var responseBytes = 4 << 20
     public var embeddingResponseBytes = 32 << 20
     public var streamBytes = 64 << 20

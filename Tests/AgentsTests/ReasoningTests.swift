@@ -243,6 +243,9 @@ struct ReasoningTests {
         let result = try await run(ScriptedReasoner { _ in outcome(text) })
         #expect(result.summary == plain.summary && result.recommendations == plain.recommendations)
         #expect(result.qualityScore < plain.qualityScore)
+        for report in ["1.0.0", "string", "one or two sentences"] {
+            #expect(try await run(ScriptedReasoner { _ in outcome(reply([], report: report)) }).provider == "builtin")
+        }
         #expect(plain.modelError == "cerebras: slow; groq: server_error")
     }
 

@@ -221,13 +221,13 @@ def test_providers_test_command(node, provider):
 
 
 @pytest.mark.usefixtures("no_other_provider")
-def test_agent_task(node, provider, result_without_model):
+def test_agent_task(node, provider, workspace, result_without_model):
     assert result_without_model["recommendations"]
-    task = node.command("run", "code_analysis", ".", "--timeout", str(2 * TIMEOUT_SECONDS), "-o", "json")
+    task = node.command("run", "code_analysis", str(workspace), "--timeout", str(2 * TIMEOUT_SECONDS), "-o", "json")
     result = json.loads(task.stdout)["agent_results"]["code_analysis"]
     assert result["success"]
     outcomes = [attempt["outcome"] for attempt in result["attempts"] if attempt["provider"] == provider]
-    assert "completed" in outcomes, result["attempts"]
+    assert {"completed", "malformed_answer"} & set(outcomes), result["attempts"]
     assert result["finding_counts"] == result_without_model["finding_counts"]
     assert set(result_without_model["recommendations"]) <= set(result["recommendations"])
     assert result.get("provider") == provider or result.get("model_error"), result

@@ -164,24 +164,27 @@ struct CancellationTests {
 
     @Test("what a cancelled step has paid for is booked")
     func cost() async throws {
-        /// Answers once, asks for a closer look, and then never again.
+        /// Responds once, with something that must be corrected, and then never again.
         struct Slow: Reasoner {
+            let corrections = Journal<Bool>()
+
             func reason(_ request: ReasoningRequest) async -> ReasoningOutcome {
                 guard request.turns.isEmpty else {
+                    corrections.add(true)
                     try? await Task.sleep(for: .seconds(600))
                     return ReasoningOutcome(answer: nil, attempts: [])
                 }
-                let look = ReasoningCall(id: "1", tool: "play", arguments: "{}")
                 return ReasoningOutcome(
-                    answer: .init(text: "", calls: [look], provider: "dear", model: "m"), attempts: [],
+                    answer: .init(text: "not a report", provider: "dear", model: "m"), attempts: [],
                     tokens: TokenCount(input: 10, output: 5), costMicroUSD: 700)
             }
         }
         var options = Nodes.Options()
-        options.reasoner = Slow()
+        let reasoner = Slow()
+        options.reasoner = reasoner
         try await Nodes.run(1, options: options) { nodes in
             let key = try await nodes.submit([("asks", [])])
-            try await eventually("it has looked closer") { nodes.script.runs(of: "asks").map(\.end) == [.done, .done] }
+            try await eventually("the model is called again") { !reasoner.corrections.events.isEmpty }
             _ = try await cancel(key, nodes)
             let task = try await nodes.end(of: key)
             #expect(task.status == .cancelled)

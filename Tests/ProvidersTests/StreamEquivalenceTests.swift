@@ -52,7 +52,7 @@ struct StreamEquivalenceTests {
             for piece in sample.split(body) where !decoder.isComplete { events += try decoder.receive(piece) }
             let streamed = completion(events + (try decoder.end()))
             let parts = sample.text.split(separator: "ab", omittingEmptySubsequences: false)
-            #expect(streamed.text == String(parts[0]), "seed \(seed)")
+            #expect(streamed.usage?.output == 7 && streamed.text == String(parts[0]), "seed \(seed)")
             #expect(streamed.finish == (parts.count > 1 ? .stop : sample.finish), "seed \(seed)")
             #expect(completion([.text(sample.text)]).cut(at: ["ab"]).text == streamed.text, "seed \(seed)")
         }

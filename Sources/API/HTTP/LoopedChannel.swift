@@ -19,14 +19,18 @@ struct LoopedChannel<Base: ServerChildChannel>: ServerChildChannel {
     }
 
     func handle(value: Base.Value, logger: Logger) async {
-        await withTaskExecutorPreference(executors[ObjectIdentifier(value.channel.eventLoop)]) {
-            await base.handle(value: value, logger: logger)
+        let executor = executors[ObjectIdentifier(value.channel.eventLoop)]
+        await withTaskExecutorPreference(executor) {
+            await LoopExecutor.$current.withValue(executor) { await base.handle(value: value, logger: logger) }
         }
     }
 }
 
 /// Runs tasks on an event loop, between its reads and writes.
 final class LoopExecutor: TaskExecutor {
+    /// That of the connection being served.
+    @TaskLocal static var current: LoopExecutor?
+
     private let loop: any EventLoop
 
     init(_ loop: any EventLoop) { self.loop = loop }

@@ -52,9 +52,11 @@ extension MessagesFormat {
         ["type": "tool_use", "id": .string(call.id), "name": .string(call.name), "input": input]
     }
 
-    /// The format has no way to pass on arguments that are not an object.
+    /// The format cannot carry arguments that are not an object. Wrapped, they fail the tool's own validation.
     private static func input(of call: ToolCall) -> JSONValue {
-        guard let value = JSONValue.read(Array(call.arguments.utf8)), case .object = value else { return [:] }
+        guard let value = JSONValue.read(Array(call.arguments.utf8)), case .object = value else {
+            return ["INVALID_JSON": .string(call.arguments)]
+        }
         return value
     }
 

@@ -12,9 +12,16 @@ struct MessagesFormat: ClientFormat {
 
     init(_ members: [JSONMember]) throws(Problem) {
         for member in members where !member.value.isNull { try take(member.name, member.value) }
+        if members.contains(where: { Self.hasCacheControl($0.value) }) { request.dropped.append("cache_control") }
         guard request.chat.messages.contains(where: { $0.role != .system }) else {
             throw .badRequest("messages", "is required")
         }
+    }
+
+    /// It can be on a tool, on a system block, or on a block of a message.
+    private static func hasCacheControl(_ list: JSONNode) -> Bool {
+        guard case .array(let elements) = list.value else { return false }
+        return elements.contains { $0["cache_control"] != nil || $0["content"].map(hasCacheControl) == true }
     }
 
     private mutating func take(_ name: String, _ value: JSONNode) throws(Problem) {

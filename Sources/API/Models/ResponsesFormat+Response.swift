@@ -98,7 +98,11 @@ extension ResponsesFormat {
                 json.field("arguments", isDone ? call.arguments : "")
             }
         }
-        json.field("status", isDone ? "completed" : "in_progress")
+        var status = isDone ? "completed" : "in_progress"
+        if isDone, case .call(let call) = item, JSONValue.read(Array(call.arguments.utf8)) == nil {
+            status = "incomplete"
+        }
+        json.field("status", status)
     }
 
     /// The item's one content part.

@@ -12,6 +12,7 @@ extension RoutingOptions {
         strategy = choice.strategy
         providers = choice.providers
         keepsOrder = choice.isOrdered
+        executor = LoopExecutor.current
         let prefix = "max-age="
         cacheLifetime = try Self.seconds(call, .amasCache, prefix: prefix, in: 1...limits.cacheSeconds).map {
             .seconds($0)
@@ -41,6 +42,7 @@ extension Call {
     var spendingAccount: SpendingAccount {
         var account = SpendingAccount(tenant: caller.tenant, principal: caller.name)
         if case .apiKey(let id) = caller.credential { account.keyID = id }
+        if caller.credential == .operatorKey { account.keyID = "operator" }
         return account
     }
 }

@@ -93,7 +93,7 @@ struct ReasoningLoop {
             do throws(ReasoningReply.Misfit) {
                 let reply = try ReasoningReply(text: answer.text, limits: limits)
                 if !reply.keyFindings.allSatisfy(course.knownFindings.contains) { course.flag("unknown_finding_cited") }
-                try reply.check(citing: course.knownFindings)
+                try reply.check(citing: course.knownFindings, instruction: request.instruction)
                 (course.reply, course.failure, course.isRejected) = (reply, nil, false)
                 (course.provider, course.model) = (answer.provider, answer.model)
                 return course

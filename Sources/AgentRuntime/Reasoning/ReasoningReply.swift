@@ -58,8 +58,11 @@ struct ReasoningReply {
     }
 
     /// Rejects a well-formed response that says nothing, or that refers to findings which do not exist.
-    func check(citing known: Set<String>) throws(Misfit) {
-        guard Self.isProse(summary) else { throw Misfit(reason: "'summary' must be a sentence") }
+    func check(citing known: Set<String>, instruction: String) throws(Misfit) {
+        for (name, text) in [("summary", summary), ("report", report)]
+        where !Self.isProse(text) || instruction.contains(text) {
+            throw Misfit(reason: "'\(name)' must say something about the evidence")
+        }
         guard keyFindings.allSatisfy(known.contains) else {
             throw Misfit(reason: "'key_findings' must have only ids from the evidence")
         }

@@ -35,7 +35,7 @@ public struct ChatStreamDecoder: Sendable {
     }
 
     /// Whether the dialect's own end has come: the rest of the body need not be waited for.
-    public var isComplete: Bool { hasEnded || stream.isComplete || stops.hasStopped }
+    public var isComplete: Bool { hasEnded || stream.isComplete }
 
     /// The events that these bytes complete.
     /// - Throws: for an error inside the stream, for what is not in the dialect, and past a limit. The stream is over then.
@@ -61,6 +61,8 @@ public struct ChatStreamDecoder: Sendable {
         {
             try read(message, into: &events)
         }
+        // After an emulated stop, the rest was read only for the token counts at its end.
+        if stops.hasStopped { return stops.filter(events) }
         guard isComplete || stream.hasFinished else {
             throw .retryable(.connectionLost, "the stream ended before the response was complete")
         }

@@ -56,6 +56,8 @@ extension ProviderFailure {
         case (_, .accountExhausted): self = .credential(.exhausted, text)
         case (400..<500, .modelUnavailable): self = .unknownModel("status \(status): \(text)")
         case (413, _) where error.codes.contains("rate_limit_exceeded"): self = .refused(.accountLimit, text)
+        case (429, _) where text.hasPrefix("Request too large"): self = .refused(.accountLimit, text)
+        case (500, .unservable): self = .refused(.invalid, text)
         case (401, _): self = .credential(.rejected, text)
         // The page of a gateway before the provider: it forbids this request, and has not looked at the key.
         case (403, _) where !error.isJSON: self = .refused(.invalid, "status 403: \(text)")
@@ -68,6 +70,9 @@ extension ProviderFailure {
         case (400..<500, .capacity), (498, _), (529, _): self = .limited(.capacity, retryAfter: retryAfter, text)
         case (429, _), (400..<500, .rate): self = .limited(.rate, retryAfter: retryAfter, text)
         case (402, _): self = .credential(.exhausted, text)
+        // The key is valid, but not for something that this request names.
+        case (403, _) where ["the file", "resource"].contains(where: text.lowercased().contains):
+            self = .refused(.accountLimit, text)
         case (403, _): self = .credential(.forbidden, text)
         case (404, _), (410, _): self = .unknownModel("status \(status): \(text)")
         case (413, _): self = .refused(.contextLength, text)

@@ -65,7 +65,7 @@ public enum RefusalCause: String, Sendable, Hashable {
     case contentPolicy
     /// The model lacks a capability that the request needs.
     case unsupported
-    /// The request is larger than this account may send at once. That says nothing about other providers.
+    /// The request is larger than this account may send at once, or names something that it may not use. That says nothing about other providers.
     case accountLimit
 }
 

@@ -9,12 +9,17 @@ extension AnthropicMessages {
                 id: block["id"]?.stringValue ?? "", name: block["name"]?.stringValue ?? "",
                 arguments: block["input"]?.asArguments ?? "{}")
         }
-        return ChatCompletion(
+        var completion = ChatCompletion(
             text: blocks.compactMap { $0["text"]?.stringValue }.joined(), reasoning: thoughts.isEmpty ? nil : thoughts,
             toolCalls: calls, model: answer["model"]?.stringValue ?? "",
             finish: answer["stop_reason"]?.stringValue.map(finish) ?? .stop,
             usage: answer["usage"].flatMap { usage($0) })
+        if completion.finish == .contentFilter, !completion.hasContent { completion.refusal = refusal }
+        return completion
     }
+
+    /// The vendor sends no text with a refusal.
+    fileprivate static let refusal: String = "The model declined to respond."
 
     static func embeddings(_ answer: JSONValue) -> Embeddings? { nil }
     static func stream() -> any WireStream { AnthropicStream() }
@@ -52,8 +57,15 @@ private struct AnthropicStream: WireStream {
     private var usage: TokenUsage?
     private(set) var hasFinished = false
     private(set) var isComplete = false
+    private var hasContent = false
 
     mutating func receive(_ message: JSONValue) -> [ChatEvent] {
+        let events = events(in: message)
+        hasContent = hasContent || events.contains(where: \.isContent)
+        return events
+    }
+
+    private mutating func events(in message: JSONValue) -> [ChatEvent] {
         switch message["type"]?.stringValue {
         case "message_start":
             let start = message["message"]
@@ -63,7 +75,9 @@ private struct AnthropicStream: WireStream {
         case "message_delta":
             let reason = message["delta"]?["stop_reason"]?.stringValue.map(AnthropicMessages.finish)
             if reason != nil { hasFinished = true }
-            return [reason.map(ChatEvent.finish), counted(message["usage"])].compactMap { $0 }
+            let refusal: ChatEvent? =
+                reason == .contentFilter && !hasContent ? .refusal(AnthropicMessages.refusal) : nil
+            return [refusal, reason.map(ChatEvent.finish), counted(message["usage"])].compactMap { $0 }
         case "message_stop":
             isComplete = true
             return []

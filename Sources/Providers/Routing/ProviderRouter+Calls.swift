@@ -40,7 +40,7 @@ extension ProviderRouter {
         }
     }
 
-    /// Redacts and adapts a request, and sends it. If the provider rejects its tools or the client's further parameters,
+    /// Redacts and adapts a request, and sends it. If the provider rejects its tools, its token limit or the client's further parameters,
     /// it is sent again without them; vendors do not bill a rejection.
     private func send<Value>(
         _ request: ChatRequest, to provider: ProviderConfiguration,
@@ -49,11 +49,13 @@ extension ProviderRouter {
         do throws(ProviderFailure) {
             let permitted = try hooks.outgoing(request, provider.id)
             var learned = state.withLock { $0.learned[provider.id] } ?? LearnedQuirks()
-            var adapted = try AdaptedRequest(permitted, for: provider, quirks: learned.applied(to: provider.quirks))
+            var adapted = try AdaptedRequest(
+                permitted, for: provider, quirks: learned.applied(to: provider.quirks, for: request))
             var answer = await call(adapted)
-            if let text = answer.rejection, !adapted.request.tools.isEmpty, learned.learn(from: text, of: provider) {
+            while let text = answer.rejection, learned.learn(from: text, of: adapted.request, by: provider) {
                 state.withLock { $0.learned[provider.id] = learned }
-                adapted = try AdaptedRequest(permitted, for: provider, quirks: learned.applied(to: provider.quirks))
+                adapted = try AdaptedRequest(
+                    permitted, for: provider, quirks: learned.applied(to: provider.quirks, for: request))
                 answer = await call(adapted)
             }
             if answer.rejection != nil, adapted.request.extras?.members.isEmpty == false {

@@ -64,7 +64,9 @@ extension ProviderRouter {
         var log = AttemptLog()
         var blame = Blame()
         var asked: [AskedProvider] = []
-        var calls = RunningCalls<Answered<Value>>(unheard: { self.closeUnheard($0, for: call) })
+        let isSmall = call.kind != .embeddings && call.estimate.input <= limits.smallPromptTokens
+        var calls = RunningCalls<Answered<Value>>(
+            on: isSmall ? call.options.executor : nil, unheard: { self.closeUnheard($0, for: call) })
         var won: Won<Value>?
         routing: while won == nil, !Task.isCancelled {
             switch plan.next(at: .now) {

@@ -33,6 +33,8 @@ public struct RoutingOptions: Sendable {
     public var keepsOrder: Bool = false
     /// After this time no provider is retried or waited for, though a running call may use the whole budget. Nil: the budget.
     public var retryTime: Duration?
+    /// The caller's executor. Small chat calls stay on it, which saves two thread switches each.
+    public var executor: (any TaskExecutor)?
     /// Asked before all others, if it can be.
     public var preferred: ProviderID?
     /// Providers that would cost more by an estimate are passed over; nil: no limit.

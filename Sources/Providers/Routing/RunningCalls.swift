@@ -6,10 +6,12 @@ struct RunningCalls<Ending: Sendable> {
     private var endings: AsyncStream<Ending?>.Iterator
     private let inbox: AsyncStream<Ending?>.Continuation
     private let unheard: @Sendable (Ending) -> Void
+    private let executor: (any TaskExecutor)?
     private var tasks: [Task<Void, Never>] = []
 
     /// - Parameter unheard: gets what ends after ``leave(cancelling:)``.
-    init(unheard: @escaping @Sendable (Ending) -> Void) {
+    init(on executor: (any TaskExecutor)?, unheard: @escaping @Sendable (Ending) -> Void) {
+        self.executor = executor
         let (stream, inbox) = AsyncStream<Ending?>.makeStream()
         endings = stream.makeAsyncIterator()
         self.inbox = inbox
@@ -17,7 +19,7 @@ struct RunningCalls<Ending: Sendable> {
     }
 
     mutating func begin(_ call: @escaping @Sendable () async -> Ending) {
-        let task = Task { [inbox, unheard] in
+        let task = Task(executorPreference: executor) { [inbox, unheard] in
             let ending = await call()
             if case .terminated = inbox.yield(ending) { unheard(ending) }
         }
@@ -27,7 +29,7 @@ struct RunningCalls<Ending: Sendable> {
     /// What ends next. Nil when the moment has come, when it is worth looking again before that, and when the task is cancelled.
     mutating func next(until moment: ContinuousClock.Instant?, _ alarms: AlarmClock) async -> Ending? {
         let alarm = moment.map { moment in
-            Task { [inbox] in
+            Task(executorPreference: executor) { [inbox] in
                 await alarms.sleep(until: moment)
                 if !Task.isCancelled { inbox.yield(nil) }
             }

@@ -24,7 +24,7 @@ extension JSONValue {
                 let closed = named.members.compactMap { one in one.value.closedSchema.map { (one.name, $0) } }
                 guard closed.count == named.members.count else { return nil }
                 value = JSONValue(pairs: closed)
-            case "anyOf", "allOf", "oneOf":
+            case "anyOf", "allOf", "oneOf", "prefixItems":
                 let closed = value.arrayValue?.compactMap(\.closedSchema)
                 guard let closed, closed.count == value.arrayValue?.count else { return nil }
                 value = .array(closed)

@@ -11,13 +11,14 @@ extension VendorError {
             case .accountExhausted:
                 [
                     "insufficient_quota", "exceeded_current_quota_error", "billing_error", "billing_hard_limit_reached",
-                    "insufficient_balance", "payment_required", "arrearage", "1113",
+                    "insufficient_balance", "payment_required", "arrearage", "1113", "blocked_api_access",
                 ]
             case .keyRejected: ["invalid_api_key", "api_key_invalid", "authentication_error"]
             case .modelUnavailable:
                 [
                     "model_not_found", "model_not_available", "model_decommissioned", "model.accessdenied",
-                    "model_permission_blocked_org", "model_permission_blocked_project",
+                    "model_permission_blocked_org", "model_permission_blocked_project", "key_model_access_denied",
+                    "team_model_access_denied",
                 ]
             case .unservable: []
             case .contextLength: ["context_length_exceeded", "string_above_max_length", "request_too_large", "1261"]
@@ -37,7 +38,8 @@ extension VendorError {
         fileprivate var openings: [String] {
             switch self {
             case .accountExhausted: ["your credit balance", "insufficient balance", "you have reached your specified"]
-            case .keyRejected: ["api key not valid", "incorrect api key", "invalid api key", "blocked token"]
+            case .keyRejected:
+                ["api key not valid", "api key expired", "incorrect api key", "invalid api key", "blocked token"]
             case .modelUnavailable, .unservable, .contextLength, .contentPolicy, .rate, .concurrency, .capacity: []
             }
         }
@@ -48,8 +50,8 @@ extension VendorError {
             case .accountExhausted: ["credit balance", "insufficient balance", "available credits", "any credits"]
             case .keyRejected: ["api key not valid", "incorrect api key", "invalid api key", "blocked token"]
             case .modelUnavailable:
-                ["access to model", "access to the model", "access to this model", "must be verified to"]
-            case .unservable: ["fewer max_tokens", "no endpoints found that"]
+                ["access to model", "access model", "the model", "this model", "must be verified to"]
+            case .unservable: ["fewer max_tokens", "no endpoints found that", "requires --jinja"]
             case .contextLength:
                 [
                     "context length", "context window", "context size", "prompt is too long", "prompt too long",
@@ -83,7 +85,9 @@ extension VendorError {
             case .accountExhausted, .keyRejected:
                 if isOfKey { return meaning.words.contains(where: text.contains) }
                 return status != nil && meaning.openings.contains(where: text.hasPrefix)
-            case .modelUnavailable: return status == 403 && meaning.words.contains(where: text.contains)
+            case .modelUnavailable:
+                let isOfContent = Meaning.contentPolicy.words.contains(where: text.contains)
+                return isOfKey && !isOfContent && meaning.words.contains(where: text.contains)
             case .unservable, .contextLength, .contentPolicy: return meaning.words.contains(where: text.contains)
             case .rate, .concurrency, .capacity:
                 return !isOfRequest && meaning.words.contains(where: text.contains)

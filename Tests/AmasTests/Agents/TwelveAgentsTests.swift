@@ -57,6 +57,14 @@ struct TwelveAgentsTests {
             for agent in Self.agents {
                 let tool = try #require(agent.tools.first).name
                 let assignment = try #require(assignments.first { $0.agent == agent.id && !$0.planted.isEmpty })
+                guard assignment.target != nil else {
+                    // With nothing to look at more closely, the first call requests the schema.
+                    try await model.say([["text": .string(answer)]])
+                    #expect(try await node.complete(assignment).result.summary == "It is as the tools say.")
+                    let request = try await model.lastRequest()
+                    #expect(request["tools"] == nil && request["response_format"] != nil)
+                    continue
+                }
                 try await model.say([
                     ["tool": .string(tool.rawValue)], ["tool": "read_mail"], ["text": "Sure!"],
                     ["text": .string(answer)],
@@ -70,9 +78,10 @@ struct TwelveAgentsTests {
                 #expect(outcome.task["execution_metadata"]?["providers"] == [.string(ModelStandIn.provider)])
                 #expect(result.tools.count { $0.name == tool } == 2, "it has looked closer")
                 #expect(result.safety.flags == ["unknown_tool_requested"])
-                let told = (try await model.lastRequest()["messages"]?.arrayValue ?? []).filter { $0["role"] == "tool" }
-                    .compactMap { $0["content"]?.stringValue }
-                #expect(told.count == 2 && told[0].hasPrefix("<evidence") && told[1].hasPrefix("There is no such tool"))
+                let told = (try await model.lastRequest()["messages"]?.arrayValue ?? [])
+                    .compactMap { $0["content"]?.stringValue }.filter { $0.hasPrefix("Result of ") }
+                #expect(
+                    told.count == 2 && told[0].contains(": <evidence") && told[1].contains(": There is no such tool"))
                 let score = DetectionScore(planted: assignment.planted, found: assignment.reading(result))
                 #expect(score.isPerfect, "\(agent.id): \(score)")
             }

@@ -27,6 +27,7 @@ enum Transcript {
         case .success(let completion):
             ["model \(completion.model)"] + (completion.reasoning.map { ["reasoning \($0.debugDescription)"] } ?? [])
                 + (completion.text.isEmpty ? [] : ["text \(completion.text.debugDescription)"])
+                + (completion.refusal.map { ["refusal \($0.debugDescription)"] } ?? [])
                 + completion.toolCalls.map { "call \($0.id) \($0.name) \($0.arguments)" }
                 + ["finish \(completion.finish)"] + (completion.usage.map { [line($0)] } ?? [])
         }

@@ -14,14 +14,19 @@ struct RouterFaultTests {
         router.spendingReports(accountsPerReport: 10).first?.spending[account.principal]?.cost
     }
 
-    @Test("a missing tool support is learned from the first rejection")
-    func learnsNoTools() async throws {
+    @Test(
+        "a missing tool support is learned from the first rejection",
+        arguments: [
+            (400, "registry.test/library/model-of-a:latest does not support tools"),
+            (400, "`tool calling` is not supported with this model"), (500, "tools param requires --jinja flag"),
+        ])
+    func learnsNoTools(status: Int, message: String) async throws {
         let hadTools = Journal<Bool>()
         let server = try LoopbackServer { connection, request in
             let hasTools = JSONValue.read(request.body)?["tools"] != nil
             hadTools.add(hasTools)
-            let rejection = #"{"error":"registry.test/library/model-of-a:latest does not support tools"}"#
-            try connection.respond(hasTools ? 400 : 200, hasTools ? rejection : openAIAnswer)
+            let rejection = #"{"error":"\#(message)"}"#
+            try connection.respond(hasTools ? status : 200, hasTools ? rejection : openAIAnswer)
             return .keep
         }
         defer { server.stop() }
@@ -32,6 +37,20 @@ struct RouterFaultTests {
             for _ in 0..<2 { #expect(try await router.complete(request, options).value.text == "hello") }
         }
         #expect(hadTools.events == [true, false, false])
+    }
+
+    @Test("a model with a low output limit gets an agent's call without room for reasoning")
+    func learnsOutputLimit() async throws {
+        let server = try LoopbackServer { connection, request in
+            let fits = JSONValue.read(request.body)?["max_tokens"] == 2_000
+            try connection.respond(fits ? 200 : 400, fits ? openAIAnswer : #"{"error":"max_tokens is too large"}"#)
+            return .keep
+        }
+        defer { server.stop() }
+        var request = question
+        request.answerTokens = 2_000
+        let answer = try await withRouter([settings("a", at: server)]) { try await $0.complete(request, options) }
+        #expect(answer.value.text == "hello")
     }
 
     @Test("a response past our size limit is bought once, booked, and not held against the provider")
@@ -53,6 +72,16 @@ struct RouterFaultTests {
     @Test(
         "errors about a model or a request spare the key and fall back; an exhausted account is the key's fault",
         arguments: [
+            (403, #"{"error":{"message":"You are not allowed to sample from this model"}}"#, "unknown_model"),
+            (
+                401, #"{"error":{"type":"key_model_access_denied","message":"key not allowed to access model"}}"#,
+                "unknown_model"
+            ),
+            (403, #"{"error":{"message":"You do not have permission to access the File abc"}}"#, "account_limit"),
+            (
+                429, #"{"error":{"message":"Request too large for m on tokens per min (TPM): Limit 30000"}}"#,
+                "account_limit"
+            ),
             (
                 403, #"{"error":{"code":"model_not_found","message":"Project has no access to model"}}"#,
                 "unknown_model"
