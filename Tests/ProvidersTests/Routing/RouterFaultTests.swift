@@ -98,7 +98,7 @@ struct RouterFaultTests {
         ])
     func attribution(status: Int, body: String, outcome: String) async throws {
         let (failing, working) = (try answering(status, body), try answering())
-        defer { [failing, working].forEach { $0.stop() } }
+        defer { for server in [failing, working] { server.stop() } }
         let refusedKeys = Journal<ProviderID>()
         let hooks = ProviderRouter.Hooks(notice: { if case .keyRefused(let id, _, _, _) = $0 { refusedKeys.add(id) } })
         let list = [settings("a", at: failing) { $0.apiKeyEnv = ["K"] }, settings("b", at: working, tier: 2)]
