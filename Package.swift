@@ -147,6 +147,7 @@ let package = Package(
             "RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState"],
             also: [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
         // Features
+        room("Learning"),
         room("CodeAgents", imports: agentBase + ["CCmark"], also: optimizedForSize),
         room("OpsAgents", imports: agentBase + ["SwiftCSV", yams], also: optimizedForSize),
         room(
@@ -160,7 +161,7 @@ let package = Package(
             "Orchestration",
             imports: [
                 "Raft", "RaftServer", "ClusterState", "Telemetry", "Providers", "Storage", "AgentRuntime",
-                "AnalysisKit", "JSON", "Egress",
+                "AnalysisKit", "JSON", "Egress", "Learning", "Threads",
                 "TextEncoding", "WriteAheadLog", logging, protobuf, tracing,
             ]),
         // Interface
@@ -168,7 +169,7 @@ let package = Package(
             "API",
             imports: [
                 "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON", "Access",
-                "Egress", "Providers",
+                "Egress", "Learning", "Providers",
                 "Storage", "Telemetry", "TextEncoding", logging, protobuf, tracing,
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
@@ -190,7 +191,8 @@ let package = Package(
             "Node",
             imports: [
                 "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
-                "JSON", "Orchestration", "Postgres", "Programs", "Providers", "Raft", "RaftServer", "SecurityAgents",
+                "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft", "RaftServer",
+                "SecurityAgents",
                 "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
             ] + nio, also: optimizedForSize),
         room(
@@ -212,7 +214,8 @@ let package = Package(
         .executableTarget(
             name: "amas-bench",
             dependencies: [
-                "Access", "ClusterState", "Raft", "RaftServer", "Egress", "Telemetry", "Threads", logging, tracing,
+                "Access", "AgentRuntime", "ClusterState", "Learning", "Orchestration", "Raft", "RaftServer", "Egress",
+                "Telemetry", "Threads", logging, protobuf, tracing,
                 .product(name: "ArgumentParser", package: "swift-argument-parser"),
             ] + nio, swiftSettings: settings),
         .executableTarget(
@@ -279,6 +282,7 @@ let package = Package(
             name: "DrillTests",
             dependencies: ["amas-drill", "LoopbackClient", "Programs", "RaftSimulation", "TestSupport"] + nio,
             swiftSettings: settings),
+        tests(of: "Learning"),
         tests(of: "Programs"),
         .testTarget(name: "BenchTests", dependencies: ["amas-bench", "TestSupport"], swiftSettings: settings),
         tests(

@@ -31,7 +31,8 @@ public struct APIServices: Sendable {
     /// Nil: the roles alone decide.
     public var policy: PolicyAgent?
     public var catalog: AgentCatalog
-    public var selector: any AgentSelector = TableSelector()
+    /// The node keeps it current.
+    public var learner = Learner()
     public var workspace: Workspace
     /// The policy in force for the targets of tasks; the default one where those who run tasks have no other.
     public var egress: @Sendable () -> EgressPolicy = { EgressPolicy() }
@@ -118,7 +119,8 @@ public final class APIServer: Sendable {
         let handlers = Handlers(
             cluster: services.cluster, accounts: services.accounts, trail: services.trail, policy: policy,
             auditStore: services.auditStore, store: services.store, history: services.history,
-            catalog: services.catalog, selector: services.selector, workspace: services.workspace,
+            catalog: services.catalog, learner: services.learner, sizes: TargetSizes(services.workspace),
+            workspace: services.workspace,
             egress: services.egress, router: services.router, catalogue: services.catalogue,
             components: services.components,
             registry: services.registry, spans: services.tracer?.spans, limits: limits, metrics: metrics,
@@ -140,7 +142,8 @@ public final class APIServer: Sendable {
         let dashboard = DashboardFiles(
             files: Dictionary(uniqueKeysWithValues: configuration.dashboard.map { ($0.path, $0.bytes) }))
         let routes =
-            handlers.routes() + sessions.routes + dashboard.routes + [
+            handlers.routes() + sessions.routes + dashboard.routes
+            + ModelRoutes(services, sizes: handlers.sizes, limits: limits).routes + [
                 serviceLevels.route, ProviderChecks(router: services.router, limits: limits).route,
             ]
         listeners = Self.listeners(configuration, routes, handlers, responder)

@@ -6,11 +6,13 @@ public struct StoredHistory: Sendable {
     public let events: EventQueries
     public let figures: FigureQueries
     public let notifications: NotificationQueries
+    public let learning: LearningStore
 
     public init(pool: PostgresPool, limits: StorageLimits = StorageLimits()) {
         tasks = TaskQueries(pool: pool, limits: limits)
         events = EventQueries(pool: pool, limits: limits)
         figures = FigureQueries(pool: pool, limits: limits)
         notifications = NotificationQueries(pool: pool, limits: limits)
+        learning = LearningStore(pool: pool)
     }
 }

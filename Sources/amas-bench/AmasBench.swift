@@ -9,6 +9,7 @@ struct AmasBench: AsyncParsableCommand {
         subcommands: [
             ReplicationMember.self, ReplicationLoad.self, FailoverLoad.self, RecoveryLoad.self, RouterLoad.self,
             TasksLoad.self, EventsLoad.self, SubmitLoad.self, SoakLoad.self, PIILoad.self, TelemetryLoad.self,
+            PredictionReplay.self, PredictionOverhead.self,
         ])
 }
 

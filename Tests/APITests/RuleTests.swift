@@ -472,11 +472,3 @@ struct RuleTests {
         }
     }
 }
-
-extension String {
-    func replacing(_ text: String, with other: String) -> String {
-        var result = self
-        while let range = result.firstRange(of: text) { result.replaceSubrange(range, with: other) }
-        return result
-    }
-}

@@ -39,7 +39,7 @@ struct TaskTests {
                     "started_at", "completed_at", "created_by", "revision",
                 ])
             #expect(task.json["output"]?.stringValue == "a report")
-            #expect(task.json["prediction"]?.isNull == true && task.json["error_details"]?.isNull == true)
+            #expect(task.json["prediction"]?["samples"]?.integer == 0 && task.json["error_details"]?.isNull == true)
             #expect(task.json["agent_results"]?["code_analysis"]?["output"]?.stringValue == "a report")
             #expect(task.json["parameters"]?["max_complexity"]?.integer == 10)
             #expect(task.text.contains(#""quality_score":0.75,"#) && task.text.contains(#""duration_seconds":1.25,"#))

@@ -298,6 +298,17 @@ struct ReasoningTests {
         #expect(request.message.utf8.count > Limits().promptBytes / 2)
     }
 
+    @Test("a source file that is too large lowers the quality score; a large image does not", arguments: ["x", "\0"])
+    func largeFile(content: String) async throws {
+        let folder = try TemporaryFolder()
+        try folder.write("a.py", "x = 1\n")
+        try folder.write("large", String(repeating: content, count: Limits().fileBytes + 1))
+        let context = AgentContext(
+            workspace: try Workspace(roots: [folder.path]), threads: testThreads, client: testClient, reasoner: nil)
+        let result = try await Agent(.codeAnalysis()).run(AgentInput(target: "."), in: context)
+        #expect(content == "x" ? result.qualityScore < 0.5 : result.qualityScore == 1)
+    }
+
     @Test("the scores follow their formula")
     func scores() {
         var full = Evidence(tool: "a", headline: "", coverage: Coverage(examined: 100, seen: 100))
@@ -308,7 +319,7 @@ struct ReasoningTests {
         failed.ok = false
         #expect(Scores(evidence: [full, none], runs: [ok, ok]).quality == 1)
         #expect(Scores(evidence: [full, none], runs: [ok, ok]).confidence == 0.85)
-        #expect(Scores(evidence: [full, half], runs: [ok, failed]).quality == 0.675)
+        #expect(Scores(evidence: [full, half], runs: [ok, failed]).quality == 0.375)
         #expect(Scores(evidence: [none], runs: [ok]).quality == 0)
         full.findings = [
             Finding(

@@ -123,7 +123,7 @@ extension AgentDefined {
 
 extension Cluster {
     @discardableResult
-    fileprivate mutating func define(
+    mutating func define(
         _ id: String, observing revision: UInt64 = 0, by person: String = "alice", tenant: String = "default",
         _ change: (inout AgentSpec) -> Void = { _ in }
     ) throws -> Applied {
@@ -136,7 +136,7 @@ extension Cluster {
     }
 
     @discardableResult
-    fileprivate mutating func remove(_ id: String, observing revision: UInt64 = 0) throws -> Applied {
+    mutating func remove(_ id: String, observing revision: UInt64 = 0) throws -> Applied {
         try request(
             .agentRemoved(
                 .with {

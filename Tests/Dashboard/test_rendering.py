@@ -54,6 +54,7 @@ def pages(cluster):
     late = cluster.submit(HOSTILE, depends_on=[awaiting], deadline_seconds=0.01)
     for task in done, charts, late:
         cluster.wait_for(task)
+    cluster.api("POST", f"/tasks/{done}/feedback", {"score": 0.5, "comment": HOSTILE + LONG})
     cluster.wait_for(awaiting, {"waiting_approval"})
     cluster.simulate("groq")
     hostile = [
@@ -67,10 +68,10 @@ def pages(cluster):
             "agents/hostile/edit",
             "providers",
         ),
-        *(f"tasks/{done}?tab={tab}" for tab in ("report", "findings", "calls", "input", "events")),
+        *(f"tasks/{done}?tab={tab}" for tab in ("report", "findings", "calls", "prediction", "input", "events")),
         *(f"tasks/{charts}?tab=artifacts", f"tasks/{awaiting}", f"tasks/{cancelled}", "access", "access?tab=keys"),
     ]
-    others = ["system", "access?tab=roles", "access?tab=audit", "tasks/task_missing", "nowhere"]
+    others = ["system", "models", "access?tab=roles", "access?tab=audit", "tasks/task_missing", "nowhere"]
     yield dict.fromkeys(hostile, True) | dict.fromkeys(others, False)
     cluster.api("POST", "/agents/ai-providers/openai/breaker/reset")
 

@@ -142,6 +142,7 @@ def test_single_sign_on(page):
     expect(page.locator(".identity")).to_contain_text("sso-user")
 
 
+CONTROLS = {"New task", "Cancel task", "Approve", "New agent", "Retrain", "Disable", "Drain", "New user", "Audit log"}
 WORK = ["Overview", "Tasks", "Inbox", "Agents", "Providers"]
 
 
@@ -158,16 +159,16 @@ def awaiting(cluster):
 @pytest.mark.parametrize(
     ("role", "sections", "controls"),
     [
-        ("viewer", [*WORK, "Access"], set()),
-        ("user", [*WORK, "Access"], {"New task"}),
-        ("analyst", [*WORK, "Access"], {"New task", "Cancel task"}),
-        ("manager", [*WORK, "Access"], {"New task", "Cancel task", "Approve", "New agent"}),
+        ("viewer", [*WORK, "Models", "Access"], set()),
+        ("user", [*WORK, "Models", "Access"], {"New task"}),
+        ("analyst", [*WORK, "Models", "Access"], {"New task", "Cancel task"}),
+        ("manager", [*WORK, "Models", "Access"], {"New task", "Cancel task", "Approve", "New agent", "Retrain"}),
         (
             "admin",
-            [*WORK, "System", "Access"],
-            {"New task", "Cancel task", "Approve", "New agent", "Disable", "Drain", "New user", "Audit log"},
+            [*WORK, "System", "Models", "Access"],
+            CONTROLS,
         ),
-        ("cluster_admin", ["System", "Access"], {"Drain"}),
+        ("cluster_admin", ["System", "Models", "Access"], {"Drain"}),
     ],
 )
 def test_each_role_sees_only_what_it_may_use(page, awaiting, role, sections, controls):
@@ -187,8 +188,5 @@ def test_each_role_sees_only_what_it_may_use(page, awaiting, role, sections, con
         look(section)
     page.goto(f"/ui/tasks/{awaiting}")
     look("Not permitted" if role == "cluster_admin" else "Of the operator")
-    assert (
-        seen & {"New task", "Cancel task", "Approve", "New agent", "Disable", "Drain", "New user", "Audit log"}
-        == controls
-    )
+    assert seen & CONTROLS == controls
     assert denied == []

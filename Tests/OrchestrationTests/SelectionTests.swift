@@ -1,5 +1,6 @@
 import AgentRuntime
 import ClusterState
+import Egress
 import Foundation
 import JSON
 import Orchestration
@@ -19,18 +20,25 @@ struct SelectionTests {
         let catalog = AgentCatalog([
             agent("reader", for: "reading", parameter: "text"), agent("listener", for: "reading", parameter: "sound"),
         ])
-        let request = SelectionRequest(
-            taskType: type, input: AgentInput(target: nil, parameters: parameters, title: "", description: ""),
-            workspace: try Workspace(roots: [FileManager.default.temporaryDirectory.path]))
-        return TableSelector().select(request, among: KnownAgents(catalog, in: ClusterState(), tenant: ""), seed: 1)
+        return try select(type, parameters, from: catalog)
+    }
+
+    private static func select(_ type: TaskType, _ parameters: [String: JSONValue], from catalog: AgentCatalog) throws
+        -> Selection?
+    {
+        Candidates(
+            for: type, input: AgentInput(parameters: parameters),
+            among: KnownAgents(catalog, in: ClusterState(), tenant: ""),
+            try Workspace(roots: [FileManager.default.temporaryDirectory.path]), EgressPolicy()
+        ).map(Selection.init(firstOf:))
     }
 
     @Test("the first agent for the type that can do something with the input takes it, and says who could not")
     func able() throws {
         let first = try #require(try Self.select("reading", ["text": "a"]))
-        #expect(first == Selection(agents: ["reader"], reasons: ["reader takes reading"]))
+        #expect(first.agent == "reader" && first.reasons == ["reader takes reading"])
         let second = try #require(try Self.select("reading", ["sound": "a"]))
-        #expect(second.agents == ["listener"])
+        #expect(second.agent == "listener")
         #expect(second.reasons == ["listener takes reading", "reader takes it too, but not this input"])
     }
 
@@ -40,18 +48,14 @@ struct SelectionTests {
             Self.agent("first", for: "reading", parameter: "text"),
             Self.agent("second", for: "reading", parameter: "text"),
         ])
-        let request = SelectionRequest(
-            taskType: "reading", input: AgentInput(parameters: ["text": "a"]),
-            workspace: try Workspace(roots: [FileManager.default.temporaryDirectory.path]))
-        let selection = TableSelector().select(
-            request, among: KnownAgents(catalog, in: ClusterState(), tenant: ""), seed: 1)
+        let selection = try Self.select("reading", ["text": "a"], from: catalog)
         #expect(
             selection?.reasons == ["first takes reading", "second takes it too, and gets the tasks that name it"])
     }
 
     @Test("where nobody can do anything with the input, the first says what is wrong with it")
     func nobodyAble() throws {
-        #expect(try Self.select("reading", [:])?.agents == ["reader"])
+        #expect(try Self.select("reading", [:])?.agent == "reader")
     }
 
     @Test("a type that no agent takes has no selection")

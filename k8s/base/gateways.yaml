@@ -77,7 +77,7 @@ spec:
   selector:
     matchLabels: {app.kubernetes.io/instance: amas-gateway}
 ---
-# The monitoring component adds requests in flight and queue depth: with a metric that nobody serves it would never scale down.
+# The monitoring component adds requests in flight, queue depth and the forecast: with a metric that nobody serves it would never scale down.
 apiVersion: autoscaling/v2
 kind: HorizontalPodAutoscaler
 metadata:

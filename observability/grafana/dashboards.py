@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Defines the seven dashboards. Run it to write dashboards/*.json; ../check fails if those are stale."""
 
-from panels import FOLDER, by, graph, quantile, rate, render, series, stat, states
+from panels import FOLDER, by, graph, quantile, rate, render, row, series, stat, states
 
 HTTP = "http_server_request_duration_seconds"
 DB = "db_client_operation_duration_seconds"
@@ -113,6 +113,19 @@ DASHBOARDS = {
               share("amas_agent_tool_runs_total", "agent", 'result="failed"')),
         graph("Cost per hour", "Cost of the agents' model calls.", "currencyUSD",
               "3600 * " + rate("amas_agent_cost_usd_total", "agent")),
+        row("Prediction and selection"),
+        states("Model health", "While the models are unhealthy, agents are selected from the table.",
+               by("max", "amas_model_health", "instance", 'health="healthy"'), [("unhealthy", "red"), ("healthy", "green")]),
+        graph("Prediction error", "Each model beside its baseline; lower is better.", "short",
+              by("max", "amas_model_error", "model, predictor")),
+        graph("Duration p90 coverage", "Fraction of recent steps within their predicted p90. The target is 90%.", "percentunit",
+              by("max", "amas_model_duration_coverage_ratio")),
+        graph("Recommended nodes", "Nodes with slots: needed for the next 15 minutes, and running.", "none",
+              {"recommended": by("max", "amas_recommended_nodes"), "running": f"count({series('amas_executor_slots')} > 0)"}),
+        graph("Learned examples", "All nodes should be at the same example.", "short",
+              by("max", "amas_model_examples", "instance")),
+        graph("Detected drifts", "Drops in an agent's results. Retraining counts them again.", "none",
+              by("max", "amas_model_drifts")),
     ],
     ("providers", "AI providers"): [
         states("Circuit breakers", "One per provider, shared by all nodes.", by("max", "amas_breaker_state", "provider"),

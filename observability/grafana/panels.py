@@ -62,15 +62,21 @@ def states(title, description, query, meanings):
     return panel("state-timeline", {"w": 12, "h": 8}, title, description, query, defaults)
 
 
+def row(title):
+    """A heading for the panels that follow it."""
+    return {"title": title, "type": "row", "collapsed": False, "gridPos": {"w": COLUMNS, "h": 1}, "targets": []}
+
+
 def render(name, title, panels):
     """The dashboard's file, with one line a panel, so that a diff names what has changed."""
-    x = y = 0
+    x = y = bottom = 0
     for number, each in enumerate(panels, 1):
+        size = each["gridPos"]
+        if x + size["w"] > COLUMNS:
+            x, y = 0, bottom
         each["id"] = number
-        each["gridPos"].update(x=x, y=y)
-        x += each["gridPos"]["w"]
-        if x == COLUMNS:
-            x, y = 0, y + each["gridPos"]["h"]
+        size.update(x=x, y=y)
+        x, bottom = x + size["w"], y + size["h"]
     variable = {"type": "query", "datasource": SOURCE, "refresh": 2, "sort": 1}
     dashboard = {
         "uid": f"amas-{name}", "title": f"AMAS: {title}", "tags": ["amas"], "schemaVersion": 39, "editable": False,

@@ -70,6 +70,10 @@ AmasTaskFailureRateHigh:
   amas_task_executions_total{status="failed"}: ["0+4", "0+7"]
 AmasDeadLetters:
   amas_task_dead_letters_total: ["3+0", "0 0 1+0"]
+AmasPredictionModelsUnhealthy:
+  amas_model_health{health="healthy"}: ["1 0 0 0 1+0", "0+0"]
+  amas_model_health{health="worse_than_base_rate"}: ["0 1 1 1 0+0", "1+0"]
+  amas_model_health{health="damaged"}: "0+0"
 AmasNoProviderUsable:
   amas_ai_provider_usable{provider="a"}: "0+0"
   amas_ai_provider_usable{provider="b"}: ["1+0", "0+0"]

@@ -47,7 +47,7 @@ extension Schemas {
             "task_types": list(of: string),
             "behind": [
                 "type": "array", "items": record(["task_type": string, "agent_id": string]),
-                "description": "Task types for which another agent is the default.",
+                "description": "Task types for which another agent comes first, unless selection is learned.",
             ],
             "tools": list(of: record(["name": string, "description": string])),
             "target": list(of: string),

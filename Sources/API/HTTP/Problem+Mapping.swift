@@ -39,7 +39,7 @@ extension Problem {
     init(_ error: StorageError) {
         switch error {
         case .unavailable, .notMigrated, .tooFarBehind:
-            self.init(.storeUnavailable, "the task is not in the live state, and PostgreSQL is unavailable")
+            self.init(.storeUnavailable, "the data is not in the live state, and PostgreSQL is unavailable")
         case .newerSchema, .foreignDatabase, .newerGeneration:
             self.init(.storeUnavailable, "PostgreSQL holds the data of another cluster or release")
         case .invalidQuery(let field): self = .badRequest(field, "is out of range")

@@ -46,6 +46,17 @@ struct BodyFields {
         return nil
     }
 
+    mutating func number(_ field: String, _ range: ClosedRange<Int>) -> Double? {
+        guard let value = body[field] else { return nil }
+        if let number = JSONValue(value).numberValue, number >= Double(range.lowerBound),
+            number <= Double(range.upperBound)
+        {
+            return number
+        }
+        refuse(field, "must be a number from \(range.lowerBound) to \(range.upperBound)")
+        return nil
+    }
+
     /// An array of words that each stand for one of `Word`'s cases, each once.
     mutating func words<Word: RawRepresentable<String> & CaseIterable & Hashable>(
         _ field: String, of type: Word.Type

@@ -39,6 +39,9 @@ struct ClusterSetting: Sendable {
 
     static let all: [ClusterSetting] = [
         .init("tasks_per_user", .short(\.tasksPerUser), "Maximum concurrent tasks per user; 0 means unlimited."),
+        .init(
+            "learned_selection", .short(\.learnedSelection),
+            "1: built-in task types also use learned selection by default."),
         .init("default_max_attempts", .short(\.defaultMaxAttempts), "Default max_attempts of a task."),
         .init(
             "poison_node_deaths", .short(\.poisonNodeDeaths),

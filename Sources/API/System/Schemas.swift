@@ -7,7 +7,7 @@ import Orchestration
 enum Schemas {
     static let all: [(name: String, schema: JSONValue)] = [
         general, models, providers, agents, deadLetters, accounts, audit, events, analytics, notifications,
-        sessions, serviceLevels, providerChecks,
+        sessions, serviceLevels, providerChecks, learning,
     ].flatMap { $0 }
 
     private static let general: [(name: String, schema: JSONValue)] = [
@@ -143,6 +143,7 @@ enum Schemas {
             "priority": ["type": "integer", "minimum": 1, "maximum": 10, "default": 5],
             "agents": set(of: agentID, 1...limits.planSteps),
             "strategy": word(["auto", "parallel", "sequential"]),
+            "selection": word(Selection.Policy.allCases.map(\.rawValue)),
             "plan": object(
                 [
                     "steps": [
@@ -159,7 +160,10 @@ enum Schemas {
         others: [
             "examples": [["title": "A first look", "task_type": "code_analysis", "target": "."]],
             // It says both already.
-            "dependentSchemas": ["plan": ["properties": ["agents": false, "strategy": ["const": "auto"]]]],
+            "dependentSchemas": [
+                "plan": ["properties": ["agents": false, "selection": false, "strategy": ["const": "auto"]]],
+                "agents": ["properties": ["selection": false]],
+            ],
         ])
 
     private static let taskType: JSONValue = [
@@ -179,7 +183,7 @@ enum Schemas {
             "task_id": string, "title": string, "description": string, "task_type": string,
             "target": nullable(string), "parameters": ["type": "object"], "priority": integer, "status": statuses,
             "strategy": ["type": "string", "enum": ["auto", "parallel", "sequential", "plan"]],
-            "prediction": nullable(["type": "object"]), "assigned_agents": strings,
+            "prediction": nullable(reference("Prediction")), "assigned_agents": strings,
             "agent_results": ["type": "object", "additionalProperties": AgentResult.schema], "result": anything,
             "output": nullable(string), "summary": nullable(string), "quality_score": share, "success_rate": share,
             "duration_seconds": nullable(number), "execution_metadata": metadata,
@@ -204,6 +208,7 @@ enum Schemas {
     private static let metadata = record([
         "node": nullable(string), "attempt": integer, "epoch": nullable(integer), "providers": strings,
         "tokens": tokens, "cost_usd": number, "model_version": nullable(string),
+        "selection_policy": nullable(word(Selection.Policy.allCases.map(\.rawValue))), "selection_propensity": share,
         "selection": [
             "type": "array", "items": string, "description": "Why these agents were selected, if AMAS selected them.",
         ],

@@ -78,11 +78,20 @@ extension Handlers {
         return UInt64(max(0, end.microsecondsSince1970 - start.microsecondsSince1970) / 1000)
     }
 
-    /// As if the rest went as fast as the part that is done; nil where that says nothing.
+    /// Until the predicted median, or the p90 once that has passed. Beyond it, and if the prediction is only a prior, as if
+    /// the rest went as fast as the part that is done.
     private func remaining(_ document: StoredTask, _ percent: Int, _ elapsed: UInt64?) -> UInt64? {
         if document.status.isTerminal { return 0 }
-        guard let elapsed, percent >= 5, document.status != .waitingApproval else { return nil }
-        return elapsed * UInt64(100 - percent) / UInt64(percent)
+        guard document.status != .waitingApproval else { return nil }
+        let prediction = document.execution.selected("prediction").flatMap { JSONValue.read($0) }
+        let quantiles: [Double] = ["p50", "p90"].compactMap { prediction?["duration_seconds"]?[$0]?.numberValue }
+        let spent = elapsed ?? 0
+        let predicted: UInt64? = quantiles.map { UInt64(($0 * 1_000).rounded(.up)) }.first { $0 > spent }.map {
+            $0 - spent
+        }
+        let extrapolated: UInt64? =
+            elapsed == nil || percent < 5 ? nil : spent * UInt64(100 - percent) / UInt64(percent)
+        return prediction?["confidence"]?.numberValue ?? 0 > 0 ? predicted ?? extrapolated : extrapolated ?? predicted
     }
 }
 

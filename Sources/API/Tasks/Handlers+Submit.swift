@@ -1,7 +1,8 @@
 import Access
 import ClusterState
-import Orchestration
 import HTTPTypes
+import Orchestration
+import Providers
 import Storage
 import SwiftProtobuf
 import Telemetry
@@ -11,9 +12,9 @@ extension Handlers {
     func submitTask(_ call: Call) async throws(Problem) -> Answer {
         let wait = try call.wait(limits: limits)
         let idempotency = try idempotency(call)
-        var spec = try await spec(call)
+        var spec = try await draft(call, seed: .random(in: 1 ... .max)).spec
+        if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
         try await requireReading(of: spec.dependsOn, call)
-        spec.createdBy = call.caller.name
         spec.trace = TraceContext(call.trace)
         var submission = SubmitTask()
         var random = SystemRandomNumberGenerator()
@@ -30,6 +31,11 @@ extension Handlers {
         if accepted.isReplayed { answer.headers[.idempotencyReplayed] = "true" }
         if let wait, isWaitApplied { answer.headers[.preferenceApplied] = "wait=\(wait)" }
         return answer
+    }
+
+    /// `POST /api/v1/predict/task`
+    func predictTask(_ call: Call) async throws(Problem) -> Answer {
+        .json(try await draft(call, seed: nil).prediction.write)
     }
 }
 
@@ -61,20 +67,23 @@ extension Handlers {
     }
 
     /// What is wrong with a task may be right already: an agent that was made on another node a moment ago.
-    private func spec(_ call: Call) async throws(Problem) -> TaskSpec {
+    private func draft(_ call: Call, seed: UInt64?) async throws(Problem) -> (spec: TaskSpec, prediction: Prediction) {
+        func read(in state: ClusterState) async throws(Problem) -> (TaskSpec, Prediction) {
+            let context = SelectionContext(
+                user: call.caller.name, learned: learner.current, sizes: sizes,
+                conditions: TaskConditions(state, providers: router.providers),
+                learnsBuiltInTypes: state.settings.learnedSelection > 0, seed: seed)
+            return try await TaskDraft.read(
+                call.body, agents: KnownAgents(catalog, in: state, tenant: call.caller.tenant), selecting: context,
+                workspace: workspace, egress: egress(), limits: limits)
+        }
         let seen = cluster.state
         do throws(Problem) {
-            return try spec(call, in: seen)
+            return try await read(in: seen)
         } catch {
             guard let fresh = try? await cluster.read(.strong), fresh.revision > seen.revision else { throw error }
-            return try spec(call, in: fresh)
+            return try await read(in: fresh)
         }
-    }
-
-    private func spec(_ call: Call, in state: ClusterState) throws(Problem) -> TaskSpec {
-        try TaskDraft.read(
-            call.body, agents: KnownAgents(catalog, in: state, tenant: call.caller.tenant), selector: selector,
-            workspace: workspace, egress: egress(), limits: limits)
     }
 }
 

@@ -25,7 +25,8 @@ struct Handlers: Sendable {
     /// Nil: the node has no PostgreSQL.
     let history: StoredHistory?
     let catalog: AgentCatalog
-    let selector: any AgentSelector
+    let learner: Learner
+    let sizes: TargetSizes
     let workspace: Workspace
     /// Judges the targets of tasks before they are accepted.
     let egress: @Sendable () -> EgressPolicy

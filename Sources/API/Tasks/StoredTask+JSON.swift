@@ -28,8 +28,7 @@ extension StoredTask {
             json.field("priority", priority)
             json.field("status", status.name)
             json.field("strategy", strategy)
-            json.name("prediction")
-            json.null()
+            json.field("prediction", raw: execution.selected("prediction"))
             json.field("assigned_agents", strings: assignedAgents)
             json.field(
                 "agent_results",
@@ -67,15 +66,14 @@ extension StoredTask.Execution {
         json.field("epoch", epoch)
         json.field("providers", strings: providers)
         json.usage(inputTokens: inputTokens, outputTokens: outputTokens, costMicroUSD: costMicroUSD)
-        json.name("model_version")
-        json.null()
-        json.name("selection")
-        if let reasons = selection.flatMap({ RawJSON.member("reasons", of: $0) }) {
-            json.raw(reasons)
-        } else {
-            json.array { _ in }
-        }
+        json.field("model_version", raw: selected("model_version"))
+        json.field("selection", raw: selected("reasons") ?? Array("[]".utf8))
+        json.field("selection_policy", raw: selected("policy"))
+        json.field("selection_propensity", raw: selected("propensity"))
     }
+
+    /// A member of `Prediction.document`, as JSON.
+    func selected(_ name: String) -> [UInt8]? { selection.flatMap { RawJSON.member(name, of: $0) }.map { Array($0) } }
 }
 
 extension StoredTask.Failure {

@@ -1,6 +1,7 @@
 import AgentRuntime
 import ClusterState
 import JSON
+import Orchestration
 import TextEncoding
 
 extension TaskDraft {
@@ -14,6 +15,9 @@ extension TaskDraft {
         case "priority": priority(value)
         case "agents": agentList(value)
         case "strategy": strategy(value)
+        case "selection":
+            policy = value.stringValue.flatMap(Selection.Policy.init)
+            if policy == nil { refuse(field, "must be learned or table") }
         case "plan": plan = value
         case "depends_on": dependencies(value)
         case "auto_execute": autoExecute(value)

@@ -12,19 +12,15 @@ extension TaskDraft {
         var needs: [String] = []
     }
 
-    /// The steps: those of the plan, one for each agent named, or whom the selector chooses.
-    mutating func choosePlan(_ known: KnownAgents, _ selector: any AgentSelector, _ workspace: Workspace) {
-        if known.agents(for: TaskType(rawValue: spec.taskType)).isEmpty && !spec.taskType.isEmpty {
-            refuse(
-                "task_type", "no agent handles this task type; valid types: \(known.taskTypes.joined(separator: ", "))")
-        }
+    /// The steps: those of the plan, one for each agent named, or the selected agent.
+    mutating func choosePlan(_ known: KnownAgents) {
         if let plan {
             if agents != nil { refuse("agents", "cannot be combined with plan") }
             if spec.strategyCode != .auto { refuse("strategy", "cannot be combined with plan") }
             spec.strategyCode = .plan
             return readPlan(plan, known)
         }
-        let chosen = agents ?? select(known, selector, workspace)
+        let chosen = agents ?? selection.map { [$0.agent] } ?? []
         for (position, id) in chosen.enumerated() where known.agent(id) == nil {
             refuse("agents[\(position)]", "unknown agent \(id)")
         }
@@ -36,22 +32,6 @@ extension TaskDraft {
                 if spec.strategyCode == .sequential, position > 0 { $0.needs = [UInt32(position - 1)] }
             }
         }
-    }
-
-    /// What was chosen goes into the command with its reasons: nobody chooses again.
-    private mutating func select(
-        _ known: KnownAgents, _ selector: any AgentSelector, _ workspace: Workspace
-    ) -> [AgentID] {
-        let seed = UInt64.random(in: 1 ... .max)
-        let request = SelectionRequest(
-            taskType: TaskType(rawValue: spec.taskType), input: input(with: parameters), workspace: workspace)
-        guard let selection = selector.select(request, among: known, seed: seed) else { return [] }
-        spec.selectionSeed = seed
-        spec.prediction = Payload(
-            bytes: JSONWriter.document(capacity: 256) { json in
-                json.object { $0.field("reasons", strings: selection.reasons) }
-            })
-        return selection.agents
     }
 
     private mutating func readPlan(_ plan: JSONNode, _ known: KnownAgents) {

@@ -3,6 +3,7 @@ import AnalysisKit
 import ClusterState
 import Egress
 import JSON
+import Learning
 import Orchestration
 import Telemetry
 
@@ -18,30 +19,41 @@ struct TaskDraft {
     var problems: [FieldProblem] = []
     var agents: [AgentID]?
     var plan: JSONNode?
+    var policy: Selection.Policy?
+    var selection: Selection?
+    var ranking: Ranking?
     var parameters: [String: JSONValue] = [:]
 
     static let fields = [
         "title", "description", "task_type", "target", "parameters", "priority", "agents", "strategy", "plan",
-        "depends_on", "auto_execute", "deadline_seconds", "max_attempts", "budget_usd",
+        "depends_on", "auto_execute", "deadline_seconds", "max_attempts", "budget_usd", "selection",
     ]
 
     /// Reads and checks a body. Asks the file system about the target: not for event loops.
     static func read(
-        _ text: [UInt8], agents: KnownAgents, selector: any AgentSelector, workspace: Workspace, egress: EgressPolicy,
+        _ text: [UInt8], agents: KnownAgents, selecting context: SelectionContext, workspace: Workspace,
+        egress: EgressPolicy,
         limits: APILimits
-    ) throws(Problem) -> TaskSpec {
+    ) async throws(Problem) -> (spec: TaskSpec, prediction: Prediction) {
         let members = try JSONNode.body(text, limits).members
         var draft = TaskDraft(limits: limits, catalog: agents.builtIn, text: text)
         draft.spec.autoExecute = true
         draft.spec.priority = 5
+        draft.spec.createdBy = context.user
         for member in members { draft.take(member.name, member.value) }
         draft.requireFields(members)
-        draft.choosePlan(agents, selector, workspace)
+        var conditions = context.conditions
+        conditions.inputBytes = draft.spec.parameters.length &+ (await context.sizes.bytes(of: draft.spec.target))
+        draft.spec.conditions = conditions
+        draft.select(agents, workspace, egress, context)
+        draft.choosePlan(agents)
         draft.validateInputs(agents, workspace, egress)
-        guard draft.problems.isEmpty else {
+        guard draft.problems.isEmpty, let ranking = draft.ranking else {
             throw Problem(draft.isTooLarge ? .tooLarge : .invalid, draft.summary, fields: draft.problems)
         }
-        return draft.spec
+        let prediction = Prediction(draft.spec, ranking: ranking, learned: context.learned)
+        draft.spec.prediction = Payload(bytes: prediction.document(with: draft.selection))
+        return (draft.spec, prediction)
     }
 
     private var summary: String? {

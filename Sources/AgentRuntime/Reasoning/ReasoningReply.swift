@@ -85,7 +85,10 @@ extension AgentResult {
         costMicroUSD = course.costMicroUSD
         safety.flags = course.flags
         modelError = course.failure
-        if course.isRejected { qualityScore = Scores.rounded(qualityScore * Scores.rejectedOutputFactor) }
+        if course.failure != nil {
+            qualityScore = Scores.rounded(
+                qualityScore * (course.isRejected ? Scores.rejectedOutputFactor : Scores.missingModelFactor))
+        }
         guard let reply = course.reply else { return }
         provider = course.provider
         model = course.model

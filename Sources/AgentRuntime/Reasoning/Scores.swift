@@ -2,16 +2,17 @@ import AnalysisKit
 
 /// How a result rates itself. Both figures are about the result, not about what it looks at.
 ///
-/// - **quality** = ½ · share of the tools that succeeded
-///   + 3⁄10 · coverage, the mean over the tools of what was examined of what was asked about
-///   + 2⁄10 · grounding, the share of findings that quote evidence at a line. It is multiplied by 0.8 if the
-///   model responded and its output was rejected.
+/// - **quality** = coverage, the mean over the tools of what was examined of what was asked about
+///   × the share of the tools that succeeded
+///   × (0.8 + 0.2 · grounding, the share of findings that quote evidence at a line)
+///   × 0.7 if the model's output was rejected, or 0.9 if no configured model responded.
 /// - **confidence** = coverage · the mean weight of the findings' certainty (measured 1, likely 0.85, possible 0.6);
 ///   without findings the weight is 0.85, for no rule set sees everything.
 ///
 /// Tools with nothing to examine do not count for coverage. Both are rounded to thousandths.
 struct Scores: Sendable, Hashable {
-    static let rejectedOutputFactor = 0.8
+    static let rejectedOutputFactor = 0.7
+    static let missingModelFactor = 0.9
 
     var quality: Double
     var confidence: Double
@@ -26,7 +27,7 @@ struct Scores: Sendable, Hashable {
         let weights = findings.map(\.certainty.weight)
         let certainty = weights.isEmpty ? Certainty.likely.weight : weights.reduce(0, +) / Double(weights.count)
         // A result about nothing is worth nothing, however well the tools ran.
-        quality = shares.isEmpty ? 0 : Self.rounded(0.5 * succeeded + 0.3 * coverage + 0.2 * grounding)
+        quality = Self.rounded(coverage * succeeded * (0.8 + 0.2 * grounding))
         confidence = Self.rounded(coverage * certainty)
     }
 

@@ -108,6 +108,11 @@ public struct SourceReader {
     }
 
     private mutating func readFile(_ file: borrowing OwnedDescriptor, path: String, size: Int) {
+        // A large image would be skipped anyway, so it must not lower the coverage.
+        if size > limits.fileBytes, file.read(limit: Self.sniffedBytes)?.contains(0) == true {
+            skipped.binary += 1
+            return
+        }
         guard hasRoom(for: size) else { return }
         // One byte more than it should have: a file that grows meanwhile is noticed.
         guard let bytes = file.read(limit: size + 1), bytes.count <= size else {
@@ -132,9 +137,12 @@ public struct SourceReader {
         return true
     }
 
+    /// A file with a zero byte among these first ones is binary.
+    private static var sniffedBytes: Int { 8_192 }
+
     /// Keeps a file unless it is binary.
     mutating func take(_ bytes: [UInt8], at path: String) {
-        guard !bytes.prefix(8_192).contains(0) else {
+        guard !bytes.prefix(Self.sniffedBytes).contains(0) else {
             skipped.binary += 1
             return
         }

@@ -56,6 +56,9 @@ enum TaskPrinting {
         case .string(let text): text
         case .bool(let flag): flag ? "yes" : "no"
         case .integer(let number): "\(number)"
+        // Down to millionths without an exponent.
+        case .number(let number) where (1e-6..<9.95e-5).contains(number):
+            "0.0000" + "\(Int((number * 1e6).rounded()) + 100)".dropFirst()
         case .number(let number): "\(number)"
         case .array(let items): items.map { plain($0) }.joined(separator: ", ")
         case .object: "…"

@@ -38,9 +38,14 @@ struct TaskTimeline {
     private func word(_ name: String) -> String { TaskPrinting.plain(task[name]) }
 
     private var creation: Entry {
-        Entry(
-            time: word("created_at"), what: "created by \(word("created_by"))",
-            details: (task["execution_metadata"]?["selection"]?.arrayValue ?? []).map { TaskPrinting.plain($0) })
+        let (metadata, plain) = (task["execution_metadata"], TaskPrinting.plain)
+        var details = (metadata?["selection"]?.arrayValue ?? []).map(plain)
+        if metadata?["selection_policy"] == "learned" {
+            details.append(
+                "propensity \(plain(metadata?["selection_propensity"])), model version \(plain(metadata?["model_version"]))"
+            )
+        }
+        return Entry(time: word("created_at"), what: "created by \(word("created_by"))", details: details)
     }
 
     private var end: Entry? {

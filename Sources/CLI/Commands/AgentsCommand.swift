@@ -81,7 +81,8 @@ struct AgentsCommand: ParsableCommand {
             Terminal.output("created \(id)")
             for other in agent["behind"]?.arrayValue ?? [] {
                 let (type, first) = (TaskPrinting.plain(other["task_type"]), TaskPrinting.plain(other["agent_id"]))
-                Terminal.output("\(type) tasks go to \(first) by default; select this agent with --agent \(id)")
+                Terminal.output(
+                    "\(first) also takes \(type) tasks; --agent \(id) always selects this one")
             }
         }
     }

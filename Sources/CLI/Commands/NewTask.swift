@@ -16,6 +16,8 @@ struct NewTask: ParsableArguments {
     var parameter: [String] = []
     @Option(name: .long, help: "Agent to run. Can be repeated (default: selected automatically).")
     var agent: [String] = []
+    @Option(name: .long, help: "How the agent is selected: learned or table (default: table for built-in task types).")
+    var selection: String?
     @Flag(name: .long, help: "Run the agents sequentially; each receives the results of the earlier ones.")
     var sequential = false
     @Option(
@@ -43,6 +45,7 @@ struct NewTask: ParsableArguments {
         members["target"] = target.map(JSONValue.string)
         if !parameter.isEmpty { members["parameters"] = JSONValue(members: try Self.parameters(parameter)) }
         if !agent.isEmpty { members["agents"] = .array(agent.map(JSONValue.string)) }
+        members["selection"] = selection.map(JSONValue.string)
         if sequential { members["strategy"] = "sequential" }
         if !dependencies.isEmpty { members["depends_on"] = .array(dependencies.map(JSONValue.string)) }
         members["priority"] = priority.map { JSONValue.integer(Int64($0)) }

@@ -8,7 +8,7 @@ struct TaskCommand: ParsableCommand {
         commandName: "task", abstract: "Submit tasks and follow them.",
         subcommands: [
             Submit.self, Execute.self, Get.self, Watch.self, Explain.self, List.self, Approve.self, Reject.self,
-            Cancel.self,
+            Cancel.self, Feedback.self,
         ])
 
     struct Execute: AsyncParsableCommand {
@@ -72,7 +72,7 @@ struct TaskCommand: ParsableCommand {
     struct Explain: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract:
-                "Print a task's timeline: nodes, tool runs, provider calls and approval decisions."
+                "Print a task's timeline: agent selection, nodes, tool runs, provider calls and approval decisions."
         )
         @OptionGroup var options: ClientOptions
         @Argument(help: "Task ID.") var id: String

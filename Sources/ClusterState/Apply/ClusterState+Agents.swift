@@ -17,6 +17,12 @@ extension ClusterState {
         if known == nil, tables.agents.count >= limits.agents {
             return .rejected(.tooManyAgents(limit: UInt64(limits.agents)))
         }
+        if let old = known?.spec,
+            !([old.prompt, old.model] + old.tools).elementsEqual(
+                [command.spec.prompt, command.spec.model] + command.spec.tools, by: { Bytes.equal($0, $1) })
+        {
+            recordChange(ofAgent: command.agentID)
+        }
         var record = known ?? AgentRecord()
         record.spec = command.spec
         record.revision = currentRevision.rawValue
@@ -38,6 +44,7 @@ extension ClusterState {
         guard command.observedRevision == 0 || command.observedRevision == known.revision else {
             return .rejected(.stale)
         }
+        recordChange(ofAgent: command.agentID)
         tables.agents.remove(BytesKey([entry.tenant.utf8, command.agentID.utf8]), &entry.changes)
         return .done(count: 1)
     }

@@ -130,6 +130,8 @@ extension ClusterState {
             return once(under: key, making: command.id) { $0.apply(command) }
         case .credentialsRemoved(let command): return apply(command)
         case .audited(let command): return apply(command)
+        case .feedbackGiven(let command): return apply(command)
+        case .modelCheckpoint(let command): return apply(command)
         case .membersFounded(let command): return apply(command)
         case .memberAdded(let command): return apply(command)
         case .membersRemoved(let command): return apply(command)

@@ -9,6 +9,7 @@ extension ClusterState {
         indexes.taskChanged(key, from: record, to: nil)
         removeSpec(key)
         removeResult(key)
+        forgetFeedback(on: key)
         let steps = stepRows(of: key).map(\.key)
         for step in steps { removeStep(step) }
         count { $0.evictions += 1 }

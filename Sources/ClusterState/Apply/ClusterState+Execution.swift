@@ -186,6 +186,7 @@ extension ClusterState {
         if command.hasFailure { step.failure = command.failure }
         putStep(step, at: stepKey, of: &record)
         add(command.usage, to: &record)
+        recordExample(step, ordinal: command.step, key, record, spec)
         if status.isSettled { record.approvals.removeAll { $0.step == command.step && $0.code == .awaited } }
         switch status {
         case .completed:

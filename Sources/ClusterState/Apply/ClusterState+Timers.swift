@@ -20,6 +20,7 @@ extension ClusterState {
         case .deadline(let key):
             var record = task(of: timer, key)
             if record.status.isOnNode { announceRelease(of: key, record) }
+            recordTimeouts(of: key, record)
             terminate(&record, at: key, as: .failed, failure: Failure(.deadline))
         case .cancelTimeout(let key):
             var record = task(of: timer, key)

@@ -12,6 +12,7 @@ extension TaskSpec {
         if over(description_p, limits.descriptionBytes) { return .invalid(field: "description") }
         if taskType.isEmpty || over(taskType, limits.taskTypeBytes) { return .invalid(field: "task_type") }
         if over(target, limits.targetBytes) { return .invalid(field: "target") }
+        if over(conditions.provider, limits.nameBytes) { return .invalid(field: "conditions") }
         if priority > 10 { return .invalid(field: "priority") }
         if over(createdBy, limits.principalBytes) { return .invalid(field: "created_by") }
         if maxAttempts > limits.maxAttempts { return .invalid(field: "max_attempts") }

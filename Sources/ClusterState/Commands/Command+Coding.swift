@@ -30,6 +30,10 @@ extension Command {
 
     private var bodyVersion: UInt32 {
         switch body {
+        case .feedbackGiven, .modelCheckpoint: ClusterState.learningSince
+        case .submitTask(let command) where command.spec.hasConditions: ClusterState.learningSince
+        case .executeTask(let command) where command.archive.spec.hasConditions: ClusterState.learningSince
+        case .settingsChanged(let command) where command.settings.learnedSelection > 0: ClusterState.learningSince
         case .stepCompleted(let command) where command.sparesAttempt: ClusterState.promptStepsSince
         case .nodeLeft(let command) where command.lastSeenIndex > 0: ClusterState.promptStepsSince
         case .stepCompleted(let command) where command.outcomeCode == .retry || command.retryMilliseconds > 0:

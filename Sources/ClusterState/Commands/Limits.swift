@@ -115,6 +115,13 @@ public struct Limits: Sendable {
     public var agentTaskTypes = 16
     public var promptBytes = 16 << 10
 
+    // MARK: Learning (since 8)
+
+    /// The newest examples that the state keeps.
+    public var examples = 20_000
+    /// Of the comment with a feedback score.
+    public var commentBytes = 2_000
+
     // MARK: Access (since 7)
 
     /// Removed ones included.

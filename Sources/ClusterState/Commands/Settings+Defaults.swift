@@ -42,6 +42,7 @@ extension Settings {
         if eventWindowBytes > 1 << 40 { return "settings.event_window_bytes" }
         if defaultMaxAttempts > limits.maxAttempts { return "settings.default_max_attempts" }
         if poisonNodeDeaths > limits.maxAttempts { return "settings.poison_node_deaths" }
+        if learnedSelection > (version < ClusterState.learningSince ? 0 : 1) { return "settings.learned_selection" }
         let isOld = version < ClusterState.waitingSince
         if tasksPerUser > 0 && isOld { return "settings.tasks_per_user" }
         let types = typeLimits.map { Array($0.taskType.utf8) }

@@ -787,6 +787,23 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .audited(newValue)}
   }
 
+  /// Learning (since 8)
+  public var feedbackGiven: FeedbackGiven {
+    get {
+      if case .feedbackGiven(let v)? = _storage._body {return v}
+      return FeedbackGiven()
+    }
+    set {_uniqueStorage()._body = .feedbackGiven(newValue)}
+  }
+
+  public var modelCheckpoint: ModelCheckpoint {
+    get {
+      if case .modelCheckpoint(let v)? = _storage._body {return v}
+      return ModelCheckpoint()
+    }
+    set {_uniqueStorage()._body = .modelCheckpoint(newValue)}
+  }
+
   /// Who asked for this: becomes a record of the audit chain together with what came of it (since 7).
   public var act: Act {
     get {_storage._act ?? Act()}
@@ -854,6 +871,9 @@ public nonisolated struct Command: @unchecked Sendable {
     case credentialPut(CredentialPut)
     case credentialsRemoved(CredentialsRemoved)
     case audited(Audited)
+    /// Learning (since 8)
+    case feedbackGiven(FeedbackGiven)
+    case modelCheckpoint(ModelCheckpoint)
 
   }
 
@@ -863,41 +883,32 @@ public nonisolated struct Command: @unchecked Sendable {
 }
 
 /// The first command of a cluster. A second one is rejected.
-public nonisolated struct ClusterCreated: @unchecked Sendable {
+public nonisolated struct ClusterCreated: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var clusterID: String {
-    get {_storage._clusterID}
-    set {_uniqueStorage()._clusterID = newValue}
-  }
+  public var clusterID: String = String()
 
-  public var generation: UInt32 {
-    get {_storage._generation}
-    set {_uniqueStorage()._generation = newValue}
-  }
+  public var generation: UInt32 = 0
 
   public var settings: Settings {
-    get {_storage._settings ?? Settings()}
-    set {_uniqueStorage()._settings = newValue}
+    get {_settings ?? Settings()}
+    set {_settings = newValue}
   }
   /// Returns true if `settings` has been explicitly set.
-  public var hasSettings: Bool {_storage._settings != nil}
+  public var hasSettings: Bool {self._settings != nil}
   /// Clears the value of `settings`. Subsequent reads from it will return its default value.
-  public mutating func clearSettings() {_uniqueStorage()._settings = nil}
+  public mutating func clearSettings() {self._settings = nil}
 
   /// 0 stands for 1 (since 2).
-  public var machineVersion: UInt32 {
-    get {_storage._machineVersion}
-    set {_uniqueStorage()._machineVersion = newValue}
-  }
+  public var machineVersion: UInt32 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _settings: Settings? = nil
 }
 
 /// A node runs, can execute tasks, and opens the session (node, boot). Proposed outside any session.
@@ -1013,35 +1024,36 @@ public nonisolated struct GenerationRaised: Sendable {
   public init() {}
 }
 
-public nonisolated struct SettingsChanged: @unchecked Sendable {
+public nonisolated struct SettingsChanged: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var settings: Settings {
-    get {_storage._settings ?? Settings()}
-    set {_uniqueStorage()._settings = newValue}
+    get {_settings ?? Settings()}
+    set {_settings = newValue}
   }
   /// Returns true if `settings` has been explicitly set.
-  public var hasSettings: Bool {_storage._settings != nil}
+  public var hasSettings: Bool {self._settings != nil}
   /// Clears the value of `settings`. Subsequent reads from it will return its default value.
-  public mutating func clearSettings() {_uniqueStorage()._settings = nil}
+  public mutating func clearSettings() {self._settings = nil}
 
   /// What the proposer has changed; refused as stale if that is not what holds (since 6).
   public var observed: Settings {
-    get {_storage._observed ?? Settings()}
-    set {_uniqueStorage()._observed = newValue}
+    get {_observed ?? Settings()}
+    set {_observed = newValue}
   }
   /// Returns true if `observed` has been explicitly set.
-  public var hasObserved: Bool {_storage._observed != nil}
+  public var hasObserved: Bool {self._observed != nil}
   /// Clears the value of `observed`. Subsequent reads from it will return its default value.
-  public mutating func clearObserved() {_uniqueStorage()._observed = nil}
+  public mutating func clearObserved() {self._observed = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _settings: Settings? = nil
+  fileprivate var _observed: Settings? = nil
 }
 
 /// Fires timers due at `time` (cluster microseconds), at most as many as one entry may.
@@ -2194,7 +2206,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -2815,6 +2827,32 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
           }
         }()
         case 110: try { try decoder.decodeSingularMessageField(value: &_storage._act) }()
+        case 120: try {
+          var v: FeedbackGiven?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .feedbackGiven(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .feedbackGiven(v)
+          }
+        }()
+        case 121: try {
+          var v: ModelCheckpoint?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .modelCheckpoint(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .modelCheckpoint(v)
+          }
+        }()
         default: break
         }
       }
@@ -3008,11 +3046,22 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
         guard case .agentRemoved(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 101)
       }()
-      case nil: break
+      default: break
       }
       try { if let v = _storage._act {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 110)
       } }()
+      switch _storage._body {
+      case .feedbackGiven?: try {
+        guard case .feedbackGiven(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 120)
+      }()
+      case .modelCheckpoint?: try {
+        guard case .modelCheckpoint(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 121)
+      }()
+      default: break
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3037,88 +3086,46 @@ nonisolated extension ClusterCreated: SwiftProtobuf.Message, SwiftProtobuf._Mess
   public static let protoMessageName: String = _protobuf_package + ".ClusterCreated"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}generation\0\u{1}settings\0\u{3}machine_version\0")
 
-  fileprivate class _StorageClass {
-    var _clusterID: String = String()
-    var _generation: UInt32 = 0
-    var _settings: Settings? = nil
-    var _machineVersion: UInt32 = 0
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _clusterID = source._clusterID
-      _generation = source._generation
-      _settings = source._settings
-      _machineVersion = source._machineVersion
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._clusterID) }()
-        case 2: try { try decoder.decodeSingularUInt32Field(value: &_storage._generation) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._settings) }()
-        case 4: try { try decoder.decodeSingularUInt32Field(value: &_storage._machineVersion) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.clusterID) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.generation) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.machineVersion) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._clusterID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._clusterID, fieldNumber: 1)
-      }
-      if _storage._generation != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._generation, fieldNumber: 2)
-      }
-      try { if let v = _storage._settings {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-      } }()
-      if _storage._machineVersion != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._machineVersion, fieldNumber: 4)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.clusterID.isEmpty {
+      try visitor.visitSingularStringField(value: self.clusterID, fieldNumber: 1)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt32Field(value: self.generation, fieldNumber: 2)
+    }
+    try { if let v = self._settings {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.machineVersion != 0 {
+      try visitor.visitSingularUInt32Field(value: self.machineVersion, fieldNumber: 4)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: ClusterCreated, rhs: ClusterCreated) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._clusterID != rhs_storage._clusterID {return false}
-        if _storage._generation != rhs_storage._generation {return false}
-        if _storage._settings != rhs_storage._settings {return false}
-        if _storage._machineVersion != rhs_storage._machineVersion {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.clusterID != rhs.clusterID {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs._settings != rhs._settings {return false}
+    if lhs.machineVersion != rhs.machineVersion {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3388,74 +3395,36 @@ nonisolated extension SettingsChanged: SwiftProtobuf.Message, SwiftProtobuf._Mes
   public static let protoMessageName: String = _protobuf_package + ".SettingsChanged"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}settings\0\u{1}observed\0")
 
-  fileprivate class _StorageClass {
-    var _settings: Settings? = nil
-    var _observed: Settings? = nil
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _settings = source._settings
-      _observed = source._observed
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._settings) }()
-        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._observed) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._observed) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      try { if let v = _storage._settings {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-      } }()
-      try { if let v = _storage._observed {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-      } }()
-    }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._settings {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    try { if let v = self._observed {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: SettingsChanged, rhs: SettingsChanged) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._settings != rhs_storage._settings {return false}
-        if _storage._observed != rhs_storage._observed {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs._settings != rhs._settings {return false}
+    if lhs._observed != rhs._observed {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

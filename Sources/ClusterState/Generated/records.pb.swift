@@ -435,55 +435,37 @@ public nonisolated enum BreakerStateCode: SwiftProtobuf.Enum, Swift.CaseIterable
 }
 
 /// Table 1: the one row about the cluster itself.
-public nonisolated struct ClusterRecord: @unchecked Sendable {
+public nonisolated struct ClusterRecord: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var clusterID: String {
-    get {_storage._clusterID}
-    set {_uniqueStorage()._clusterID = newValue}
-  }
+  public var clusterID: String = String()
 
-  public var generation: UInt32 {
-    get {_storage._generation}
-    set {_uniqueStorage()._generation = newValue}
-  }
+  public var generation: UInt32 = 0
 
-  public var machineVersion: UInt32 {
-    get {_storage._machineVersion}
-    set {_uniqueStorage()._machineVersion = newValue}
-  }
+  public var machineVersion: UInt32 = 0
 
   public var settings: Settings {
-    get {_storage._settings ?? Settings()}
-    set {_uniqueStorage()._settings = newValue}
+    get {_settings ?? Settings()}
+    set {_settings = newValue}
   }
   /// Returns true if `settings` has been explicitly set.
-  public var hasSettings: Bool {_storage._settings != nil}
+  public var hasSettings: Bool {self._settings != nil}
   /// Clears the value of `settings`. Subsequent reads from it will return its default value.
-  public mutating func clearSettings() {_uniqueStorage()._settings = nil}
+  public mutating func clearSettings() {self._settings = nil}
 
-  public var projectedThrough: UInt64 {
-    get {_storage._projectedThrough}
-    set {_uniqueStorage()._projectedThrough = newValue}
-  }
+  public var projectedThrough: UInt64 = 0
 
-  public var createdAt: UInt64 {
-    get {_storage._createdAt}
-    set {_uniqueStorage()._createdAt = newValue}
-  }
+  public var createdAt: UInt64 = 0
 
-  public var createdWall: UInt64 {
-    get {_storage._createdWall}
-    set {_uniqueStorage()._createdWall = newValue}
-  }
+  public var createdWall: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _storage = _StorageClass.defaultInstance
+  fileprivate var _settings: Settings? = nil
 }
 
 /// Table 2, by node id.
@@ -1820,109 +1802,61 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
   public static let protoMessageName: String = _protobuf_package + ".ClusterRecord"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}generation\0\u{3}machine_version\0\u{1}settings\0\u{3}projected_through\0\u{3}created_at\0\u{3}created_wall\0")
 
-  fileprivate class _StorageClass {
-    var _clusterID: String = String()
-    var _generation: UInt32 = 0
-    var _machineVersion: UInt32 = 0
-    var _settings: Settings? = nil
-    var _projectedThrough: UInt64 = 0
-    var _createdAt: UInt64 = 0
-    var _createdWall: UInt64 = 0
-
-      // This property is used as the initial default value for new instances of the type.
-      // The type itself is protecting the reference to its storage via CoW semantics.
-      // This will force a copy to be made of this reference when the first mutation occurs;
-      // hence, it is safe to mark this as `nonisolated(unsafe)`.
-      static nonisolated(unsafe) let defaultInstance = _StorageClass()
-
-    private init() {}
-
-    init(copying source: _StorageClass) {
-      _clusterID = source._clusterID
-      _generation = source._generation
-      _machineVersion = source._machineVersion
-      _settings = source._settings
-      _projectedThrough = source._projectedThrough
-      _createdAt = source._createdAt
-      _createdWall = source._createdWall
-    }
-  }
-
-  fileprivate mutating func _uniqueStorage() -> _StorageClass {
-    if !isKnownUniquelyReferenced(&_storage) {
-      _storage = _StorageClass(copying: _storage)
-    }
-    return _storage
-  }
-
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    _ = _uniqueStorage()
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      while let fieldNumber = try decoder.nextFieldNumber() {
-        // The use of inline closures is to circumvent an issue where the compiler
-        // allocates stack space for every case branch when no optimizations are
-        // enabled. https://github.com/apple/swift-protobuf/issues/1034
-        switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._clusterID) }()
-        case 2: try { try decoder.decodeSingularUInt32Field(value: &_storage._generation) }()
-        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._machineVersion) }()
-        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._settings) }()
-        case 5: try { try decoder.decodeSingularFixed64Field(value: &_storage._projectedThrough) }()
-        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._createdAt) }()
-        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._createdWall) }()
-        default: break
-        }
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.clusterID) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.generation) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.machineVersion) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._settings) }()
+      case 5: try { try decoder.decodeSingularFixed64Field(value: &self.projectedThrough) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.createdAt) }()
+      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.createdWall) }()
+      default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every if/case branch local when no optimizations
-      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-      // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._clusterID.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._clusterID, fieldNumber: 1)
-      }
-      if _storage._generation != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._generation, fieldNumber: 2)
-      }
-      if _storage._machineVersion != 0 {
-        try visitor.visitSingularUInt32Field(value: _storage._machineVersion, fieldNumber: 3)
-      }
-      try { if let v = _storage._settings {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
-      } }()
-      if _storage._projectedThrough != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._projectedThrough, fieldNumber: 5)
-      }
-      if _storage._createdAt != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._createdAt, fieldNumber: 6)
-      }
-      if _storage._createdWall != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._createdWall, fieldNumber: 7)
-      }
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.clusterID.isEmpty {
+      try visitor.visitSingularStringField(value: self.clusterID, fieldNumber: 1)
+    }
+    if self.generation != 0 {
+      try visitor.visitSingularUInt32Field(value: self.generation, fieldNumber: 2)
+    }
+    if self.machineVersion != 0 {
+      try visitor.visitSingularUInt32Field(value: self.machineVersion, fieldNumber: 3)
+    }
+    try { if let v = self._settings {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    if self.projectedThrough != 0 {
+      try visitor.visitSingularFixed64Field(value: self.projectedThrough, fieldNumber: 5)
+    }
+    if self.createdAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.createdAt, fieldNumber: 6)
+    }
+    if self.createdWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.createdWall, fieldNumber: 7)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: ClusterRecord, rhs: ClusterRecord) -> Bool {
-    if lhs._storage !== rhs._storage {
-      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
-        let _storage = _args.0
-        let rhs_storage = _args.1
-        if _storage._clusterID != rhs_storage._clusterID {return false}
-        if _storage._generation != rhs_storage._generation {return false}
-        if _storage._machineVersion != rhs_storage._machineVersion {return false}
-        if _storage._settings != rhs_storage._settings {return false}
-        if _storage._projectedThrough != rhs_storage._projectedThrough {return false}
-        if _storage._createdAt != rhs_storage._createdAt {return false}
-        if _storage._createdWall != rhs_storage._createdWall {return false}
-        return true
-      }
-      if !storagesAreEqual {return false}
-    }
+    if lhs.clusterID != rhs.clusterID {return false}
+    if lhs.generation != rhs.generation {return false}
+    if lhs.machineVersion != rhs.machineVersion {return false}
+    if lhs._settings != rhs._settings {return false}
+    if lhs.projectedThrough != rhs.projectedThrough {return false}
+    if lhs.createdAt != rhs.createdAt {return false}
+    if lhs.createdWall != rhs.createdWall {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

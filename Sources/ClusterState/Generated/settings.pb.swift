@@ -23,63 +23,119 @@ fileprivate nonisolated struct _GeneratedWithProtocGenSwiftVersion: SwiftProtobu
 }
 
 /// 0 in a command means the default; the stored record has every value filled in.
-public nonisolated struct Settings: Sendable {
+public nonisolated struct Settings: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Largest decoded result of one step or task. Default 64 KiB.
-  public var resultLimitBytes: UInt64 = 0
+  public var resultLimitBytes: UInt64 {
+    get {_storage._resultLimitBytes}
+    set {_uniqueStorage()._resultLimitBytes = newValue}
+  }
 
   /// Bytes of tasks that live or that PostgreSQL has not taken, plus the results that live ones may still bring.
   /// Default 1 GiB.
-  public var admissionLimitBytes: UInt64 = 0
+  public var admissionLimitBytes: UInt64 {
+    get {_storage._admissionLimitBytes}
+    set {_uniqueStorage()._admissionLimitBytes = newValue}
+  }
 
   /// Tasks that PostgreSQL has not taken. Default 500,000.
-  public var admissionLimitTasks: UInt64 = 0
+  public var admissionLimitTasks: UInt64 {
+    get {_storage._admissionLimitTasks}
+    set {_uniqueStorage()._admissionLimitTasks = newValue}
+  }
 
   /// Bytes of persisted, terminal tasks kept for their grace. Default 96 MiB.
-  public var retainedLimitBytes: UInt64 = 0
+  public var retainedLimitBytes: UInt64 {
+    get {_storage._retainedLimitBytes}
+    set {_uniqueStorage()._retainedLimitBytes = newValue}
+  }
 
   /// How long a persisted terminal task stays if there is room. Default and minimum 10 minutes.
-  public var evictionGraceMilliseconds: UInt64 = 0
+  public var evictionGraceMilliseconds: UInt64 {
+    get {_storage._evictionGraceMilliseconds}
+    set {_uniqueStorage()._evictionGraceMilliseconds = newValue}
+  }
 
   /// How long an evicted task leaves a tombstone. Default 1 hour.
-  public var tombstoneMilliseconds: UInt64 = 0
+  public var tombstoneMilliseconds: UInt64 {
+    get {_storage._tombstoneMilliseconds}
+    set {_uniqueStorage()._tombstoneMilliseconds = newValue}
+  }
 
   /// Default 200,000.
-  public var tombstoneLimit: UInt64 = 0
+  public var tombstoneLimit: UInt64 {
+    get {_storage._tombstoneLimit}
+    set {_uniqueStorage()._tombstoneLimit = newValue}
+  }
 
   /// Default and minimum 15 minutes.
-  public var idempotencyMilliseconds: UInt64 = 0
+  public var idempotencyMilliseconds: UInt64 {
+    get {_storage._idempotencyMilliseconds}
+    set {_uniqueStorage()._idempotencyMilliseconds = newValue}
+  }
 
   /// Default 1,000,000.
-  public var idempotencyLimit: UInt64 = 0
+  public var idempotencyLimit: UInt64 {
+    get {_storage._idempotencyLimit}
+    set {_uniqueStorage()._idempotencyLimit = newValue}
+  }
 
   /// Default 5 seconds.
-  public var cancelTimeoutMilliseconds: UInt64 = 0
+  public var cancelTimeoutMilliseconds: UInt64 {
+    get {_storage._cancelTimeoutMilliseconds}
+    set {_uniqueStorage()._cancelTimeoutMilliseconds = newValue}
+  }
 
   /// Events that a client can resume from. Default 65,536.
-  public var eventWindowCount: UInt64 = 0
+  public var eventWindowCount: UInt64 {
+    get {_storage._eventWindowCount}
+    set {_uniqueStorage()._eventWindowCount = newValue}
+  }
 
   /// Default 32 MiB.
-  public var eventWindowBytes: UInt64 = 0
+  public var eventWindowBytes: UInt64 {
+    get {_storage._eventWindowBytes}
+    set {_uniqueStorage()._eventWindowBytes = newValue}
+  }
 
   /// Default 3.
-  public var defaultMaxAttempts: UInt32 = 0
+  public var defaultMaxAttempts: UInt32 {
+    get {_storage._defaultMaxAttempts}
+    set {_uniqueStorage()._defaultMaxAttempts = newValue}
+  }
 
   /// Node deaths while running after which a task is poison. Default 2.
-  public var poisonNodeDeaths: UInt32 = 0
+  public var poisonNodeDeaths: UInt32 {
+    get {_storage._poisonNodeDeaths}
+    set {_uniqueStorage()._poisonNodeDeaths = newValue}
+  }
 
   /// Tasks of one user that run at once. Default 0: no limit (since 6).
-  public var tasksPerUser: UInt32 = 0
+  public var tasksPerUser: UInt32 {
+    get {_storage._tasksPerUser}
+    set {_uniqueStorage()._tasksPerUser = newValue}
+  }
 
   /// At most one for each task type; by the type's bytes (since 6).
-  public var typeLimits: [TypeLimit] = []
+  public var typeLimits: [TypeLimit] {
+    get {_storage._typeLimits}
+    set {_uniqueStorage()._typeLimits = newValue}
+  }
+
+  /// 1: tasks of built-in types also get learned selection by default (since 8).
+  public var learnedSelection: UInt32 {
+    get {_storage._learnedSelection}
+    set {_uniqueStorage()._learnedSelection = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 public nonisolated struct TypeLimit: Sendable {
@@ -103,104 +159,177 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Settings"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}result_limit_bytes\0\u{3}admission_limit_bytes\0\u{3}admission_limit_tasks\0\u{3}retained_limit_bytes\0\u{3}eviction_grace_milliseconds\0\u{3}tombstone_milliseconds\0\u{3}tombstone_limit\0\u{3}idempotency_milliseconds\0\u{3}idempotency_limit\0\u{3}cancel_timeout_milliseconds\0\u{3}event_window_count\0\u{3}event_window_bytes\0\u{3}default_max_attempts\0\u{3}poison_node_deaths\0\u{3}tasks_per_user\0\u{3}type_limits\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}result_limit_bytes\0\u{3}admission_limit_bytes\0\u{3}admission_limit_tasks\0\u{3}retained_limit_bytes\0\u{3}eviction_grace_milliseconds\0\u{3}tombstone_milliseconds\0\u{3}tombstone_limit\0\u{3}idempotency_milliseconds\0\u{3}idempotency_limit\0\u{3}cancel_timeout_milliseconds\0\u{3}event_window_count\0\u{3}event_window_bytes\0\u{3}default_max_attempts\0\u{3}poison_node_deaths\0\u{3}tasks_per_user\0\u{3}type_limits\0\u{3}learned_selection\0")
+
+  fileprivate class _StorageClass {
+    var _resultLimitBytes: UInt64 = 0
+    var _admissionLimitBytes: UInt64 = 0
+    var _admissionLimitTasks: UInt64 = 0
+    var _retainedLimitBytes: UInt64 = 0
+    var _evictionGraceMilliseconds: UInt64 = 0
+    var _tombstoneMilliseconds: UInt64 = 0
+    var _tombstoneLimit: UInt64 = 0
+    var _idempotencyMilliseconds: UInt64 = 0
+    var _idempotencyLimit: UInt64 = 0
+    var _cancelTimeoutMilliseconds: UInt64 = 0
+    var _eventWindowCount: UInt64 = 0
+    var _eventWindowBytes: UInt64 = 0
+    var _defaultMaxAttempts: UInt32 = 0
+    var _poisonNodeDeaths: UInt32 = 0
+    var _tasksPerUser: UInt32 = 0
+    var _typeLimits: [TypeLimit] = []
+    var _learnedSelection: UInt32 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _resultLimitBytes = source._resultLimitBytes
+      _admissionLimitBytes = source._admissionLimitBytes
+      _admissionLimitTasks = source._admissionLimitTasks
+      _retainedLimitBytes = source._retainedLimitBytes
+      _evictionGraceMilliseconds = source._evictionGraceMilliseconds
+      _tombstoneMilliseconds = source._tombstoneMilliseconds
+      _tombstoneLimit = source._tombstoneLimit
+      _idempotencyMilliseconds = source._idempotencyMilliseconds
+      _idempotencyLimit = source._idempotencyLimit
+      _cancelTimeoutMilliseconds = source._cancelTimeoutMilliseconds
+      _eventWindowCount = source._eventWindowCount
+      _eventWindowBytes = source._eventWindowBytes
+      _defaultMaxAttempts = source._defaultMaxAttempts
+      _poisonNodeDeaths = source._poisonNodeDeaths
+      _tasksPerUser = source._tasksPerUser
+      _typeLimits = source._typeLimits
+      _learnedSelection = source._learnedSelection
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt64Field(value: &self.resultLimitBytes) }()
-      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.admissionLimitBytes) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.admissionLimitTasks) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.retainedLimitBytes) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.evictionGraceMilliseconds) }()
-      case 6: try { try decoder.decodeSingularUInt64Field(value: &self.tombstoneMilliseconds) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.tombstoneLimit) }()
-      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.idempotencyMilliseconds) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.idempotencyLimit) }()
-      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.cancelTimeoutMilliseconds) }()
-      case 11: try { try decoder.decodeSingularUInt64Field(value: &self.eventWindowCount) }()
-      case 12: try { try decoder.decodeSingularUInt64Field(value: &self.eventWindowBytes) }()
-      case 13: try { try decoder.decodeSingularUInt32Field(value: &self.defaultMaxAttempts) }()
-      case 14: try { try decoder.decodeSingularUInt32Field(value: &self.poisonNodeDeaths) }()
-      case 15: try { try decoder.decodeSingularUInt32Field(value: &self.tasksPerUser) }()
-      case 16: try { try decoder.decodeRepeatedMessageField(value: &self.typeLimits) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt64Field(value: &_storage._resultLimitBytes) }()
+        case 2: try { try decoder.decodeSingularUInt64Field(value: &_storage._admissionLimitBytes) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._admissionLimitTasks) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._retainedLimitBytes) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._evictionGraceMilliseconds) }()
+        case 6: try { try decoder.decodeSingularUInt64Field(value: &_storage._tombstoneMilliseconds) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._tombstoneLimit) }()
+        case 8: try { try decoder.decodeSingularUInt64Field(value: &_storage._idempotencyMilliseconds) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._idempotencyLimit) }()
+        case 10: try { try decoder.decodeSingularUInt64Field(value: &_storage._cancelTimeoutMilliseconds) }()
+        case 11: try { try decoder.decodeSingularUInt64Field(value: &_storage._eventWindowCount) }()
+        case 12: try { try decoder.decodeSingularUInt64Field(value: &_storage._eventWindowBytes) }()
+        case 13: try { try decoder.decodeSingularUInt32Field(value: &_storage._defaultMaxAttempts) }()
+        case 14: try { try decoder.decodeSingularUInt32Field(value: &_storage._poisonNodeDeaths) }()
+        case 15: try { try decoder.decodeSingularUInt32Field(value: &_storage._tasksPerUser) }()
+        case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._typeLimits) }()
+        case 17: try { try decoder.decodeSingularUInt32Field(value: &_storage._learnedSelection) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    if self.resultLimitBytes != 0 {
-      try visitor.visitSingularUInt64Field(value: self.resultLimitBytes, fieldNumber: 1)
-    }
-    if self.admissionLimitBytes != 0 {
-      try visitor.visitSingularUInt64Field(value: self.admissionLimitBytes, fieldNumber: 2)
-    }
-    if self.admissionLimitTasks != 0 {
-      try visitor.visitSingularUInt64Field(value: self.admissionLimitTasks, fieldNumber: 3)
-    }
-    if self.retainedLimitBytes != 0 {
-      try visitor.visitSingularUInt64Field(value: self.retainedLimitBytes, fieldNumber: 4)
-    }
-    if self.evictionGraceMilliseconds != 0 {
-      try visitor.visitSingularUInt64Field(value: self.evictionGraceMilliseconds, fieldNumber: 5)
-    }
-    if self.tombstoneMilliseconds != 0 {
-      try visitor.visitSingularUInt64Field(value: self.tombstoneMilliseconds, fieldNumber: 6)
-    }
-    if self.tombstoneLimit != 0 {
-      try visitor.visitSingularUInt64Field(value: self.tombstoneLimit, fieldNumber: 7)
-    }
-    if self.idempotencyMilliseconds != 0 {
-      try visitor.visitSingularUInt64Field(value: self.idempotencyMilliseconds, fieldNumber: 8)
-    }
-    if self.idempotencyLimit != 0 {
-      try visitor.visitSingularUInt64Field(value: self.idempotencyLimit, fieldNumber: 9)
-    }
-    if self.cancelTimeoutMilliseconds != 0 {
-      try visitor.visitSingularUInt64Field(value: self.cancelTimeoutMilliseconds, fieldNumber: 10)
-    }
-    if self.eventWindowCount != 0 {
-      try visitor.visitSingularUInt64Field(value: self.eventWindowCount, fieldNumber: 11)
-    }
-    if self.eventWindowBytes != 0 {
-      try visitor.visitSingularUInt64Field(value: self.eventWindowBytes, fieldNumber: 12)
-    }
-    if self.defaultMaxAttempts != 0 {
-      try visitor.visitSingularUInt32Field(value: self.defaultMaxAttempts, fieldNumber: 13)
-    }
-    if self.poisonNodeDeaths != 0 {
-      try visitor.visitSingularUInt32Field(value: self.poisonNodeDeaths, fieldNumber: 14)
-    }
-    if self.tasksPerUser != 0 {
-      try visitor.visitSingularUInt32Field(value: self.tasksPerUser, fieldNumber: 15)
-    }
-    if !self.typeLimits.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.typeLimits, fieldNumber: 16)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      if _storage._resultLimitBytes != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._resultLimitBytes, fieldNumber: 1)
+      }
+      if _storage._admissionLimitBytes != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._admissionLimitBytes, fieldNumber: 2)
+      }
+      if _storage._admissionLimitTasks != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._admissionLimitTasks, fieldNumber: 3)
+      }
+      if _storage._retainedLimitBytes != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._retainedLimitBytes, fieldNumber: 4)
+      }
+      if _storage._evictionGraceMilliseconds != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._evictionGraceMilliseconds, fieldNumber: 5)
+      }
+      if _storage._tombstoneMilliseconds != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._tombstoneMilliseconds, fieldNumber: 6)
+      }
+      if _storage._tombstoneLimit != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._tombstoneLimit, fieldNumber: 7)
+      }
+      if _storage._idempotencyMilliseconds != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._idempotencyMilliseconds, fieldNumber: 8)
+      }
+      if _storage._idempotencyLimit != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._idempotencyLimit, fieldNumber: 9)
+      }
+      if _storage._cancelTimeoutMilliseconds != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._cancelTimeoutMilliseconds, fieldNumber: 10)
+      }
+      if _storage._eventWindowCount != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._eventWindowCount, fieldNumber: 11)
+      }
+      if _storage._eventWindowBytes != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._eventWindowBytes, fieldNumber: 12)
+      }
+      if _storage._defaultMaxAttempts != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._defaultMaxAttempts, fieldNumber: 13)
+      }
+      if _storage._poisonNodeDeaths != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._poisonNodeDeaths, fieldNumber: 14)
+      }
+      if _storage._tasksPerUser != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._tasksPerUser, fieldNumber: 15)
+      }
+      if !_storage._typeLimits.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._typeLimits, fieldNumber: 16)
+      }
+      if _storage._learnedSelection != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._learnedSelection, fieldNumber: 17)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: Settings, rhs: Settings) -> Bool {
-    if lhs.resultLimitBytes != rhs.resultLimitBytes {return false}
-    if lhs.admissionLimitBytes != rhs.admissionLimitBytes {return false}
-    if lhs.admissionLimitTasks != rhs.admissionLimitTasks {return false}
-    if lhs.retainedLimitBytes != rhs.retainedLimitBytes {return false}
-    if lhs.evictionGraceMilliseconds != rhs.evictionGraceMilliseconds {return false}
-    if lhs.tombstoneMilliseconds != rhs.tombstoneMilliseconds {return false}
-    if lhs.tombstoneLimit != rhs.tombstoneLimit {return false}
-    if lhs.idempotencyMilliseconds != rhs.idempotencyMilliseconds {return false}
-    if lhs.idempotencyLimit != rhs.idempotencyLimit {return false}
-    if lhs.cancelTimeoutMilliseconds != rhs.cancelTimeoutMilliseconds {return false}
-    if lhs.eventWindowCount != rhs.eventWindowCount {return false}
-    if lhs.eventWindowBytes != rhs.eventWindowBytes {return false}
-    if lhs.defaultMaxAttempts != rhs.defaultMaxAttempts {return false}
-    if lhs.poisonNodeDeaths != rhs.poisonNodeDeaths {return false}
-    if lhs.tasksPerUser != rhs.tasksPerUser {return false}
-    if lhs.typeLimits != rhs.typeLimits {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._resultLimitBytes != rhs_storage._resultLimitBytes {return false}
+        if _storage._admissionLimitBytes != rhs_storage._admissionLimitBytes {return false}
+        if _storage._admissionLimitTasks != rhs_storage._admissionLimitTasks {return false}
+        if _storage._retainedLimitBytes != rhs_storage._retainedLimitBytes {return false}
+        if _storage._evictionGraceMilliseconds != rhs_storage._evictionGraceMilliseconds {return false}
+        if _storage._tombstoneMilliseconds != rhs_storage._tombstoneMilliseconds {return false}
+        if _storage._tombstoneLimit != rhs_storage._tombstoneLimit {return false}
+        if _storage._idempotencyMilliseconds != rhs_storage._idempotencyMilliseconds {return false}
+        if _storage._idempotencyLimit != rhs_storage._idempotencyLimit {return false}
+        if _storage._cancelTimeoutMilliseconds != rhs_storage._cancelTimeoutMilliseconds {return false}
+        if _storage._eventWindowCount != rhs_storage._eventWindowCount {return false}
+        if _storage._eventWindowBytes != rhs_storage._eventWindowBytes {return false}
+        if _storage._defaultMaxAttempts != rhs_storage._defaultMaxAttempts {return false}
+        if _storage._poisonNodeDeaths != rhs_storage._poisonNodeDeaths {return false}
+        if _storage._tasksPerUser != rhs_storage._tasksPerUser {return false}
+        if _storage._typeLimits != rhs_storage._typeLimits {return false}
+        if _storage._learnedSelection != rhs_storage._learnedSelection {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -379,6 +379,16 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._selectionSeed = newValue}
   }
 
+  /// (since 8)
+  public var conditions: TaskConditions {
+    get {_storage._conditions ?? TaskConditions()}
+    set {_uniqueStorage()._conditions = newValue}
+  }
+  /// Returns true if `conditions` has been explicitly set.
+  public var hasConditions: Bool {_storage._conditions != nil}
+  /// Clears the value of `conditions`. Subsequent reads from it will return its default value.
+  public mutating func clearConditions() {_uniqueStorage()._conditions = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -549,7 +559,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -570,6 +580,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _resultLimitBytes: UInt64 = 0
     var _prediction: Payload? = nil
     var _selectionSeed: UInt64 = 0
+    var _conditions: TaskConditions? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -598,6 +609,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _resultLimitBytes = source._resultLimitBytes
       _prediction = source._prediction
       _selectionSeed = source._selectionSeed
+      _conditions = source._conditions
     }
   }
 
@@ -634,6 +646,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 16: try { try decoder.decodeSingularUInt64Field(value: &_storage._resultLimitBytes) }()
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._prediction) }()
         case 18: try { try decoder.decodeSingularUInt64Field(value: &_storage._selectionSeed) }()
+        case 19: try { try decoder.decodeSingularMessageField(value: &_storage._conditions) }()
         default: break
         }
       }
@@ -700,6 +713,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       if _storage._selectionSeed != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._selectionSeed, fieldNumber: 18)
       }
+      try { if let v = _storage._conditions {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -727,6 +743,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._resultLimitBytes != rhs_storage._resultLimitBytes {return false}
         if _storage._prediction != rhs_storage._prediction {return false}
         if _storage._selectionSeed != rhs_storage._selectionSeed {return false}
+        if _storage._conditions != rhs_storage._conditions {return false}
         return true
       }
       if !storagesAreEqual {return false}

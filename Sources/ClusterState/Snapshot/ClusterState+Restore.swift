@@ -94,6 +94,9 @@ extension ClusterState {
         case .auditChain:
             guard let (_, record) = tables.auditChain.restore(key: key, record: record) else { return false }
             return record.hash.count == StateHash.byteCount && record.persistedNumber <= record.number
+        case .examples: return tables.examples.restore(key: key, record: record) != nil
+        case .feedback: return tables.feedback.restore(key: key, record: record) != nil
+        case .models: return tables.models.restore(key: key, record: record) != nil
         }
     }
 
@@ -155,6 +158,10 @@ extension ClusterState {
             if !tables.users.isEmpty { return .users }
             if !tables.credentials.isEmpty { return .credentials }
             if !tables.auditChain.isEmpty { return .auditChain }
+        }
+        if machineVersion < Self.learningSince, tables.examples.count + tables.feedback.count + tables.models.count > 0
+        {
+            return .examples
         }
         return nil
     }

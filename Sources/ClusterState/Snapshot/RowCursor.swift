@@ -53,6 +53,9 @@ struct RowCursor: Sendable {
         case .credentials: AnyRows(tables.credentials)
         case .audit: AnyRows(tables.audit)
         case .auditChain: AnyRows(tables.auditChain)
+        case .examples: AnyRows(tables.examples)
+        case .feedback: AnyRows(tables.feedback)
+        case .models: AnyRows(tables.models)
         }
     }
 }

@@ -28,6 +28,9 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case credentials = 24
     case audit = 25
     case auditChain = 26
+    case examples = 27
+    case feedback = 28
+    case models = 29
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the

@@ -26,6 +26,9 @@ struct Tables: Sendable {
     var credentials = Table<BytesKey, Row<CredentialRecord>>(.credentials)
     var audit = Table<NumberKey, Row<AuditRecord>>(.audit)
     var auditChain = Table<SingleKey, Row<AuditChainRecord>>(.auditChain)
+    var examples = Table<NumberKey, PackedRow<ExampleRecord>>(.examples)
+    var feedback = Table<TaskKey, PackedRow<FeedbackRecord>>(.feedback)
+    var models = Table<SingleKey, Row<ModelCheckpoint>>(.models)
 }
 
 extension Tables {
@@ -39,7 +42,8 @@ extension Tables {
             "members": members.count, "uploads": uploads.count, "providers": providers.count,
             "spending": spending.count, "agents": agents.count, "dead_letters": deadLetters.count,
             "users": users.count, "credentials": credentials.count, "audit": audit.count,
-            "audit_chain": auditChain.count,
+            "audit_chain": auditChain.count, "examples": examples.count, "feedback": feedback.count,
+            "models": models.count,
         ]
     }
 

@@ -24,7 +24,7 @@ function CurrentPage(): ReactElement {
   return (
     <Page title={route ? "Not permitted" : "Page not found"}>
       <Empty>
-        {route && `This page needs the permission ${route.permission}, which you do not have. `}
+        {route && `This page needs the permission ${[route.permission].flat().join(" or ")}, which you do not have. `}
         <Link to={home}>Go to the start page</Link>
       </Empty>
     </Page>

@@ -5,6 +5,7 @@ import { AgentPage } from "./pages/AgentPage";
 import { Agents } from "./pages/Agents";
 import { Access } from "./pages/access/Access";
 import { Inbox } from "./pages/Inbox";
+import { Models } from "./pages/Models";
 import { NewTask } from "./pages/NewTask";
 import { Overview } from "./pages/Overview";
 import { Providers } from "./pages/Providers";
@@ -15,7 +16,8 @@ import { TaskPage } from "./pages/task/TaskPage";
 interface Route {
   /** `*` stands for one segment, which `render` receives. */
   path: string;
-  permission: Permission;
+  /** One of a list is enough. */
+  permission: Permission | Permission[];
   render: (id: string) => ReactElement;
 }
 
@@ -62,6 +64,13 @@ export const sections: Array<Route & { label: string; icon: string }> = [
     permission: "cluster:read",
     render: () => <System />,
     icon: "M4 4h16v6H4zM4 14h16v6H4zM8 7h1M8 17h1",
+  },
+  {
+    path: "/models",
+    label: "Models",
+    permission: ["analytics:read", "system:monitor"],
+    render: () => <Models />,
+    icon: "M4 4v16h16M8 15l4-5 3 3 5-7",
   },
   {
     path: "/access",

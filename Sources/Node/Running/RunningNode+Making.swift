@@ -49,6 +49,9 @@ extension RunningNode {
             catalogue: configuration.catalogue, registry: registry,
             components: { NodeHealth.components(cluster: cluster, stores: stores, executor: executor) })
         ResourceMetrics.register(configuration, components: services.components, in: registry)
+        LearningMetrics.register(services.learner, cluster, in: registry)
+        let learning = LearningService(
+            services.learner, cluster: cluster, store: stores?.history.learning, logger: logger)
         services.tracer = traces.tracer
         services.history = stores?.history
         services.egress = { egress.policy }
@@ -57,7 +60,7 @@ extension RunningNode {
         return RunningNode(
             configuration: configuration, output: output, logger: logger, cluster: cluster, egress: egress,
             traces: traces, providers: providers, agents: agents, stores: stores, executor: executor,
-            accounts: accounts,
+            learning: BackgroundService(learning.run), accounts: accounts,
             server: APIServer(configuration.api, services, logger: logger))
     }
 

@@ -30,6 +30,7 @@ public struct RunningNode: Sendable {
     let stores: NodeStores?
     /// Runs the tasks that the cluster gives this node.
     let executor: Executor
+    let learning: BackgroundService
     let accounts: NodeAccounts
     /// HTTP and WebSocket.
     let server: APIServer
@@ -40,6 +41,7 @@ public struct RunningNode: Sendable {
         do {
             try await cluster.start()
             providers.start()
+            learning.start()
             accounts.access.start()
             accounts.trail.start()
             accounts.checkpoints.start()
@@ -112,6 +114,7 @@ public struct RunningNode: Sendable {
             await accounts.access.stop()
         case .stopProjector:
             await providers.stop()
+            await learning.stop()
             await stores?.projector.stop()
         case .leaveCluster: await cluster.stop()
         case .closeStores:

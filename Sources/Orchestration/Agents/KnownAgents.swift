@@ -28,7 +28,7 @@ public struct KnownAgents: Sendable {
         return builtIn.agents(for: type).compactMap { builtIn.agent($0) } + others.compactMap { builtIn.agent($0) }
     }
 
-    /// Who comes before an agent, by the types that both take: tasks of these types have to name it.
+    /// Who comes before an agent, by the types that both take: unless selection is learned, tasks of these types have to name it.
     public func precedence(over agent: AgentDeclaration) -> [(type: TaskType, agent: AgentID)] {
         agent.taskTypes.compactMap { type -> (type: TaskType, agent: AgentID)? in
             guard let first = agents(for: type).first?.id, first != agent.id else { return nil }

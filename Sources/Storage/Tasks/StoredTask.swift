@@ -72,7 +72,7 @@ public struct StoredTask: Sendable, Equatable {
         public var costMicroUSD: UInt64
         /// Part of the cost that attempts reported after they had lost the task.
         public var lateCostMicroUSD: UInt64
-        /// What was predicted when the agents were chosen, and why these: JSON. Nil where the client chose them.
+        /// The prediction, and why the agents were selected: JSON. Older tasks have only the reasons, or nothing.
         public var selection: [UInt8]?
     }
 

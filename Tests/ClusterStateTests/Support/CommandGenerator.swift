@@ -39,6 +39,9 @@ struct CommandGenerator {
         if state.machineVersion >= ClusterState.waitingSince, random.chance(10) {
             return encode(random.chance(75) ? waitingCommand(state) : agentCommand(state), inSession: true, state)
         }
+        if state.machineVersion >= ClusterState.learningSince, random.chance(2) {
+            return encode(learningCommand(state), inSession: true, state)
+        }
         let (body, inSession) = command(for: state)
         return encode(body, inSession: inSession, state)
     }
@@ -140,7 +143,11 @@ struct CommandGenerator {
                 })
         case 1:
             return .setMachineVersion(
-                .with { $0.version = UInt32(state.index.rawValue % UInt64(ClusterState.supportedMachineVersion + 2)) })
+                .with {
+                    let newer = ClusterState.supportedMachineVersion + 1
+                    $0.version =
+                        state.index.rawValue % 3 == 0 ? newer : UInt32(state.index.rawValue % UInt64(newer + 1))
+                })
         case 2 where random.chance(20): return .generationRaised(.with { $0.generation = UInt32(state.generation) + 1 })
         case 3: return .clusterCreated(creation())
         case 4: return .timersDue(.with { $0.timeMicroseconds = .max })

@@ -73,6 +73,7 @@ def populate(cluster: Cluster) -> dict[str, str]:
         "new-task": "tasks/new",
         "task": f"tasks/{task}",
         **{f"task-{tab}": f"tasks/{task}?tab={tab}" for tab in ("findings", "artifacts", "calls", "input", "events")},
+        "task-prediction": f"tasks/{task}?tab=prediction",
         "task-charts": f"tasks/{data}?tab=artifacts",
         "task-approval": f"tasks/{awaiting}",
         "inbox": "inbox",
@@ -80,6 +81,7 @@ def populate(cluster: Cluster) -> dict[str, str]:
         "agent": "agents/dependency_reviewer",
         "agent-editor": "agents/dependency_reviewer/edit",
         "providers": "providers",
+        "models": "models",
         **{f"access-{tab}": f"access?tab={tab}" for tab in ("users", "keys", "roles", "audit")},
     }
 

@@ -1,4 +1,4 @@
-# Values for prometheus-adapter's Helm chart: they serve the autoscaler's two metrics.
+# Values for prometheus-adapter's Helm chart: they serve the autoscaler's three metrics.
 rules:
   custom:
     - seriesQuery: http_server_active_requests{job=~"amas.*"}
@@ -7,5 +7,9 @@ rules:
   external:
     # Every node reports the queue of the whole cluster.
     - seriesQuery: amas_task_queue_depth
+      resources: {template: <<.Resource>>}
+      metricsQuery: max(<<.Series>>{<<.LabelMatchers>>})
+    # Every node reports the same forecast.
+    - seriesQuery: amas_recommended_nodes
       resources: {template: <<.Resource>>}
       metricsQuery: max(<<.Series>>{<<.LabelMatchers>>})

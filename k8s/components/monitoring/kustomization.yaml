@@ -20,3 +20,11 @@ patches:
           external:
             metric: {name: amas_task_queue_depth}
             target: {type: AverageValue, averageValue: "32"}
+      # One gateway for each recommended node: voters have no slots.
+      - op: add
+        path: /spec/metrics/-
+        value:
+          type: External
+          external:
+            metric: {name: amas_recommended_nodes}
+            target: {type: AverageValue, averageValue: "1"}

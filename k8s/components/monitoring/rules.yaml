@@ -308,6 +308,15 @@ spec:
         summary: Tasks were moved to the dead-letter queue in the last hour.
         runbook: observability/runbooks.md#amasdeadletters
         dashboard: /d/amas-tasks
+    - alert: AmasPredictionModelsUnhealthy
+      expr: max by (job, health) (amas_model_health{health=~"damaged|worse_than_base_rate"}) > 0
+      for: 10m
+      labels:
+        severity: ticket
+      annotations:
+        summary: The prediction models are {{ $labels.health }}; agents are selected from the table.
+        runbook: observability/runbooks.md#amaspredictionmodelsunhealthy
+        dashboard: /d/amas-tasks
   - name: amas-providers
     rules:
     - alert: AmasNoProviderUsable

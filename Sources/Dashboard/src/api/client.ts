@@ -11,6 +11,8 @@ export const hasQuorum = new Store(true);
 /** Counts this tab's writes, so that every view reloads after one. */
 export const writeCount = new Store(0);
 
+const storesNothing: Operation[] = ["POST /api/v1/auth/ws-ticket", "POST /api/v1/predict/task"];
+
 function confirmPassword(): Promise<boolean> {
   return new Promise((resolve) =>
     passwordRequest.set((isConfirmed) => {
@@ -44,7 +46,7 @@ export async function api<O extends Operation>(operation: O, options: Options<O>
     if (!isUnknown || !("idempotencyKey" in options)) throw error;
     return await authenticated(operation, options);
   } finally {
-    if (!operation.startsWith("GET ") && !operation.endsWith("/ws-ticket")) writeCount.set(writeCount.get() + 1);
+    if (!operation.startsWith("GET ") && !storesNothing.includes(operation)) writeCount.set(writeCount.get() + 1);
   }
 }
 

@@ -130,6 +130,7 @@ export interface Schemas {
     "eviction_grace_milliseconds"?: number;
     "idempotency_limit"?: number;
     "idempotency_milliseconds"?: number;
+    "learned_selection"?: number;
     "poison_node_deaths"?: number;
     "result_limit_bytes"?: number;
     "retained_limit_bytes"?: number;
@@ -148,6 +149,7 @@ export interface Schemas {
     "eviction_grace_milliseconds"?: number | null;
     "idempotency_limit"?: number | null;
     "idempotency_milliseconds"?: number | null;
+    "learned_selection"?: number | null;
     "poison_node_deaths"?: number | null;
     "result_limit_bytes"?: number | null;
     "retained_limit_bytes"?: number | null;
@@ -189,6 +191,7 @@ export interface Schemas {
       }>;
     };
     "priority"?: number;
+    "selection"?: "table" | "learned";
     "strategy"?: "auto" | "parallel" | "sequential";
     "target"?: string | null;
     "task_type": string;
@@ -322,6 +325,8 @@ export interface Schemas {
       "node": string | null;
       "providers": Array<string>;
       "selection": Array<string>;
+      "selection_policy": "table" | "learned" | null;
+      "selection_propensity": number | null;
       "tokens": {
         "input": number;
         "output": number;
@@ -329,7 +334,7 @@ export interface Schemas {
     };
     "output": string | null;
     "parameters": Record<string, unknown>;
-    "prediction": Record<string, unknown> | null;
+    "prediction": Schemas["Prediction"] | null;
     "priority": number;
     "quality_score": number | null;
     "result": unknown;
@@ -927,6 +932,100 @@ export interface Schemas {
   "ProviderCheckRequest": {
     "check": "chat" | "stream" | "tools" | "schema" | "embeddings";
   };
+  "Prediction": {
+    "confidence": number;
+    "cost_usd": {
+      "p50": number;
+      "p90": number;
+    };
+    "duration_seconds": {
+      "p50": number;
+      "p90": number;
+    };
+    "model_version": string;
+    "quality_score": number;
+    "recommended_agents": Array<{
+      "agent_id": string;
+      "reasons": Array<string>;
+      "score": number;
+    }>;
+    "risk_factors": Array<string>;
+    "samples": number;
+    "success_probability": number;
+  };
+  "ResourceForecast": {
+    "arrivals": {
+      "expected": number;
+      "high": number;
+      "low": number;
+    };
+    "cost_usd": {
+      "expected": number;
+      "high": number;
+      "low": number;
+    };
+    "history_hours": number;
+    "model_version": string;
+    "nodes": {
+      "expected": number;
+      "high": number;
+      "low": number;
+    };
+    "pattern": "none" | "daily" | "weekly";
+    "recommended_nodes": number;
+    "slots": {
+      "expected": number;
+      "high": number;
+      "low": number;
+    };
+    "slots_per_node": number;
+    "time_horizon": number;
+    "tokens": {
+      "expected": number;
+      "high": number;
+      "low": number;
+    };
+  };
+  "LearnedModels": {
+    "calibration": Array<{
+      "observed": number;
+      "predicted": number;
+      "samples": number;
+    }>;
+    "drifts": number;
+    "duration_p90_coverage": number | null;
+    "examples": number;
+    "health": "healthy" | "worse_than_base_rate" | "damaged";
+    "model_version": string;
+    "models": Array<{
+      "baseline": string;
+      "baseline_error": number | null;
+      "error": number | null;
+      "metric": string;
+      "name": string;
+      "samples": number;
+    }>;
+    "ratings": Array<{
+      "agent_id": string;
+      "feedback_samples": number;
+      "quality": number | null;
+      "samples": number;
+      "success": number;
+      "task_type": string;
+    }>;
+    "trained_on"?: number;
+  };
+  "NewFeedback": {
+    "comment"?: string;
+    "score": number;
+  };
+  "Feedback": {
+    "comment": string | null;
+    "given_at": string | null;
+    "given_by": string | null;
+    "score": number | null;
+    "task_id": string;
+  };
 }
 
 export interface Operations {
@@ -1496,6 +1595,29 @@ export interface Operations {
     "options": Record<string, unknown>;
     "response": null;
   };
+  "POST /api/v1/predict/task": {
+    "options": {
+      "body": Schemas["NewTask"];
+    };
+    "response": Schemas["Prediction"];
+  };
+  "POST /api/v1/tasks/{task_id}/feedback": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "body": Schemas["NewFeedback"];
+    };
+    "response": Schemas["Feedback"];
+  };
+  "GET /api/v1/tasks/{task_id}/feedback": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+    };
+    "response": Schemas["Feedback"];
+  };
   "GET /api/v1/auth/methods": {
     "options": Record<string, unknown>;
     "response": Schemas["LoginMethods"];
@@ -1515,6 +1637,24 @@ export interface Operations {
       "body"?: Schemas["Nothing"];
     };
     "response": Schemas["Session"] | null;
+  };
+  "GET /api/v1/predict/resources": {
+    "options": {
+      "query"?: {
+        "time_horizon"?: number;
+      };
+    };
+    "response": Schemas["ResourceForecast"];
+  };
+  "GET /api/v1/models": {
+    "options": Record<string, unknown>;
+    "response": Schemas["LearnedModels"];
+  };
+  "POST /api/v1/models/retrain": {
+    "options": {
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["LearnedModels"];
   };
   "GET /api/v1/system/service-levels": {
     "options": Record<string, unknown>;

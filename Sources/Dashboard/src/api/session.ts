@@ -187,12 +187,12 @@ tabs.onmessage = ({ data }: MessageEvent<TabMessage>): void => {
   }
 };
 
-export function useAccount(): Account & { may: (permission: Permission) => boolean } {
+export function useAccount(): Account & { may: (anyOf: Permission | Permission[]) => boolean } {
   const current = useStore(session);
   // A page can render once more between a logout and its removal.
   const account: Account =
     current.state === "active"
       ? current.account
       : { name: "", credential: { kind: "login" }, permissions: [], user: null };
-  return { ...account, may: (permission) => account.permissions.includes(permission) };
+  return { ...account, may: (anyOf) => [anyOf].flat().some((one) => account.permissions.includes(one)) };
 }

@@ -87,7 +87,15 @@ function Details({ agent }: { agent: Agent }): ReactElement {
           items={{
             ID: <code>{agent.agent_id}</code>,
             "Task types": agent.task_types.join(", "),
-            "Not the default for": agent.behind?.map((one) => `${one.task_type} (${one.agent_id} is)`).join(", "),
+            "Shares task types": !!agent.behind?.length && (
+              <>
+                {agent.behind.map((one) => `${one.task_type} (${one.agent_id} is first in the table)`).join(", ")}
+                <span className="muted small block">
+                  This agent competes for these tasks under learned selection: the default for custom task types, and
+                  for built-in types if the task or the cluster setting learned_selection enables it.
+                </span>
+              </>
+            ),
             Model: agent.model,
             Prompt: agent.prompt && <pre>{agent.prompt}</pre>,
             Changed: agent.updated_at && (

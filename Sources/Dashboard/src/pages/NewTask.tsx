@@ -11,6 +11,7 @@ import { Card, Page } from "../components/Layout";
 import { CodeBlock } from "../components/Values";
 import { capitalised, fieldLabel, sentence, words } from "../format";
 import { Link, navigate, taskPath, useLocation, withQuery } from "../router";
+import { Estimate } from "./Estimate";
 import { amasCommand, curlCommand } from "./taskCommands";
 
 /** The form's text by field. The names are those in the API's validation errors. */
@@ -40,6 +41,11 @@ export function NewTask(): ReactElement {
   );
 }
 
+/** An approval needs a plan, and a plan names its agents. */
+function selectionOf(agent: Agent, draft: Draft): string {
+  return draft.approval ? "named" : draft.selection || (agent.built_in ? "" : "named");
+}
+
 function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
   const number = (name: string): number | undefined => (draft[name] ? Number(draft[name]) : undefined);
   const type = agent.task_types.find((one) => one === draft.task_type) ?? agent.task_types[0] ?? "";
@@ -59,6 +65,7 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
     ];
   });
   const id = agent.agent_id;
+  const selection = selectionOf(agent, draft);
   return {
     title:
       draft.title?.trim() ||
@@ -67,7 +74,8 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
     description: draft.description || undefined,
     target,
     parameters: parameters.length ? Object.fromEntries(parameters) : undefined,
-    agents: agent.built_in || draft.approval ? undefined : [id],
+    agents: selection === "named" && !draft.approval ? [id] : undefined,
+    selection: selection === "learned" ? selection : undefined,
     plan: draft.approval ? { steps: [{ id, agent: id, requires_approval: true }] } : undefined,
     priority: number("priority"),
     deadline_seconds: number("deadline_seconds"),
@@ -214,6 +222,16 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
                 </select>,
               )}
               {field(
+                "selection",
+                "Selection",
+                <select {...bind("selection")} value={selectionOf(agent, draft)} disabled={!!draft.approval}>
+                  {agent.built_in && <option value="">Cluster default</option>}
+                  <option value="named">Only this agent</option>
+                  <option value="learned">Learned</option>
+                </select>,
+                "Learned selection chooses among all agents of the task type.",
+              )}
+              {field(
                 "priority",
                 "Priority",
                 <input {...bind("priority")} type="number" min={1} max={10} />,
@@ -242,10 +260,13 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
           </button>
         </div>
       </form>
-      <Card title="The same request from a terminal" note="Set AMAS_TOKEN to an API key first.">
-        <CodeBlock label="amas command" text={amasCommand(shown, location.origin)} />
-        <CodeBlock label="curl command" text={curlCommand(shown, location.origin)} />
-      </Card>
+      <div className="stack">
+        <Estimate task={task} />
+        <Card title="The same request from a terminal" note="Set AMAS_TOKEN to an API key first.">
+          <CodeBlock label="amas command" text={amasCommand(shown, location.origin)} />
+          <CodeBlock label="curl command" text={curlCommand(shown, location.origin)} />
+        </Card>
+      </div>
     </div>
   );
 }

@@ -30,6 +30,7 @@ export function amasCommand(task: NewTask, url: string): string {
     ["description", task.description],
     ["target", task.target],
     ["agent", task.agents?.[0]],
+    ["selection", task.selection],
     ...Object.entries(task.parameters ?? {}).map(([name, value]): [string, string] => [
       "parameter",
       `${name}=${value}`,

@@ -15,6 +15,7 @@ import { Field } from "../../components/Form";
 import { Graph } from "../../components/Graph";
 import { Card, Facts, Page, Stat, Stats, Tabs } from "../../components/Layout";
 import { Markdown } from "../../components/Markdown";
+import type { Prediction } from "../../components/Prediction";
 import { Badge, CodeBlock, Time, WaitingReason } from "../../components/Values";
 import { count, dateTime, dollars, duration, none, percent, sentence, sum, words } from "../../format";
 import { Link, taskPath } from "../../router";
@@ -23,6 +24,8 @@ import { Artifacts } from "./Artifacts";
 import { Calls } from "./Calls";
 import { Findings } from "./Findings";
 import { History } from "./History";
+import { Predicted } from "./Predicted";
+import { Score } from "./Score";
 import { Waterfall } from "./Waterfall";
 
 interface Details {
@@ -74,13 +77,21 @@ export function TaskPage({ id }: { id: string }): ReactElement {
             <State task={task} progress={progress.data} />
             <ModelErrors task={task} />
             <Stats>
-              <Stat label="Duration" value={duration(task.duration_seconds ?? progress.data?.elapsed_seconds)} />
+              <Stat
+                label="Duration"
+                value={duration(task.duration_seconds ?? progress.data?.elapsed_seconds)}
+                note={predictedNote(task, ({ duration_seconds }) => duration(duration_seconds.p50))}
+              />
               <Stat
                 label="Node"
                 value={task.execution_metadata.node ?? none}
                 note={`attempt ${task.execution_metadata.attempt}`}
               />
-              <Stat label="Quality score" value={percent(task.quality_score, 0)} />
+              <Stat
+                label="Quality score"
+                value={percent(task.quality_score, 0)}
+                note={predictedNote(task, ({ quality_score }) => percent(quality_score, 0))}
+              />
               <Stat
                 label="Model cost"
                 value={dollars(task.execution_metadata.cost_usd)}
@@ -98,11 +109,17 @@ export function TaskPage({ id }: { id: string }): ReactElement {
             <ErrorBoundary>
               <Results task={task} executions={executions} progress={progress.data} />
             </ErrorBoundary>
+            {isFinished(task.status) && <Score task={task} />}
           </>
         )}
       </Loaded>
     </Page>
   );
+}
+
+/** Priors are left to the Prediction tab, which labels them. */
+function predictedNote({ prediction }: Task, text: (prediction: Prediction) => string): string | undefined {
+  return prediction?.confidence ? `predicted ${text(prediction)}` : undefined;
 }
 
 function Actions({ task, progress }: { task: Task; progress?: Progress }): ReactElement {
@@ -243,6 +260,7 @@ function Results({ task, executions, progress }: Details & { progress?: Progress
           content: <Artifacts results={results} />,
         },
         { id: "calls", label: "Provider and tool calls", content: <Calls executions={executions} /> },
+        { id: "prediction", label: "Prediction", content: <Predicted task={task} /> },
         { id: "input", label: "Input", content: <Input task={task} dependencies={progress?.depends_on ?? []} /> },
         { id: "events", label: "Events", content: <History id={task.task_id} /> },
       ]}
@@ -266,7 +284,6 @@ function Input({ task, dependencies }: { task: Task; dependencies: string[] }): 
             <CodeBlock label="parameters" text={JSON.stringify(task.parameters, null, 2)} />
           ),
           Agents: task.assigned_agents.join(", "),
-          "Why these agents": task.execution_metadata.selection.map(sentence).join(" "),
           "Depends on": links.length > 0 && links,
           Priority: task.priority,
           Created: dateTime(task.created_at),

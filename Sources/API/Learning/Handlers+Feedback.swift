@@ -1,0 +1,91 @@
+import Access
+import ClusterState
+import HTTPTypes
+import JSON
+import RaftServer
+import Storage
+import SwiftProtobuf
+import Telemetry
+
+extension Handlers {
+    var learning: [Route] {
+        let path = "/api/v1/tasks/{task_id}/feedback"
+        return [
+            Route(
+                method: .post, path: "/api/v1/predict/task", access: .needs(.createTasks), operation: "predict_task",
+                summary: "Predict a task's success, duration, cost and quality. Nothing is stored.",
+                body: .json(schema: "NewTask", isOptional: false),
+                responses: [.init(200, "The prediction.", schema: "Prediction")], handler: predictTask),
+            Route(
+                method: .post, path: path, access: .needsForTask(.executeTasks), operation: "give_feedback",
+                summary: "Score a finished task's result. A later score replaces the earlier one.",
+                body: .json(schema: "NewFeedback", isOptional: false),
+                responses: [
+                    .init(200, "The feedback.", schema: "Feedback"),
+                    .init(409, "The task has not finished, or not all nodes have been upgraded.", schema: "Problem"),
+                ], handler: giveFeedback),
+            Route(
+                method: .get, path: path, access: .needs(.readTasks), operation: "read_feedback",
+                summary: "Get the feedback on a task's current run.",
+                responses: [.init(200, "The feedback; its fields are null if there is none.", schema: "Feedback")],
+                handler: readFeedback),
+        ]
+    }
+
+    private func giveFeedback(_ call: Call) async throws(Problem) -> Answer {
+        let key = try key(call)
+        var fields = try fields(of: call, known: ["score", "comment"])
+        var command = FeedbackGiven()
+        fields.require("score")
+        command.feedback.scorePpm = UInt32(((fields.number("score", 0...1) ?? 0) * 1e6).rounded())
+        command.feedback.comment = fields.text("comment", 0...Limits.version1.commentBytes) ?? ""
+        try fields.check()
+        let state = try await newest()
+        try state.requireLearning()
+        let task = try await document(key, state, isStrong: true)
+        guard task.status.isTerminal else {
+            throw Problem(.wrongState, "the task has not finished: it is \(task.status.name)")
+        }
+        (command.taskID, command.taskType, command.createdBy) = (key.id, task.taskType, task.createdBy)
+        (command.feedback.givenBy, command.feedback.runAttempt) = (call.caller.name, task.execution.runAttempt)
+        command.agents = Set(task.currentExecutions.filter { $0.status == .completed }.map(\.agent)).sorted()
+        if let earlier = try await feedback(on: task, in: state) { command.previousPpm = earlier.scorePpm }
+        let outcome: Outcome
+        do throws(RequestError) {
+            outcome = try await propose(.feedbackGiven(command), for: call)
+        } catch {
+            throw Problem(write: error)
+        }
+        if case .rejected(let rejection) = outcome { throw refusal(rejection) }
+        return answer(cluster.state.feedback(on: key), on: key)
+    }
+
+    private func readFeedback(_ call: Call) async throws(Problem) -> Answer {
+        let (key, state) = (try key(call), try await newest())
+        return answer(try await feedback(on: try await document(key, state, isStrong: true), in: state), on: key)
+    }
+
+    private func feedback(on task: StoredTask, in state: ClusterState) async throws(Problem) -> FeedbackRecord? {
+        var feedback = state.feedback(on: task.key)
+        if feedback == nil, state.task(task.key) == nil, state.machineVersion >= ClusterState.learningSince,
+            let history, let identity = ClusterIdentity(state)
+        {
+            do throws(StorageError) {
+                feedback = try await history.learning.feedback(on: task.key, of: identity)
+            } catch {
+                throw Problem(error)
+            }
+        }
+        return feedback?.runAttempt == task.execution.runAttempt ? feedback : nil
+    }
+
+    private func answer(_ feedback: FeedbackRecord?, on key: TaskKey) -> Answer {
+        .json { json in
+            json.field("task_id", key.id)
+            json.field("score", decimal: feedback.map { UInt64($0.scorePpm) }, digits: 6)
+            json.field("comment", feedback?.comment)
+            json.field("given_by", feedback?.givenBy)
+            json.field("given_at", feedback.map { WallTime(unsigned: $0.givenWall).rfc3339 })
+        }
+    }
+}

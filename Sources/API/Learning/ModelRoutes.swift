@@ -1,0 +1,140 @@
+import Access
+import ClusterState
+import HTTPTypes
+import JSON
+import Learning
+import Orchestration
+import Raft
+import RaftServer
+import Storage
+import Synchronization
+import Telemetry
+import TextEncoding
+
+/// The learned models: their accuracy, their forecast, and retraining.
+final class ModelRoutes: Sendable {
+    private let cluster: any ClusterService
+    private let learner: Learner
+    private let store: LearningStore?
+    private let sizes: TargetSizes
+    private let clock: @Sendable () -> WallTime
+    private let limits: APILimits
+    private let isRetraining = Atomic(false)
+
+    init(_ services: APIServices, sizes: TargetSizes, limits: APILimits) {
+        (cluster, learner, store, clock) = (
+            services.cluster, services.learner, services.history?.learning, services.clock
+        )
+        (self.sizes, self.limits) = (sizes, limits)
+    }
+
+    var routes: [Route] {
+        let readers = Route.Access.needsOne(of: [.readAnalytics, .monitorSystem])
+        let horizon = QueryParameter(
+            "time_horizon", "Minutes to forecast. Default: \(ResourceForecast.defaultMinutes).",
+            Schemas.whole(1...Forecast.longestHorizonMinutes))
+        return [
+            Route(
+                method: .get, path: "/api/v1/predict/resources", access: readers, operation: "predict_resources",
+                summary: "Forecast arrivals, slots, nodes, tokens and cost, with 80 % intervals.", query: [horizon],
+                responses: [.init(200, "The forecast.", schema: "ResourceForecast")], handler: forecast),
+            Route(
+                method: .get, path: "/api/v1/models", access: readers, operation: "read_learned_models",
+                summary: "Get each learned model's accuracy beside a baseline, and the agents' ratings for the caller.",
+                responses: [.init(200, "The models of this node.", schema: "LearnedModels")], handler: read),
+            Route(
+                method: .post, path: "/api/v1/models/retrain", access: .needs(.changeAgents),
+                operation: "retrain_models",
+                summary: "Rebuild the models from the stored history.",
+                body: .json(schema: "Nothing", isOptional: true),
+                responses: [
+                    .init(200, "The new models.", schema: "LearnedModels"),
+                    .init(
+                        409, "Another retraining is running, or not all nodes have been upgraded.", schema: "Problem"),
+                ], handler: retrain),
+        ]
+    }
+
+    private func forecast(_ call: Call) async throws(Problem) -> Answer {
+        guard let minutes = call.query["time_horizon"].map({ Int(digits: $0) }) ?? ResourceForecast.defaultMinutes,
+            (1...Forecast.longestHorizonMinutes).contains(minutes)
+        else {
+            throw .badRequest("time_horizon", "must be a number of minutes from 1 to \(Forecast.longestHorizonMinutes)")
+        }
+        let (learned, now) = (learner.current, UInt64(clamping: clock().microsecondsSince1970 / 1_000_000))
+        let forecast = ResourceForecast(learned, cluster.state, now: now, horizonMinutes: minutes)
+        return .json { json in
+            json.field("time_horizon", minutes)
+            json.field("arrivals", object: forecast.demand.arrivals.write)
+            json.field("slots", object: forecast.demand.slots.write)
+            json.field("nodes", object: forecast.nodes.write)
+            json.field("tokens", object: forecast.demand.tokens.write)
+            json.field("cost_usd", object: forecast.demand.costUSD.write)
+            json.field("recommended_nodes", forecast.recommendedNodes)
+            json.field("slots_per_node", forecast.slotsPerNode)
+            json.field("pattern", forecast.demand.pattern.rawValue)
+            json.field("history_hours", amount: forecast.demand.historyHours)
+            json.field("model_version", learned.version)
+        }
+    }
+
+    private func read(_ call: Call) async throws(Problem) -> Answer {
+        .json { learner.advance(to: cluster.state).write(to: &$0, for: call.caller) }
+    }
+
+    private func retrain(_ call: Call) async throws(Problem) -> Answer {
+        _ = try BodyFields(of: call, known: [], limits)
+        let busy = Problem(.wrongState, "the models are being retrained already")
+        guard !isRetraining.exchange(true, ordering: .sequentiallyConsistent) else { throw busy }
+        defer { isRetraining.store(false, ordering: .sequentiallyConsistent) }
+        let retraining = try await retraining()
+        let outcome: Outcome
+        do throws(RequestError) {
+            outcome = try await cluster.propose(
+                .modelCheckpoint(retraining.checkpoint), tenant: call.caller.tenant, act: call.act("models"))
+        } catch {
+            throw Problem(write: error)
+        }
+        if case .rejected(let rejection) = outcome { throw rejection == .stale ? busy : Problem(rejection) }
+        return .json { json in
+            learner.advance(to: cluster.state).write(to: &json, for: call.caller)
+            json.field("trained_on", retraining.examples)
+        }
+    }
+
+    private func retraining() async throws(Problem) -> Retraining {
+        let state: ClusterState
+        do throws(RequestError) {
+            state = try await cluster.read(.strong)
+        } catch {
+            throw Problem(read: error)
+        }
+        try state.requireLearning()
+        // A task of its own leaves the event loop.
+        return try await Task { [learner, store, sizes] () -> Result<Retraining, Problem> in
+            do throws(StorageError) {
+                return .success(try await Retraining(state, current: learner.current, store: store, sizes: sizes))
+            } catch {
+                return .failure(Problem(error))
+            }
+        }.value.get()
+    }
+}
+
+extension ClusterState {
+    func requireLearning() throws(Problem) {
+        guard machineVersion < Self.learningSince else { return }
+        throw Problem(
+            .wrongState,
+            "learning needs state machine version \(Self.learningSince), which starts once all nodes have been upgraded"
+        )
+    }
+}
+
+extension Forecast.Interval {
+    fileprivate func write(to json: inout JSONWriter) {
+        json.field("expected", amount: expected)
+        json.field("low", amount: low)
+        json.field("high", amount: high)
+    }
+}

@@ -1,0 +1,26 @@
+import ArgumentParser
+import Egress
+import JSON
+
+extension TaskCommand {
+    struct Feedback: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Score a finished task's result, so that better agents are selected. A later score replaces it.")
+        @Argument(help: "Task ID.") var id: String
+        @Option(help: "From 0 (useless) to 1 (fully right).") var score: Double
+        @Option(help: "Comment, visible to other users.") var comment: String?
+        @OptionGroup var options: ClientOptions
+
+        func validate() throws {
+            guard (0...1).contains(score) else { throw ValidationError("--score must be from 0 to 1") }
+        }
+
+        func run() async throws {
+            let body: JSONValue = ["score": .number(score), "comment": .string(comment ?? "")]
+            let reply = try await options.client().request(
+                .post, "/api/v1/tasks/\(id.percentEncoded)/feedback", body: body)
+            guard options.output == .table else { return TaskPrinting.printJSON(reply.body) }
+            Terminal.output("scored \(id) with \(TaskPrinting.plain(reply.body["score"]))")
+        }
+    }
+}

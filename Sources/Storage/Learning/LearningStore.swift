@@ -1,0 +1,172 @@
+public import ClusterState
+import FoundationEssentials
+public import Postgres
+import SwiftProtobuf
+
+/// Examples, feedback and model checkpoints in PostgreSQL. Every write can be repeated.
+public struct LearningStore: Sendable {
+    /// Older rows of `ml_training_data` are deleted at each checkpoint.
+    public static let examplesKept: Int = 100_000
+    private static let checkpointsKept: Int = 20
+    private static let batchExamples: Int = 2_000
+    private static let timeout = Duration.seconds(30)
+
+    private let pool: PostgresPool
+
+    public init(pool: PostgresPool) { self.pool = pool }
+
+    // MARK: Writing
+
+    /// Writes one batch of what the state has and PostgreSQL lacks. The newest rows are the cursor, so what PostgreSQL loses
+    /// in a failover is written again.
+    /// - Parameter confirmed: nothing newer is written.
+    /// - Returns: whether PostgreSQL has caught up with the state.
+    public func write(_ state: ClusterState, through confirmed: Revision) async throws(StorageError) -> Bool {
+        guard let cluster = ClusterIdentity(state) else { return true }
+        let cursor = try await rows(
+            PostgresStatement(
+                """
+                SELECT coalesce(e.revision, 0) AS revision, coalesce(e.number, 0) AS number,
+                    (SELECT coalesce(max(revision), 0) FROM ml_models) AS checkpoint, EXISTS (SELECT FROM projection) AS is_claimed
+                FROM (SELECT) one LEFT JOIN (SELECT * FROM ml_training_data ORDER BY revision DESC, number DESC LIMIT 1) e ON true
+                """), of: cluster
+        ).decoded {
+            row throws(PostgresError) -> (revision: UInt64, number: UInt64, checkpoint: UInt64, isClaimed: Bool) in
+            (
+                try row.unsigned("revision"), try row.unsigned("number"), try row.unsigned("checkpoint"),
+                try row.decode("is_claimed")
+            )
+        }[0]
+        guard cursor.isClaimed else { return false }
+        // After a restore from backup, the cursor's number belongs to another example or to none.
+        let isOurs =
+            cursor.number > 0
+            && state.examples(after: cursor.number - 1, limit: 1).first?.record.revision == cursor.revision
+        let pending =
+            isOurs
+            ? state.examples(after: cursor.number, limit: Self.batchExamples)
+            : state.examples(after: 0).filter { $0.record.revision > cursor.revision }
+        let batch = Array(pending.prefix { $0.record.revision <= confirmed.rawValue }.prefix(Self.batchExamples))
+        var statements = batch.isEmpty ? [] : [ExampleColumns.insertion(of: batch) { Self.isOurs(cluster, &$0) }]
+        for example in batch where example.record.kindCode == .feedback {
+            guard let key = TaskKey(tenant: example.record.tenant, id: example.record.taskID),
+                let feedback = state.feedback(on: key), feedback.example == example.number
+            else { continue }
+            statements.append(Self.upsert(feedback, on: key, cluster))
+        }
+        let checkpoint = state.modelCheckpoint ?? ModelCheckpoint()
+        if checkpoint.revision > cursor.checkpoint, checkpoint.revision <= confirmed.rawValue {
+            statements += Self.insertion(of: checkpoint, cluster)
+        }
+        do throws(PostgresError) {
+            if !statements.isEmpty {
+                _ = try await pool.pipeline(statements, operation: "learning_write", timeout: Self.timeout)
+            }
+        } catch {
+            throw StorageError(error)
+        }
+        return (pending.isEmpty || batch.last?.number == state.lastExample) && checkpoint.revision <= confirmed.rawValue
+    }
+
+    private static func isOurs(_ cluster: ClusterIdentity, _ sql: inout BoundSQL) -> String {
+        let (id, generation) = (sql.bind(.text(cluster.clusterID)), sql.bind(.int8(Int64(cluster.generation))))
+        return "EXISTS (SELECT FROM projection WHERE cluster_id = \(id) AND generation <= \(generation)::bigint)"
+    }
+
+    private static func upsert(_ feedback: FeedbackRecord, on key: TaskKey, _ cluster: ClusterIdentity)
+        -> PostgresStatement
+    {
+        var sql = BoundSQL()
+        let texts = [key.tenant, key.id, feedback.comment, feedback.givenBy].map { sql.bind(.text($0.storable)) }
+        let numbers = [feedback.runAttempt, feedback.scorePpm].map { sql.bind(.int8(Int64($0))) + "::bigint" }
+        let time = ExampleColumns.time(sql.bind(.int8(Int64(clamping: feedback.givenWall))) + "::bigint")
+        let condition = isOurs(cluster, &sql)
+        return PostgresStatement(
+            """
+            INSERT INTO task_feedback (tenant, task_id, comment, given_by, run_attempt, score_ppm, given_at)
+            SELECT \((texts + numbers).joined(separator: ", ")), \(time) WHERE \(condition)
+            ON CONFLICT (tenant, task_id) DO UPDATE SET comment = excluded.comment, given_by = excluded.given_by,
+                run_attempt = excluded.run_attempt, score_ppm = excluded.score_ppm, given_at = excluded.given_at
+            WHERE task_feedback.given_at <= excluded.given_at
+            """, sql.values)
+    }
+
+    private static func insertion(of checkpoint: ModelCheckpoint, _ cluster: ClusterIdentity) -> [PostgresStatement] {
+        var sql = BoundSQL()
+        let numbers = [checkpoint.revision, UInt64(checkpoint.generation), checkpoint.through, checkpoint.storedWall]
+            .map { sql.bind(.int8(Int64(clamping: $0))) + "::bigint" }
+        let (models, condition) = (sql.bind(.bytea(Array(checkpoint.models))), isOurs(cluster, &sql))
+        let insertion = PostgresStatement(
+            """
+            INSERT INTO ml_models (revision, generation, through_example, created_at, models)
+            SELECT \(numbers.dropLast().joined(separator: ", ")), \(ExampleColumns.time(numbers[3])), \(models)
+            WHERE \(condition) ON CONFLICT DO NOTHING
+            """, sql.values)
+        return [insertion]
+            + [("ml_models", checkpointsKept), ("ml_training_data", examplesKept)].map { table, kept in
+                PostgresStatement(
+                    "DELETE FROM \(table) WHERE revision < (SELECT revision FROM \(table) ORDER BY revision DESC OFFSET \(kept - 1) LIMIT 1)"
+                )
+            }
+    }
+
+    // MARK: Reading
+
+    public func feedback(on key: TaskKey, of cluster: ClusterIdentity) async throws(StorageError) -> FeedbackRecord? {
+        let statement = PostgresStatement(
+            "SELECT * FROM task_feedback WHERE tenant = $1 AND task_id = $2",
+            [.text(key.tenant.storable), .text(key.id)])
+        return try await pool.rows(
+            statement, of: cluster, operation: "feedback_read", timeout: StorageLimits().readDeadline
+        )
+        .decoded { row throws(PostgresError) in
+            var feedback = FeedbackRecord()
+            (feedback.scorePpm, feedback.runAttempt) = (try row.unsigned("score_ppm"), try row.unsigned("run_attempt"))
+            (feedback.comment, feedback.givenBy) = (try row.decode("comment"), try row.decode("given_by"))
+            feedback.givenWall = UInt64(
+                clamping: try row.decode("given_at", as: PostgresTimestamp.self).microsecondsSinceUnixEpoch)
+            return feedback
+        }.first
+    }
+
+    /// The newest examples before this one, oldest first.
+    public func examples(
+        before first: NumberedExample?, limit: Int, of cluster: ClusterIdentity
+    ) async throws(StorageError) -> [ExampleRecord] {
+        let statement = PostgresStatement(
+            "SELECT * FROM ml_training_data WHERE (revision, number) < ($1, $2) ORDER BY revision DESC, number DESC LIMIT $3",
+            [first?.record.revision ?? .max, first?.number ?? 0, UInt64(limit)].map { .int8(Int64(clamping: $0)) })
+        return try await rows(statement, of: cluster).decoded(ExampleColumns.example).reversed()
+    }
+
+    /// The newest steps in the task history that finished before this wall time, oldest first.
+    public func steps(
+        finishedBefore wall: UInt64, limit: Int, of cluster: ClusterIdentity
+    ) async throws(StorageError) -> [EarlierStep] {
+        let statement = PostgresStatement(
+            """
+            SELECT e.status AS kind, e.revision, e.tenant, e.task_id, t.task_type, e.agent, t.created_by,
+                coalesce(nullif(e.provider, 'builtin'), '') AS provider, e.quality_ppm AS score_ppm, NULL::integer AS previous_ppm,
+                coalesce(octet_length(t.parameters::text), 0) AS input_bytes, 0 AS load_permille, 0 AS open_breakers_permille,
+                e.step, json_array_length(t.plan) AS plan_steps, octet_length(t.description) AS description_bytes,
+                t.priority::integer, e.input_tokens + e.output_tokens AS tokens, e.cost_micro_usd,
+                greatest(0, extract(epoch FROM e.completed_at - e.started_at) * 1000000)::bigint AS duration_microseconds,
+                t.created_at AS arrived_at, e.completed_at AS recorded_at, coalesce(t.target, '') AS target
+            FROM (
+                SELECT * FROM task_executions
+                WHERE status IN ('completed', 'failed') AND error_details ->> 'reason' IS DISTINCT FROM 'rejected'
+                    AND completed_at < \(ExampleColumns.time("$1::bigint"))
+                ORDER BY completed_at DESC LIMIT $2
+            ) e JOIN tasks t USING (tenant, task_id) ORDER BY e.completed_at
+            """, [.int8(Int64(clamping: wall)), .int8(Int64(limit))])
+        return try await rows(statement, of: cluster).decoded { row throws(PostgresError) in
+            EarlierStep(example: try ExampleColumns.example(row), target: try row.decode("target"))
+        }
+    }
+
+    private func rows(_ statement: PostgresStatement, of cluster: ClusterIdentity) async throws(StorageError)
+        -> PostgresRows
+    {
+        try await pool.rows(statement, of: cluster, operation: "learning_read", timeout: Self.timeout)
+    }
+}
