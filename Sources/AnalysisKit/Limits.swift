@@ -22,7 +22,7 @@ public struct Limits: Sendable {
     /// The line of evidence that a finding quotes, in bytes.
     public var evidenceTextBytes = 240
     /// Findings that one tool reports; the rest it counts.
-    public var findingsPerTool = 2_000
+    public var findingsPerTool = 50_000
     /// Rows of one evidence table; the rest are counted.
     public var tableRows = 40
     /// All documents in a result, in bytes. One that does not fit is left out and named.
@@ -31,7 +31,7 @@ public struct Limits: Sendable {
     // MARK: Input
 
     /// `parameters.code`, in bytes.
-    public var codeBytes = 64 * 1024
+    public var codeBytes = 1024 * 1024
     /// `parameters.filename`, in bytes.
     public var filenameBytes = 255
     /// `target`, in bytes.
@@ -40,24 +40,30 @@ public struct Limits: Sendable {
     // MARK: Workspace
 
     /// Files read by one run.
-    public var files = 20_000
+    public var files = 200_000
     /// One file, in bytes; larger ones are skipped and counted.
-    public var fileBytes = 1024 * 1024
-    /// All files of one run together, in bytes. A run holds these bytes and twelve more for each token in them.
-    public var totalBytes = 32 * 1024 * 1024
+    public var fileBytes = 8 * 1024 * 1024
+    /// All files of one run together, in bytes.
+    public var totalBytes = 2 * 1024 * 1024 * 1024
+    /// Memory for the text and tokens of the files that stay loaded, in bytes. Further files are loaded on demand.
+    public var residentBytes = 64 * 1024 * 1024
+    /// Memory for the files that are loaded on demand, in bytes.
+    public var sourceCacheBytes = 16 * 1024 * 1024
     /// Folders below the target.
     public var depth = 32
     /// Folder entries looked at by one run, skipped ones included.
-    public var entries = 200_000
+    public var entries = 1_000_000
     /// An archive as it is packed, in bytes.
     public var archiveBytes = 128 * 1024 * 1024
-    /// How many times its size an archive may unpack to; what `totalBytes` allows it may in any case.
+    /// The text of an archive in the workspace, which stays in memory, in bytes. `totalBytes` applies too.
+    public var archiveTextBytes = 192 * 1024 * 1024
+    /// How many times its size an archive may unpack to; what the limit on its text allows it may in any case.
     public var archiveRatio = 50
 
     // MARK: Data
 
     /// A data file, in bytes.
-    public var dataBytes = 8 * 1024 * 1024
+    public var dataBytes = 4 * 1024 * 1024 * 1024
 
     // MARK: Documents and the web
 

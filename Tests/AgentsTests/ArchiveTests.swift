@@ -64,9 +64,8 @@ struct ArchiveTests {
         #expect(tree.files.map(\.path) == ["app-1/package.json", "app-1/src/é.py"])
         #expect(tree.files.last?.bytes == Array("x = 1\n".utf8))
         #expect(tree.manifest?.path == "app-1/package.json", "the folder around everything is the project")
-        var skipped = Skipped()
-        (skipped.outside, skipped.symbolicLinks, skipped.folders, skipped.binary) = (2, 1, 1, 1)
-        #expect(tree.skipped == skipped)
+        let skipped = Dictionary(uniqueKeysWithValues: tree.skipped.all.map { ($0.reason, $0.count) })
+        #expect(skipped == [.outsideArchive: 2, .symbolicLink: 1, .dependencyDirectory: 1, .binary: 1])
     }
 
     @Test("tools find in an archive what they find in a folder")
@@ -75,6 +74,17 @@ struct ArchiveTests {
         try write("a.tar.gz", [Entry("a/b.py", "x = 1\neval(x)\n")], in: folder)
         let findings = try await run(DangerousCallsTool(), in: folder, target: "a.tar.gz").findings
         #expect(findings.map(\.location) == [Location(path: "a/b.py", line: 2)])
+    }
+
+    @Test("the wrapper directory changes neither roles, fingerprints nor the ignore file")
+    func wrapper() async throws {
+        let folder = try TemporaryFolder()
+        let files = [("a.py", "BAD\n"), ("b.py", "BAD\n"), (".amasignore", "/b.py\n")]
+        try write("a.zip", files.map { Entry("examples/\($0)", $1) }, in: folder)
+        for (path, text) in files { try folder.write("shop/\(path)", text) }
+        let packed = try await run(.marker, AgentInput(target: "a.zip"), in: folder).findings
+        let plain = try await run(.marker, AgentInput(target: "shop"), in: folder).findings
+        #expect(packed.map(\.role) == [.product] && packed.map(\.fingerprint) == plain.map(\.fingerprint))
     }
 
     @Test("an archive that unpacks to much more than it is, or has too many entries, is not read to its end")
@@ -102,7 +112,7 @@ struct ArchiveTests {
         try write("a.zip", (0..<5).map { Entry("\($0).txt", "1234567890") }, in: folder)
         var limits = Limits()
         limits.files = 3
-        #expect(try read("a.zip", in: folder, limits: limits).skipped.beyondLimits == 2)
+        #expect(try read("a.zip", in: folder, limits: limits).skipped[.beyondLimits] == 2)
         limits = Limits()
         limits.fileBytes = 9
         #expect(try read("a.zip", in: folder, limits: limits).coverage == Coverage(examined: 0, seen: 50))

@@ -90,9 +90,9 @@ struct DeploymentAgentTests {
         try folder.write(
             "Dockerfile",
             "# amas:ignore dockerfile.root\nFROM debian # amas:ignore dockerfile.moving\nCMD [\"true\"]\n")
-        let evidence = try await run(DockerfileTool(), in: folder)
+        let evidence = try await run(AnnotatingTool.wrapping(DockerfileTool()), in: folder)
         #expect(evidence.findings.map(\.rule) == ["dockerfile.moving-image"])
-        #expect(evidence.notes == ["1 finding suppressed by amas:ignore comments."])
+        #expect(evidence.suppressedIDs.count == 1)
     }
 
     @Test("a folder without anything to deploy gives no evidence, and no success")

@@ -101,9 +101,9 @@ struct SourceReaderTests {
         try folder.link("loop", to: ".")
         let tree = try read(folder)
         #expect(tree.files.map(\.path) == [".env", "main.py"])
-        #expect(tree.skipped.folders == 4)
-        #expect(tree.skipped.symbolicLinks == 3)
-        #expect(tree.skipped.binary == 1)
+        #expect(tree.skipped[.dependencyDirectory] == 4)
+        #expect(tree.skipped[.symbolicLink] == 3)
+        #expect(tree.skipped[.binary] == 1)
         #expect(tree.skipped.notes == ["Skipped: 4 tool or dependency directories, 1 binary file, 3 symbolic links."])
     }
 
@@ -130,7 +130,7 @@ struct SourceReaderTests {
         limits.files = 4
         var tree = try read(folder, limits: limits)
         #expect(tree.files.count == 4)
-        #expect(tree.skipped.beyondLimits == 3)
+        #expect(tree.skipped[.beyondLimits] == 3)
 
         limits = Limits()
         limits.totalBytes = 30
@@ -144,7 +144,7 @@ struct SourceReaderTests {
         limits.depth = 2
         tree = try read(folder, limits: limits)
         #expect(tree.files.count == 6)
-        #expect(tree.skipped.tooDeep == 1)
+        #expect(tree.skipped[.tooDeep] == 1)
 
         limits = Limits()
         limits.entries = 5
@@ -160,7 +160,7 @@ struct SourceReaderTests {
         try folder.write((0..<200).map { _ in "d" }.joined(separator: "/") + "/x.txt", "x")
         let tree = try read(folder)
         #expect(tree.files.isEmpty)
-        #expect(tree.skipped.tooDeep == 1)
+        #expect(tree.skipped[.tooDeep] == 1)
     }
 
     @Test("a single file is a target, a device is not")

@@ -22,6 +22,7 @@ public struct Agent: Sendable {
         guard problems.isEmpty else { throw .invalidInput(problems) }
 
         var gathered = try await gather(input, in: context)
+        gathered.hide(input.baseline)
         var result = try await compose(&gathered, for: input, in: context)
         result.tools = gathered.runs
         result.durationSeconds = (ContinuousClock.now - started).seconds
@@ -32,10 +33,21 @@ public struct Agent: Sendable {
     private struct Gathered {
         var evidence: [Evidence] = []
         var runs: [ToolRun] = []
+        /// The ids of the findings that the baseline has.
+        var baselineIDs: [String] = []
+
+        mutating func hide(_ baseline: Set<String>) {
+            guard !baseline.isEmpty else { return }
+            for place in evidence.indices {
+                baselineIDs += evidence[place].findings.filter { baseline.contains($0.fingerprint) }.map(\.id)
+                evidence[place].findings.removeAll { baseline.contains($0.fingerprint) }
+            }
+        }
 
         /// What a tool has found when it looked closer, and not before.
         mutating func add(_ closer: [Evidence]) {
-            var known = Set(evidence.flatMap(\.findings).map(\.id))
+            guard !closer.isEmpty else { return }
+            var known = Set(evidence.flatMap { $0.findings.map(\.id) + $0.suppressedIDs } + baselineIDs)
             for more in closer {
                 guard let place = evidence.firstIndex(where: { $0.tool == more.tool }) else { continue }
                 evidence[place].findings += more.findings.filter { known.insert($0.id).inserted }
@@ -58,7 +70,8 @@ public struct Agent: Sendable {
     ) async throws(AgentError) -> AgentResult {
         let share = declaration.tools.count * 100 / (declaration.tools.count + 1)
         let synthesiser = Synthesiser(declaration: declaration, limits: context.limits)
-        let result = synthesiser.compose(input: input, evidence: gathered.evidence, runs: gathered.runs)
+        let result = synthesiser.compose(
+            input: input, evidence: gathered.evidence, runs: gathered.runs, inBaseline: gathered.baselineIDs.count)
         guard let reasoner = context.reasoner, result.success else {
             context.progress(AgentProgress(percent: share, step: "composing"))
             return result
@@ -68,8 +81,10 @@ public struct Agent: Sendable {
         let loop = ReasoningLoop(declaration: declaration, input: input, reasoner: reasoner, context: context)
         let course = try await loop.run(prompt.request(evidence: gathered.evidence, deadline: context.deadline))
         gathered.add(course.closer)
+        gathered.hide(input.baseline)
         var reasoned = synthesiser.compose(
-            input: input, evidence: gathered.evidence, runs: gathered.runs, models: course.participation)
+            input: input, evidence: gathered.evidence, runs: gathered.runs, inBaseline: gathered.baselineIDs.count,
+            models: course.participation)
         gathered.runs += course.runs
         reasoned.apply(course, limits: context.limits)
         return reasoned

@@ -35,7 +35,7 @@ public struct AgentDeclaration: Sendable {
         self.name = name
         self.description = description
         self.taskTypes = taskTypes
-        self.tools = tools
+        self.tools = tools.map(AnnotatingTool.wrapping)
         self.prompt = prompt
         self.target = target
         self.parameters = parameters

@@ -12,18 +12,21 @@ public struct AgentInput: Sendable, Hashable {
     public var description: String
     /// What came before, for the report and a reasoner.
     public var earlier: [EarlierResult]
+    /// Fingerprints of known findings, which the result counts but does not list.
+    public var baseline: Set<String>
 
     /// - Parameters:
     ///   - target: the task's. One among the parameters comes before it, so that steps of one plan can look at different things.
     public init(
         target: String? = nil, parameters: [String: JSONValue] = [:], title: String = "", description: String = "",
-        earlier: [EarlierResult] = []
+        earlier: [EarlierResult] = [], baseline: Set<String> = []
     ) {
         self.target = parameters["target"]?.stringValue ?? target
         self.parameters = parameters.filter { $0.key != "target" || $0.value.stringValue == nil }
         self.title = title
         self.description = description
         self.earlier = earlier
+        self.baseline = baseline
     }
 
     /// The JSON object that tools are called with: the parameters, and `target` beside them.

@@ -25,9 +25,12 @@ extension AgentResult {
         let tooLarge = result.keepArtifacts(within: limits.artifactBytes)
         let frame = ReportFrame(flags: result.safety.flags, artifacts: result.artifacts, tooLarge: tooLarge)
         result.output = frame.around(result.output, limitBytes: limits.reportBytes)
+        result.coverage = result.coverage?.shortened
 
-        guard result.encodedBytes > limits.resultBytes else { return result }
         let all = result.findings
+        // No finding takes less than 100 bytes, so a long list need not be encoded to know that it does not fit.
+        guard all.count > limits.resultBytes / 100 || result.encodedBytes > limits.resultBytes else { return result }
+        result.allFindings = all
         result.findings = []
         // The counter of omitted findings may gain digits.
         var room = limits.resultBytes - result.encodedBytes - 16
@@ -55,13 +58,7 @@ extension AgentResult {
         result.summary = summary.printable
         result.recommendations = recommendations.map(\.printable)
         result.notes = notes.map(\.printable)
-        for place in findings.indices {
-            result.findings[place].title = findings[place].title.printable
-            result.findings[place].description = findings[place].description.printable
-            result.findings[place].location.path = findings[place].location.path.printable
-            result.findings[place].evidence = findings[place].evidence.printable
-            result.findings[place].remediation = findings[place].remediation.printable
-        }
+        result.findings = findings.mappingTexts(\.printable)
         for place in artifacts.indices { result.artifacts[place].content = artifacts[place].content.printable }
         for place in tools.indices { result.tools[place].error = tools[place].error?.printable }
         for place in attempts.indices { result.attempts[place].error = attempts[place].error?.printable }

@@ -1,10 +1,12 @@
-import AnalysisKit
+public import AnalysisKit
 public import JSON
 
 extension AgentResult {
     enum CodingKeys: String, CodingKey {
         case success, output, summary, findings, recommendations, notes, artifacts, confidence, provider, model, tokens
-        case tools, attempts, safety
+        case tools, attempts, safety, coverage
+        case suppressedFindings = "suppressed_findings"
+        case baselineFindings = "baseline_findings"
         case omittedFindings = "omitted_findings"
         case findingCounts = "finding_counts"
         case qualityScore = "quality_score"
@@ -41,6 +43,9 @@ extension AgentResult {
         attempts = try container.decode([ProviderAttempt].self, forKey: .attempts)
         safety = try container.decode(SafetyReport.self, forKey: .safety)
         modelError = try container.decodeIfPresent(String.self, forKey: .modelError)
+        coverage = try container.decodeIfPresent(ResultCoverage.self, forKey: .coverage)
+        suppressedFindings = try container.decodeIfPresent(Int.self, forKey: .suppressedFindings) ?? 0
+        baselineFindings = try container.decodeIfPresent(Int.self, forKey: .baselineFindings) ?? 0
     }
 
     /// The JSON schema of a result.
@@ -57,6 +62,9 @@ extension AgentResult {
             "summary": ["type": "string"],
             "findings": ["type": "array", "items": Finding.schema],
             "omitted_findings": ["type": "integer", "minimum": 0],
+            "suppressed_findings": ["type": "integer", "minimum": 0],
+            "baseline_findings": ["type": "integer", "minimum": 0],
+            "coverage": ResultCoverage.schema,
             "finding_counts": ["type": "object", "additionalProperties": ["type": "integer"]],
             "recommendations": ["type": "array", "items": ["type": "string"]],
             "notes": ["type": "array", "items": ["type": "string"]],
@@ -82,7 +90,7 @@ extension Finding {
     private static let text: JSONValue = ["type": "string"]
 
     /// The JSON schema of a finding.
-    static let schema: JSONValue = [
+    public static let schema: JSONValue = [
         "type": "object",
         "required": [
             "id", "rule", "severity", "certainty", "title", "description", "location", "evidence", "remediation",
@@ -95,7 +103,8 @@ extension Finding {
                 "properties": ["path": text, "line": ["type": "integer"], "pointer": text],
             ],
             "id": text, "rule": text, "title": text, "description": text, "evidence": text, "remediation": text,
-            "cwe": text,
+            "cwe": text, "fingerprint": text,
+            "role": ["type": "string", "enum": .array(FileRole.allCases.map { .string($0.rawValue) })],
         ],
     ]
 }

@@ -9,17 +9,34 @@ extension AgentResult {
         result.recommendations = recommendations.map(redact)
         result.notes = notes.map(redact)
         result.modelError = modelError.map(redact)
-        for place in result.findings.indices {
-            result.findings[place].title = redact(findings[place].title)
-            result.findings[place].description = redact(findings[place].description)
-            result.findings[place].location.path = redact(findings[place].location.path)
-            result.findings[place].location.pointer = findings[place].location.pointer.map(redact)
-            result.findings[place].evidence = redact(findings[place].evidence)
-            result.findings[place].remediation = redact(findings[place].remediation)
-        }
+        result.coverage = coverage?.mappingTexts(redact)
+        result.findings = findings.mappingTexts(redact)
         for place in result.artifacts.indices { result.artifacts[place].content = redact(artifacts[place].content) }
         for place in result.tools.indices { result.tools[place].error = tools[place].error.map(redact) }
         for place in result.attempts.indices { result.attempts[place].error = attempts[place].error.map(redact) }
         return result
+    }
+}
+
+extension [Finding] {
+    /// The findings with every text transformed. A text that repeats is transformed once.
+    func mappingTexts(_ transform: (String) -> String) -> [Finding] {
+        var known: [String: String] = [:]
+        func shared(_ text: String) -> String {
+            if let transformed = known[text] { return transformed }
+            let transformed = transform(text)
+            known[text] = transformed
+            return transformed
+        }
+        return map { original in
+            var finding = original
+            finding.title = shared(original.title)
+            finding.description = shared(original.description)
+            finding.location.path = shared(original.location.path)
+            finding.location.pointer = original.location.pointer.map(transform)
+            finding.evidence = transform(original.evidence)
+            finding.remediation = shared(original.remediation)
+            return finding
+        }
     }
 }

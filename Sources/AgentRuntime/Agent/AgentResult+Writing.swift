@@ -1,5 +1,5 @@
-import AnalysisKit
-import JSON
+public import AnalysisKit
+public import JSON
 
 extension AgentResult {
     /// Equal results give equal bytes. Each task's is written and kept, so not by way of `Encodable`.
@@ -12,8 +12,10 @@ extension AgentResult {
         json.array(of: artifacts) { $1.write(to: &$0) }
         json.name("attempts")
         json.array(of: attempts) { $1.write(to: &$0) }
+        json.field("baseline_findings", baselineFindings)
         json.field("confidence", number: confidence)
         json.field("cost_usd", number: Double(costMicroUSD) / 1_000_000)
+        if let coverage { json.field("coverage", object: coverage.write) }
         json.field("duration_seconds", number: durationSeconds)
         json.field(
             "finding_counts",
@@ -37,6 +39,7 @@ extension AgentResult {
         json.field("safety", object: { $0.field("flags", strings: safety.flags) })
         json.field("success", success)
         json.field("summary", summary)
+        json.field("suppressed_findings", suppressedFindings)
         json.field("tokens", object: tokens.write)
         json.name("tools")
         json.array(of: tools) { $1.write(to: &$0) }
@@ -79,12 +82,14 @@ extension ProviderAttempt {
 }
 
 extension Finding {
-    fileprivate func write(to json: inout JSONWriter) {
+    /// Writes the finding as it appears in a result.
+    public func write(to json: inout JSONWriter) {
         json.object { json in
             json.field("certainty", certainty.rawValue)
             json.field("cwe", ifAny: cwe)
             json.field("description", description)
             json.field("evidence", evidence)
+            json.field("fingerprint", fingerprint)
             json.field("id", id)
             json.field(
                 "location",
@@ -94,6 +99,7 @@ extension Finding {
                     json.field("pointer", ifAny: location.pointer)
                 })
             json.field("remediation", remediation)
+            json.field("role", role.rawValue)
             json.field("rule", rule)
             json.field("severity", severity.rawValue)
             json.field("title", title)

@@ -8,7 +8,7 @@ public struct AgentResult: Sendable, Hashable, Decodable {
     public var output: String
     /// One or two sentences.
     public var summary: String
-    /// The worst first. What did not fit is counted in `omittedFindings`.
+    /// In the order of `Finding.ranked`. What did not fit is counted in `omittedFindings`.
     public var findings: [Finding]
     /// Findings that are not in `findings`, for want of room.
     public var omittedFindings: Int
@@ -39,6 +39,20 @@ public struct AgentResult: Sendable, Hashable, Decodable {
     public var safety: SafetyReport
     /// Why the report was composed without a model although one is configured.
     public var modelError: String?
+    /// Nil in results of older versions.
+    public var coverage: ResultCoverage?
+    /// Findings that `.amasignore` or `amas:ignore` comments removed.
+    public var suppressedFindings = 0
+    /// Findings that were removed because the baseline has them.
+    public var baselineFindings = 0
+    /// Set where `findings` was cut.
+    var uncutFindings: [Finding]?
+
+    /// Every reported finding, ranked and redacted. Not part of the JSON form: a decoded result has only `findings`.
+    public var allFindings: [Finding] {
+        get { uncutFindings ?? findings }
+        set { uncutFindings = newValue }
+    }
 }
 
 /// Tokens as the provider counts them.

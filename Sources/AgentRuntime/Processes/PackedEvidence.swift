@@ -7,6 +7,8 @@ extension ToolName: PackableByName {}
 extension Severity: PackableByName {}
 extension Certainty: PackableByName {}
 extension Metric.Unit: PackableByName {}
+extension FileRole: PackableByName {}
+extension SkipReason: PackableByName {}
 
 extension ToolOutcome: Packable {
     func pack(into bytes: inout [UInt8]) {
@@ -44,11 +46,15 @@ extension Evidence: Packable {
         headline.pack(into: &bytes)
         metrics.pack(into: &bytes)
         tables.pack(into: &bytes)
-        findings.pack(into: &bytes)
+        var omitted = omitted
+        for finding in PackedFindings.pack(findings, into: &bytes) { omitted[finding.severity, default: 0] += 1 }
         omitted.pack(into: &bytes)
         notes.pack(into: &bytes)
         artifacts.pack(into: &bytes)
         coverage.pack(into: &bytes)
+        uncheckedParts.pack(into: &bytes)
+        input.pack(into: &bytes)
+        suppressedIDs.pack(into: &bytes)
     }
 
     init(unpacking reader: inout PackedReader) throws(MalformedMessage) {
@@ -56,11 +62,14 @@ extension Evidence: Packable {
         headline = try reader.next()
         metrics = try reader.next()
         tables = try reader.next()
-        findings = try reader.next()
+        findings = try PackedFindings.unpack(&reader)
         omitted = try reader.next()
         notes = try reader.next()
         artifacts = try reader.next()
         coverage = try reader.next()
+        uncheckedParts = try reader.next()
+        input = try reader.next()
+        suppressedIDs = try reader.next()
     }
 }
 
@@ -108,37 +117,92 @@ extension EvidenceTable.Column: Packable {
     }
 }
 
-extension Finding: Packable {
-    func pack(into bytes: inout [UInt8]) {
-        id.pack(into: &bytes)
-        rule.pack(into: &bytes)
-        severity.pack(into: &bytes)
-        certainty.pack(into: &bytes)
-        title.pack(into: &bytes)
-        description.pack(into: &bytes)
-        location.pack(into: &bytes)
-        evidence.pack(into: &bytes)
-        remediation.pack(into: &bytes)
-        cwe.pack(into: &bytes)
+/// A list of findings in which a text that repeats is sent once, and shares its memory on the node.
+private enum PackedFindings {
+    /// Leaves room in a frame for the rest of the evidence.
+    private static let limitBytes = FrameReader.limitBytes / 8 * 7
+
+    /// - Returns: the findings that do not fit in a frame.
+    static func pack(_ findings: [Finding], into bytes: inout [UInt8]) -> ArraySlice<Finding> {
+        var numbers: [String: Int] = [:]
+        var count = 0
+        for finding in findings where bytes.count < limitBytes {
+            true.pack(into: &bytes)
+            for text in [finding.rule, finding.title, finding.description, finding.location.path, finding.remediation] {
+                if let number = numbers[text] {
+                    number.pack(into: &bytes)
+                } else {
+                    let number = numbers.count
+                    numbers[text] = number
+                    number.pack(into: &bytes)
+                    text.pack(into: &bytes)
+                }
+            }
+            finding.id.pack(into: &bytes)
+            finding.severity.pack(into: &bytes)
+            finding.certainty.pack(into: &bytes)
+            finding.location.line.pack(into: &bytes)
+            finding.location.pointer.pack(into: &bytes)
+            finding.evidence.pack(into: &bytes)
+            finding.cwe.pack(into: &bytes)
+            finding.role.pack(into: &bytes)
+            finding.fingerprint.pack(into: &bytes)
+            count += 1
+        }
+        false.pack(into: &bytes)
+        return findings[count...]
     }
 
-    init(unpacking reader: inout PackedReader) throws(MalformedMessage) {
-        self.init(
-            id: try reader.next(), rule: try reader.next(), severity: try reader.next(), certainty: try reader.next(),
-            title: try reader.next(), description: try reader.next(), location: try reader.next(),
-            evidence: try reader.next(), remediation: try reader.next(), cwe: try reader.next())
+    static func unpack(_ reader: inout PackedReader) throws(MalformedMessage) -> [Finding] {
+        var known: [String] = []
+        var findings: [Finding] = []
+        while try Bool(unpacking: &reader) {
+            var texts: [String] = []
+            for _ in 0..<5 {
+                let number = try Int(unpacking: &reader)
+                if number == known.count { known.append(try reader.next()) }
+                guard known.indices.contains(number) else { throw MalformedMessage() }
+                texts.append(known[number])
+            }
+            findings.append(
+                Finding(
+                    id: try reader.next(), rule: texts[0], severity: try reader.next(), certainty: try reader.next(),
+                    title: texts[1], description: texts[2],
+                    location: Location(path: texts[3], line: try reader.next(), pointer: try reader.next()),
+                    evidence: try reader.next(), remediation: texts[4], cwe: try reader.next(), role: try reader.next(),
+                    fingerprint: try reader.next()))
+        }
+        return findings
     }
 }
 
-extension Location: Packable {
+extension ResultCoverage: Packable {
     func pack(into bytes: inout [UInt8]) {
-        path.pack(into: &bytes)
-        line.pack(into: &bytes)
-        pointer.pack(into: &bytes)
+        filesRead.pack(into: &bytes)
+        bytesRead.pack(into: &bytes)
+        skipped.pack(into: &bytes)
+        checksNotRun.pack(into: &bytes)
+        partial.pack(into: &bytes)
     }
 
     init(unpacking reader: inout PackedReader) throws(MalformedMessage) {
-        self.init(path: try reader.next(), line: try reader.next(), pointer: try reader.next())
+        filesRead = try reader.next()
+        bytesRead = try reader.next()
+        skipped = try reader.next()
+        checksNotRun = try reader.next()
+        partial = try reader.next()
+    }
+}
+
+extension ResultCoverage.SkippedGroup: Packable {
+    func pack(into bytes: inout [UInt8]) {
+        reason.pack(into: &bytes)
+        count.pack(into: &bytes)
+        examples.pack(into: &bytes)
+    }
+
+    init(unpacking reader: inout PackedReader) throws(MalformedMessage) {
+        self.init(reason: try reader.next(), count: try reader.next(), examples: try reader.next())
     }
 }
 

@@ -7,6 +7,8 @@ struct FindingList {
     var findings: [Finding]
     /// Findings beside those.
     var omitted: Int
+    /// How many of those each rule has.
+    var repeats: [String: Int] = [:]
     /// Who has made a finding; empty where the reader knows.
     var makers: (Finding) -> [String] = { _ in [] }
 
@@ -19,6 +21,9 @@ struct FindingList {
         let items = findings.enumerated().map { place, finding -> String in
             var lines = ["\(place + 1). \(head(finding))", SafeMarkdown.code(finding.evidence)]
             if explained.insert(finding.description).inserted { lines.append(SafeMarkdown.text(finding.description)) }
+            if let more = repeats[finding.rule], !findings[(place + 1)...].contains(where: { $0.rule == finding.rule }) {
+                lines.append("\(Grouped.many(more, "more finding")) of \(SafeMarkdown.code(finding.rule)).")
+            }
             return lines.joined(separator: "\\\n   ")
         }
         let rest = omitted > 0 ? "\n\nand \(Grouped.count(omitted)) more." : ""
@@ -27,8 +32,9 @@ struct FindingList {
 
     private func head(_ finding: Finding) -> String {
         let doubt = finding.certainty == .possible ? " · possible" : ""
+        let role = finding.isRelevant ? "" : " · \(finding.role.rawValue) file"
         let weakness = finding.cwe.map { " (\($0))" } ?? ""
-        return "**\(finding.severity.rawValue)**\(doubt) · \(SafeMarkdown.text(finding.title))\(weakness) — "
+        return "**\(finding.severity.rawValue)**\(doubt)\(role) · \(SafeMarkdown.text(finding.title))\(weakness) — "
             + SafeMarkdown.code("\(finding.location)") + origin(makers(finding))
     }
 

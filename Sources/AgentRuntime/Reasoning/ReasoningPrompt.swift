@@ -110,7 +110,7 @@ struct ReasoningPrompt: Sendable {
                         "rows": .array(table.rows.prefix(10).map { .array($0.map { .string($0) }) }),
                     ])
                 }),
-            "notes": .array(evidence.notes.map { .string($0) }),
+            "notes": .array((evidence.notes + evidence.uncheckedParts.map { "Not checked: \($0)" }).map { .string($0) }),
         ])
     }
 
@@ -118,7 +118,7 @@ struct ReasoningPrompt: Sendable {
         .object([
             "id": .string(finding.id), "severity": .string(finding.severity.rawValue),
             "certainty": .string(finding.certainty.rawValue), "title": .string(finding.title),
-            "place": .string("\(finding.location)"),
+            "place": .string("\(finding.location)" + (finding.isRelevant ? "" : " (\(finding.role.rawValue) file)")),
             "evidence": .string(finding.evidence),
         ])
     }

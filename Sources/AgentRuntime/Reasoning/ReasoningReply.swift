@@ -93,6 +93,7 @@ extension AgentResult {
         provider = course.provider
         model = course.model
         summary = SecretScanner.masked(SafeMarkdown.sanitised(reply.summary))
+            .followed(by: coverage?.warning, limitBytes: limits.summaryBytes)
         let words = SecretScanner.masked(SafeMarkdown.sanitised(reply.report))
         // The evidence stays below, within what is left: a reader can check what the model says.
         // Once more, for the cut may have left code open.

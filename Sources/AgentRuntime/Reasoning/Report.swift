@@ -9,6 +9,9 @@ struct Report {
     var evidence: [Evidence]
     var findings: [Finding]
     var counts: [Severity: Int]
+    /// The counts in words.
+    var tally: String
+    var coverage: ResultCoverage
     var recommendations: [String]
     var runs: [ToolRun]
     /// What the reader must know to judge the rest.
@@ -17,15 +20,12 @@ struct Report {
     /// How models took part in it.
     var models: String
 
-    /// Findings that the report shows in full.
-    private static let shownFindings = 15
-    private static let shownOfOneRule = 5
     /// Rows of a table in the report.
     private static let shownRows = 15
 
     var markdown: String {
-        var parts = ["# \(subject.agent) of \(subject.thing)", "**\(Tally.words(counts).capitalisedFirst).**"]
-        parts += [glance, findingsPart, recommendationsPart]
+        var parts = ["# \(subject.agent) of \(subject.thing)", "**\(tally.capitalisedFirst).**"]
+        parts += [coverage.warning.map { SafeMarkdown.text($0) } ?? "", glance, findingsPart, recommendationsPart, coveragePart]
         parts += evidence.flatMap(\.tables).map(table)
         parts += [earlierPart, notesPart, origin]
         return parts.filter { !$0.isEmpty }.joined(separator: "\n\n") + "\n"
@@ -39,20 +39,30 @@ struct Report {
         return lines.isEmpty ? "" : "## Overview\n\n" + lines.joined(separator: "\n")
     }
 
+    /// A few findings of each rule, so that the most frequent does not hide the others.
     private var findingsPart: String {
-        let shown = Self.selection(of: findings)
-        return FindingList(findings: shown, omitted: counts.values.reduce(0, +) - shown.count).markdown
+        var taken: [String: Int] = [:]
+        var shown: [Finding] = []
+        var repeats: [String: Int] = [:]
+        for finding in findings {
+            if shown.count < Finding.headCount, taken[finding.rule, default: 0] < Finding.repeatsInHead {
+                taken[finding.rule, default: 0] += 1
+                shown.append(finding)
+            } else {
+                repeats[finding.rule, default: 0] += 1
+            }
+        }
+        return FindingList(findings: shown, omitted: counts.values.reduce(0, +) - shown.count, repeats: repeats).markdown
     }
 
-    /// The worst, but few of each rule, so that the most frequent does not hide the others.
-    private static func selection(of findings: [Finding]) -> [Finding] {
-        var taken: [String: Int] = [:]
-        var selected: [Finding] = []
-        for finding in findings where selected.count < shownFindings {
-            taken[finding.rule, default: 0] += 1
-            if taken[finding.rule, default: 0] <= shownOfOneRule { selected.append(finding) }
+    private var coveragePart: String {
+        guard coverage.partial else { return "" }
+        let skipped = coverage.skipped.map { group in
+            let more = group.count > group.examples.count ? ", …" : ""
+            return "- Skipped \(group.words): \(group.examples.map(SafeMarkdown.code).joined(separator: ", "))\(more)"
         }
-        return selected
+        let checks = coverage.checksNotRun.map { "- Not checked: \(SafeMarkdown.text($0))" }
+        return "## Coverage\n\n" + (skipped + checks).joined(separator: "\n")
     }
 
     private var recommendationsPart: String {

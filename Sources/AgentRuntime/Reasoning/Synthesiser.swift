@@ -13,7 +13,8 @@ struct Synthesiser: Sendable {
 
     /// - Parameter models: how they took part, for the reader.
     func compose(
-        input: AgentInput, evidence: [Evidence], runs: [ToolRun], models: String = "without a model"
+        input: AgentInput, evidence: [Evidence], runs: [ToolRun], inBaseline: Int = 0,
+        models: String = "without a model"
     ) -> AgentResult {
         let findings = Finding.ranked(evidence.flatMap(\.findings))
         let omitted = evidence.reduce(0) { $0 + $1.omitted.values.reduce(0, +) }
@@ -22,23 +23,27 @@ struct Synthesiser: Sendable {
         for finding in findings { counts[finding.severity, default: 0] += 1 }
         for (severity, count) in evidence.flatMap(\.omitted) { counts[severity, default: 0] += count }
         let examined = evidence.contains { $0.coverage.examined > 0 }
-        let scores = Scores(evidence: evidence, runs: runs)
+        let coverage = ResultCoverage(evidence: evidence, runs: runs)
+        let scores = Scores(evidence: evidence, runs: runs, isPartial: coverage.partial)
+        let suppressed = evidence.reduce(0) { $0 + $1.suppressedIDs.count }
+        let tally = Tally.words(counts) + Tally.hidden(suppressed: suppressed, inBaseline: inBaseline)
         let subject = Subject(declaration: declaration, input: input)
         let recommendations = Recommendations.from(findings, limit: limits.recommendations)
         let notes = evidence.remarks + ToolFailure.among(runs).map(\.sentence)
         let report = Report(
-            subject: subject, evidence: evidence, findings: findings, counts: counts, recommendations: recommendations,
-            runs: runs, notes: notes, earlier: input.earlier, models: models)
+            subject: subject, evidence: evidence, findings: findings, counts: counts, tally: tally, coverage: coverage,
+            recommendations: recommendations, runs: runs, notes: notes, earlier: input.earlier, models: models)
         return AgentResult(
             success: examined && runs.contains { $0.ok }, output: report.markdown,
             summary: examined
-                ? Summary.text(subject, evidence: evidence, findings: findings, counts: counts)
+                ? Summary.text(subject, evidence: evidence, findings: findings, tally: tally)
+                    .followed(by: coverage.warning, limitBytes: limits.summaryBytes)
                 : Summary.ofNothing(subject, notes: notes, sought: runs.allSatisfy(\.ok) ? declaration.seeks : ""),
             findings: findings, omittedFindings: omitted, findingCounts: counts, recommendations: recommendations,
             notes: notes, artifacts: evidence.flatMap(\.artifacts),
             qualityScore: scores.quality, confidence: scores.confidence, durationSeconds: 0, provider: Self.provider,
             model: Self.model, tokens: TokenCount(), costMicroUSD: 0, tools: runs, attempts: [],
-            safety: SafetyReport())
+            safety: SafetyReport(), coverage: coverage, suppressedFindings: suppressed, baselineFindings: inBaseline)
     }
 }
 
@@ -73,16 +78,22 @@ enum Tally {
         }
         return "\(grave.joined(separator: ", ")) and \(Grouped.many(lesser, "minor finding"))"
     }
+
+    /// ` (2 suppressed, 5 in the baseline)`; empty where nothing is hidden.
+    static func hidden(suppressed: Int, inBaseline: Int) -> String {
+        let parts = [(suppressed, "suppressed"), (inBaseline, "in the baseline")].filter { $0.0 > 0 }
+        return parts.isEmpty ? "" : " (\(parts.map { "\(Grouped.count($0)) \($1)" }.joined(separator: ", ")))"
+    }
 }
 
 /// The one or two sentences of a result.
 enum Summary {
     static func text(
-        _ subject: Subject, evidence: [Evidence], findings: [Finding], counts: [Severity: Int]
+        _ subject: Subject, evidence: [Evidence], findings: [Finding], tally: String
     ) -> String {
         let scope = evidence.first { !$0.headline.isEmpty }?.headline ?? "examined"
-        var text = "\(subject.agent) of \(subject.thing): \(scope); \(Tally.words(counts))."
-        if let worst = findings.first, worst.severity < .low {
+        var text = "\(subject.agent) of \(subject.thing): \(scope); \(tally)."
+        if let worst = findings.first, worst.isRelevant, worst.severity < .low {
             text += " Most urgent: \(worst.title) at \(worst.location)."
         }
         return text
@@ -101,6 +112,7 @@ enum Recommendations {
         struct Remedy {
             var text: String
             var worst: Severity
+            var isRelevant: Bool
             var places: [Location] = []
         }
         var order: [String] = []
@@ -108,12 +120,14 @@ enum Recommendations {
         for finding in findings where !finding.remediation.isEmpty {
             if remedies[finding.remediation] == nil {
                 order.append(finding.remediation)
-                remedies[finding.remediation] = Remedy(text: finding.remediation, worst: finding.severity)
+                remedies[finding.remediation] = Remedy(
+                    text: finding.remediation, worst: finding.severity, isRelevant: finding.isRelevant)
             }
             remedies[finding.remediation]?.places.append(finding.location)
         }
         // Findings come worst first, so a stable sort by severity and number keeps ties in that order.
         let sorted = order.compactMap { remedies[$0] }.enumerated().sorted { left, right in
+            if left.element.isRelevant != right.element.isRelevant { return left.element.isRelevant }
             if left.element.worst != right.element.worst { return left.element.worst < right.element.worst }
             if left.element.places.count != right.element.places.count {
                 return left.element.places.count > right.element.places.count

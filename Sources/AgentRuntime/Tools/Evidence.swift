@@ -16,6 +16,12 @@ public struct Evidence: Sendable, Hashable {
     /// What the tool has made.
     public var artifacts: [Artifact]
     public var coverage: Coverage
+    /// Checks that did not run, each as a phrase that can follow "Not checked:". They make the result partial.
+    public var uncheckedParts: [String] = []
+    /// The files that the tool read and skipped. Set for it where it uses the run's `SourceTree` or reads one file.
+    public var input: ResultCoverage?
+    /// Of the findings that `.amasignore` or an `amas:ignore` comment removed.
+    var suppressedIDs: [String] = []
 
     public init(tool: ToolName, headline: String, coverage: Coverage) {
         self.tool = tool
@@ -36,7 +42,7 @@ public struct Evidence: Sendable, Hashable {
 
     /// Ranks and names the findings and keeps the worst `limit` of them.
     public mutating func setFindings(_ all: [Finding], limit: Int) {
-        let ranked = Finding.ranked(Finding.withIDs(all))
+        let ranked = Finding.bySeverity(Finding.withIDs(all))
         findings = Array(ranked.prefix(limit))
         omitted = [:]
         for finding in ranked.dropFirst(limit) { omitted[finding.severity, default: 0] += 1 }

@@ -28,7 +28,15 @@ public struct Sources {
 
     /// Evidence about all these files, still without findings.
     public func evidence(_ tool: ToolName) -> Evidence {
-        Evidence(tool: tool, headline: "", coverage: tree.coverage)
+        var evidence = Evidence(tool: tool, headline: "", coverage: tree.coverage)
+        let unsupported = files.filter { $0.role == .product && $0.unsupportedLanguage != nil }
+        guard !unsupported.isEmpty else { return evidence }
+        // Language-independent rules still apply to these files, so they count as half examined.
+        evidence.coverage.seen += unsupported.reduce(0) { $0 + $1.size }
+        evidence.input = tree.input(unsupported: unsupported)
+        let languages = Set(unsupported.compactMap(\.unsupportedLanguage)).sorted().joined(separator: ", ")
+        evidence.notes = ["Only language-independent rules were applied to files in \(languages)."]
+        return evidence
     }
 }
 

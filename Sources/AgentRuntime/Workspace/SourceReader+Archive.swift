@@ -32,8 +32,9 @@ extension SourceReader {
         guard archive_read_open_fd(archive, file.number, Self.blockBytes) == ARCHIVE_OK else {
             throw .unreadable(path: path, reason: Self.fault(of: archive))
         }
+        totalBytes = min(totalBytes, limits.archiveTextBytes)
         // What is skipped has to be unpacked, too.
-        var room = max(limits.totalBytes, size * limits.archiveRatio)
+        var room = max(totalBytes, size * limits.archiveRatio)
         var passedFolders: Set<String> = []
         while skipped.unreadRest == nil {
             try interrupt.check()
@@ -63,40 +64,31 @@ extension SourceReader {
     private mutating func readEntry(
         _ entry: OpaquePointer, of archive: OpaquePointer, passing passed: inout Set<String>
     ) {
+        guard let path = Self.path(of: entry) else { return skipped.add(.unreadable, "(entry without a name)") }
         switch archive_entry_filetype(entry) & S_IFMT {
         case S_IFREG: break
         case S_IFDIR: return
-        case S_IFLNK:
-            skipped.symbolicLinks += 1
-            return
-        default:
-            skipped.special += 1
-            return
-        }
-        guard let path = Self.path(of: entry) else {
-            skipped.unreadable += 1
-            return
+        case S_IFLNK: return skipped.add(.symbolicLink, path)
+        default: return skipped.add(.specialFile, path)
         }
         let parts = path.split(separator: "/").filter { $0 != "." }.map(String.init)
         guard !parts.isEmpty, !path.hasPrefix("/"), !parts.contains("..") else {
-            skipped.outside += 1
-            return
+            return skipped.add(.outsideArchive, path)
         }
         if let ignored = parts.dropLast().firstIndex(where: Self.ignores) {
-            if passed.insert(parts[...ignored].joined(separator: "/")).inserted { skipped.folders += 1 }
+            let folder = parts[...ignored].joined(separator: "/")
+            if passed.insert(folder).inserted { skipped.add(.dependencyDirectory, folder) }
             return
         }
         guard parts.count - 1 <= limits.depth else {
-            if passed.insert(parts.dropLast().joined(separator: "/")).inserted { skipped.tooDeep += 1 }
+            let folder = parts.dropLast().joined(separator: "/")
+            if passed.insert(folder).inserted { skipped.add(.tooDeep, folder) }
             return
         }
+        let name = parts.joined(separator: "/")
         let size = archive_entry_size_is_set(entry) != 0 ? Self.size(of: entry) : limits.fileBytes
-        guard hasRoom(for: size) else { return }
-        guard let bytes = Self.data(of: archive, limit: size + 1), bytes.count <= size else {
-            skipped.unreadable += 1
-            return
-        }
-        take(bytes, at: parts.joined(separator: "/"))
+        guard let text = text(at: name, size: size, read: { Self.data(of: archive, limit: $0) }) else { return }
+        keep(text, at: name) { text }
     }
 
     private static func size(of entry: OpaquePointer) -> Int { max(0, Int(archive_entry_size(entry))) }

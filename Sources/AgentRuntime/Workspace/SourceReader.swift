@@ -12,6 +12,12 @@ public struct SourceReader {
     var files: [SourceFile] = []
     var skipped = Skipped()
     private var bytesRead = 0
+    /// The limit on `bytesRead`.
+    var totalBytes: Int
+    private var residentBytes = 0
+    let cache: SourceCache
+    /// What the paths of the target's files start with.
+    private var prefix = ""
     var entriesSeen = 0
 
     /// Folders that hold what others wrote or what tools made.
@@ -28,6 +34,8 @@ public struct SourceReader {
         self.workspace = workspace
         self.limits = limits
         self.interrupt = interrupt
+        totalBytes = limits.totalBytes
+        cache = SourceCache(capacityBytes: limits.sourceCacheBytes)
     }
 
     /// - Throws: what `Workspace.resolve` throws, `unreadable`, `cancelled`, `deadlineExceeded`.
@@ -37,24 +45,42 @@ public struct SourceReader {
         let opened = try workspace.open(target)
         let path = opened.path
         var reader = SourceReader(workspace: workspace, limits: limits, interrupt: interrupt)
-        switch opened.kind {
-        case .folder:
-            try reader.readFolder(opened.descriptor, path: path.shown == "." ? "" : path.shown, depth: 0)
-        case .file:
-            if isArchive(path.shown) {
-                try reader.readArchive(opened.descriptor, path: path.shown, size: opened.size)
-                return SourceTree(name: path.shown, archived: reader.files, skipped: reader.skipped)
-            }
-            reader.readFile(opened.descriptor, path: path.shown, size: opened.size)
+        let isFile = opened.kind == .file
+        if isFile, isArchive(path.shown) {
+            try reader.readArchive(opened.descriptor, path: path.shown, size: opened.size)
+            return SourceTree(name: path.shown, archived: reader.files, skipped: reader.skipped)
         }
-        return SourceTree(name: path.shown, files: reader.files, skipped: reader.skipped, path: path)
+        reader.prefix = SourceTree.prefix(of: path.shown, isFile: isFile)
+        if !isFile {
+            let place = Place(SourceDirectory(target: opened.descriptor), prefix: reader.prefix, real: path.real, depth: 0)
+            try reader.readFolder(opened.descriptor, at: place)
+        } else if let text = reader.text(of: opened.descriptor, path: path.shown, size: opened.size) {
+            reader.keep(text, at: path.shown) { text }
+        }
+        if let name = reader.prefix.split(separator: "/").last, FileRole.isTestDirectory(name) {
+            for index in reader.files.indices { reader.files[index].markAsTest() }
+        }
+        var tree = SourceTree(name: path.shown, files: reader.files, skipped: reader.skipped, path: path)
+        tree.cache = reader.cache
+        return tree
     }
 
-    private mutating func readFolder(
-        _ folder: borrowing OwnedDescriptor, path: String, depth: Int
-    ) throws(AgentError) {
+    /// A directory of the walk.
+    private struct Place {
+        let directory: SourceDirectory
+        /// What the shown paths of its entries start with.
+        let prefix: String
+        let real: String
+        let depth: Int
+
+        init(_ directory: SourceDirectory, prefix: String, real: String, depth: Int) {
+            (self.directory, self.prefix, self.real, self.depth) = (directory, prefix, real, depth)
+        }
+    }
+
+    private mutating func readFolder(_ folder: borrowing OwnedDescriptor, at place: Place) throws(AgentError) {
         guard let listing = FolderListing(of: folder, limit: limits.entries - entriesSeen) else {
-            skipped.unreadable += 1
+            skipped.add(.unreadable, place.prefix.isEmpty ? "." : place.prefix)
             return
         }
         entriesSeen += listing.entries.count
@@ -62,91 +88,88 @@ public struct SourceReader {
         for entry in listing.entries {
             try interrupt.check()
             let name = entry.shown
-            let entryPath = path.isEmpty ? name : "\(path)/\(name)"
+            let (path, real) = (place.prefix + name, place.real == "/" ? "/\(name)" : "\(place.real)/\(name)")
+            guard workspace.root(of: real) != nil else {
+                skipped.add(.protected, path)
+                continue
+            }
             switch entry.kind {
-            case .symbolicLink: skipped.symbolicLinks += 1
-            case .special: skipped.special += 1
+            case .symbolicLink: skipped.add(.symbolicLink, path)
+            case .special: skipped.add(.specialFile, path)
+            case .folder where Self.ignores(folder: name): skipped.add(.dependencyDirectory, path)
+            case .folder where place.depth >= limits.depth: skipped.add(.tooDeep, path)
             case .folder:
-                if Self.ignores(folder: name) {
-                    skipped.folders += 1
-                } else if depth >= limits.depth {
-                    skipped.tooDeep += 1
-                } else {
-                    try openAndReadFolder(entry, in: folder, path: entryPath, depth: depth + 1)
+                let descriptor = openat(folder.number, entry.name, SourceDirectory.directoryFlags)
+                guard descriptor >= 0 else {
+                    skipped.add(.unreadable, path)
+                    continue
                 }
-            case .file: openAndReadFile(entry, in: folder, path: entryPath)
+                let directory = SourceDirectory(entry.name, in: place.directory)
+                try readFolder(
+                    OwnedDescriptor(descriptor), at: Place(directory, prefix: path + "/", real: real, depth: place.depth + 1))
+            case .file: readFile(entry.name, in: folder, directory: place.directory, path: path)
             }
         }
     }
 
-    private mutating func openAndReadFolder(
-        _ entry: FolderListing.Entry, in folder: borrowing OwnedDescriptor, path: String, depth: Int
-    ) throws(AgentError) {
-        let descriptor = openat(folder.number, entry.name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-        guard descriptor >= 0 else {
-            skipped.unreadable += 1
-            return
-        }
-        try readFolder(OwnedDescriptor(descriptor), path: path, depth: depth)
-    }
-
-    private mutating func openAndReadFile(
-        _ entry: FolderListing.Entry, in folder: borrowing OwnedDescriptor, path: String
+    private mutating func readFile(
+        _ name: [CChar], in folder: borrowing OwnedDescriptor, directory: SourceDirectory, path: String
     ) {
-        let descriptor = openat(folder.number, entry.name, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)
+        let descriptor = openat(folder.number, name, SourceDirectory.fileFlags)
         guard descriptor >= 0 else {
-            skipped.unreadable += 1
+            skipped.add(.unreadable, path)
             return
         }
         let file = OwnedDescriptor(descriptor)
-        var status = stat()
-        guard fstat(descriptor, &status) == 0, status.st_mode & S_IFMT == S_IFREG else {
-            skipped.special += 1
+        guard let stamp = SourceDirectory.Stamp(file) else {
+            skipped.add(.specialFile, path)
             return
         }
-        readFile(file, path: path, size: Int(status.st_size))
+        guard let text = text(of: file, path: path, size: stamp.size) else { return }
+        keep(text, at: path) { directory.text(of: name, stamp: stamp) }
     }
 
-    private mutating func readFile(_ file: borrowing OwnedDescriptor, path: String, size: Int) {
-        // A large image would be skipped anyway, so it must not lower the coverage.
-        if size > limits.fileBytes, file.read(limit: Self.sniffedBytes)?.contains(0) == true {
-            skipped.binary += 1
-            return
-        }
-        guard hasRoom(for: size) else { return }
+    private mutating func text(of file: borrowing OwnedDescriptor, path: String, size: Int) -> [UInt8]? {
+        text(at: path, size: size) { file.read(limit: $0) }
+    }
+
+    /// The text of a file as UTF-8; nil where the file is skipped, which is then counted.
+    /// - Parameter read: returns at most so many of the next bytes.
+    mutating func text(at path: String, size: Int, read: (Int) -> [UInt8]?) -> [UInt8]? {
         // One byte more than it should have: a file that grows meanwhile is noticed.
-        guard let bytes = file.read(limit: size + 1), bytes.count <= size else {
-            skipped.unreadable += 1
-            return
-        }
-        take(bytes, at: path)
-    }
-
-    /// Whether the limits allow one more file of so many bytes; if not it is counted.
-    mutating func hasRoom(for size: Int) -> Bool {
+        guard var bytes = read(min(size + 1, TextContent.sniffedBytes)) else { return skip(.unreadable, path) }
+        // A large image would be skipped anyway, so it must not lower the coverage.
+        guard TextContent.decode(bytes) != nil else { return skip(.binary, path) }
         guard size <= limits.fileBytes else {
-            skipped.tooLarge += 1
             skipped.tooLargeBytes += size
-            return false
+            return skip(.tooLarge, path)
         }
-        guard files.count < limits.files, bytesRead + size <= limits.totalBytes else {
-            skipped.beyondLimits += 1
+        guard files.count < limits.files, bytesRead + size <= totalBytes else {
             skipped.beyondLimitsBytes += size
-            return false
+            return skip(.beyondLimits, path)
         }
-        return true
+        if bytes.count == TextContent.sniffedBytes {
+            guard let rest = read(size + 1 - bytes.count) else { return skip(.unreadable, path) }
+            bytes += rest
+        }
+        guard bytes.count <= size else { return skip(.unreadable, path) }
+        return TextContent.decode(bytes) ?? skip(.binary, path)
     }
 
-    /// A file with a zero byte among these first ones is binary.
-    private static var sniffedBytes: Int { 8_192 }
+    private mutating func skip(_ reason: SkipReason, _ path: String) -> [UInt8]? {
+        skipped.add(reason, path)
+        return nil
+    }
 
-    /// Keeps a file unless it is binary.
-    mutating func take(_ bytes: [UInt8], at path: String) {
-        guard !bytes.prefix(Self.sniffedBytes).contains(0) else {
-            skipped.binary += 1
-            return
-        }
-        bytesRead += bytes.count
-        files.append(SourceFile(path: path, bytes: bytes))
+    /// - Parameter reload: returns the text again, for a file that does not stay in memory.
+    mutating func keep(_ text: [UInt8], at path: String, reload: @escaping @Sendable () -> [UInt8]?) {
+        let relativePath = String(decoding: path.utf8.dropFirst(prefix.utf8.count), as: UTF8.self)
+        let file =
+            residentBytes + text.count <= limits.residentBytes
+            ? SourceFile(path: path, bytes: text, relativePath: relativePath)
+            : SourceFile(path: path, bytes: text, relativePath: relativePath, cache: cache, load: reload)
+        bytesRead += text.count
+        residentBytes += file.residentBytes
+        files.append(file)
     }
 }

@@ -11,6 +11,8 @@ public struct SourceTree: Sendable {
     public var path: WorkspacePath?
     /// Of an archive: the folder around all of its files, with a slash. Releases are mostly packed like that.
     public var wrapper = ""
+    /// Of the files that are loaded on demand.
+    var cache: SourceCache?
 
     public init(name: String, files: [SourceFile], skipped: Skipped, path: WorkspacePath? = nil, wrapper: String = "") {
         self.name = name
@@ -22,8 +24,23 @@ public struct SourceTree: Sendable {
 
     /// Bytes read, and bytes that should have been read.
     public var coverage: Coverage {
-        let examined = files.reduce(0) { $0 + $1.bytes.count }
+        let examined = files.reduce(0) { $0 + $1.size }
         return Coverage(examined: examined, seen: examined + skipped.tooLargeBytes + skipped.beyondLimitsBytes)
+    }
+
+    /// What was read and skipped, including files that have changed since the walk.
+    /// - Parameter unsupported: files that were read but cannot be analysed.
+    func input(unsupported: [SourceFile] = []) -> ResultCoverage {
+        var skipped = skipped
+        for path in cache?.lostPaths ?? [] { skipped.add(.unreadable, path) }
+        for file in unsupported { skipped.add(.unsupportedLanguage, file.path) }
+        return ResultCoverage(filesRead: files.count, bytesRead: coverage.examined, skipped: skipped)
+    }
+
+    /// The directory that is a target's root: empty, or with a trailing slash.
+    static func prefix(of target: String, isFile: Bool) -> String {
+        guard isFile else { return target == "." ? "" : target.hasSuffix("/") ? target : target + "/" }
+        return target.lastIndex(of: "/").map { String(target[...$0]) } ?? ""
     }
 }
 
@@ -34,6 +51,10 @@ extension SourceTree {
         self.init(name: name, files: files, skipped: skipped, path: nil)
         guard let first = files.first?.path, let slash = first.firstIndex(of: "/") else { return }
         let folder = String(first[...slash])
-        if files.allSatisfy({ $0.path.hasPrefix(folder) }) { wrapper = folder }
+        guard files.allSatisfy({ $0.path.hasPrefix(folder) }) else { return }
+        wrapper = folder
+        for index in files.indices {
+            self.files[index].classify(relativePath: String(files[index].path.dropFirst(folder.count)))
+        }
     }
 }

@@ -38,7 +38,7 @@ extension Workspace {
     public func read(_ target: String, limit: Int) throws(AgentError) -> [UInt8] {
         let opened = try open(target)
         guard opened.kind == .file else { throw .unreadable(path: target, reason: "is a directory") }
-        guard opened.size <= limit, let bytes = opened.descriptor.read(limit: limit + 1), bytes.count <= limit else {
+        guard opened.size <= limit, let bytes = opened.descriptor.read(limit: opened.size) else {
             throw .unreadable(path: target, reason: "is longer than \(Grouped.count(limit)) bytes, or cannot be read")
         }
         return bytes

@@ -17,10 +17,15 @@ public struct Finding: Sendable, Hashable, Codable {
     public var remediation: String
     /// The weakness in the Common Weakness Enumeration, such as `CWE-95`.
     public var cwe: String?
+    /// Of the file that it is in.
+    public var role: FileRole
+    /// Like `id`, but also independent of where the target is located. Empty in results of older versions.
+    public var fingerprint: String
 
     public init(
         id: String, rule: String, severity: Severity, certainty: Certainty, title: String, description: String,
-        location: Location, evidence: String, remediation: String, cwe: String? = nil
+        location: Location, evidence: String, remediation: String, cwe: String? = nil, role: FileRole = .product,
+        fingerprint: String = ""
     ) {
         self.id = id
         self.rule = rule
@@ -32,6 +37,24 @@ public struct Finding: Sendable, Hashable, Codable {
         self.evidence = evidence
         self.remediation = remediation
         self.cwe = cwe
+        self.role = role
+        self.fingerprint = fingerprint
+    }
+
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        id = try container.decode(String.self, forKey: .id)
+        rule = try container.decode(String.self, forKey: .rule)
+        severity = try container.decode(Severity.self, forKey: .severity)
+        certainty = try container.decode(Certainty.self, forKey: .certainty)
+        title = try container.decode(String.self, forKey: .title)
+        description = try container.decode(String.self, forKey: .description)
+        location = try container.decode(Location.self, forKey: .location)
+        evidence = try container.decode(String.self, forKey: .evidence)
+        remediation = try container.decode(String.self, forKey: .remediation)
+        cwe = try container.decodeIfPresent(String.self, forKey: .cwe)
+        role = try container.decodeIfPresent(FileRole.self, forKey: .role) ?? .product
+        fingerprint = try container.decodeIfPresent(String.self, forKey: .fingerprint) ?? ""
     }
 }
 
@@ -96,19 +119,6 @@ public struct Location: Sendable, Hashable, Codable, CustomStringConvertible {
 }
 
 extension Finding {
-    /// The order in which findings are shown and, at the byte limit, kept: worst first, then surest, then by place.
-    public static func ranked(_ findings: [Finding]) -> [Finding] {
-        findings.sorted { left, right in
-            if left.severity != right.severity { return left.severity < right.severity }
-            if left.certainty != right.certainty { return left.certainty.weight > right.certainty.weight }
-            if left.location.path != right.location.path {
-                return left.location.path.utf8.lexicographicallyPrecedes(right.location.path.utf8)
-            }
-            if left.location.line != right.location.line { return left.location.line < right.location.line }
-            return left.id.utf8.lexicographicallyPrecedes(right.id.utf8)
-        }
-    }
-
     /// Gives each finding its id: rule and a 64-bit hash of path and evidence; equal ones are told apart by their order.
     public static func withIDs(_ findings: [Finding]) -> [Finding] {
         var seen: [String: Int] = [:]

@@ -31,19 +31,4 @@ extension SourceFile {
             evidence: evidence(at: offset, limit: limits.evidenceTextBytes), remediation: rule.remediation,
             cwe: rule.cwe)
     }
-
-    /// True for a file that tests something: by the folders and the name that its language's people use.
-    public var isTest: Bool {
-        let parts = path.lowercased().split(separator: "/")
-        let folders: Set<Substring> = [
-            "test", "tests", "spec", "specs", "__tests__", "testdata", "fixtures", "examples",
-        ]
-        if parts.dropLast().contains(where: folders.contains) { return true }
-        // `CartTests/` and `CartTests.swift`, but not `contests/`.
-        if path.split(separator: "/").contains(where: { $0.hasSuffix("Tests") || $0.contains("Tests.") }) {
-            return true
-        }
-        guard let name = parts.last else { return false }
-        return name.hasPrefix("test_") || name.contains("_test.") || name.contains(".test.") || name.contains(".spec.")
-    }
 }

@@ -59,20 +59,6 @@ struct Remark: Sendable {
 
     var place: Place { Place(path: file.path, line: line) }
 
-    /// True where this line or the one above says `amas:ignore` and the rule's id.
-    var isIgnored: Bool {
-        let mark = Array("amas:ignore \(rule.rule.id)".utf8)
-        return (max(1, line - 1)...line).contains { number in
-            guard number <= file.lineStarts.count else { return false }
-            let text = file.lineBytes(number)
-            // A longer line was written by a program.
-            guard text.count < 2_000, let start = ByteSearch.first(mark, in: text) else { return false }
-            // `kubernetes.host` is not `kubernetes.host-port`.
-            let next = text.dropFirst(start + mark.count).first
-            return next.map { !Ascii.isName($0) && $0 != 45 && $0 != 46 } ?? true
-        }
-    }
-
     func finding(evidence: String?, limits: Limits) -> Finding {
         let start = file.lineStarts.isEmpty ? 0 : Int(file.lineStarts[line - 1])
         var finding = file.finding(rule.rule, at: start, limits: limits)

@@ -22,8 +22,8 @@ struct Lint {
     var notes: [String] = []
 
     mutating func count(_ file: SourceFile, isRead: Bool) {
-        coverage.seen += file.bytes.count
-        if isRead { coverage.examined += file.bytes.count }
+        coverage.seen += file.size
+        if isRead { coverage.examined += file.size }
     }
 }
 
@@ -44,25 +44,18 @@ extension LintTool {
         var masked: [Remark.Place: String] = [:]
         for remark in lint.remarks { masked[remark.place] = masked[remark.place] ?? remark.masked }
         var seen: Set<String> = []
-        var (findings, ignored): ([Finding], Int) = ([], 0)
+        var findings: [Finding] = []
         for remark in lint.remarks where concerns.contains(remark.rule.concern) {
             // What an alias repeats stands in the file once.
             let text = remark.masked ?? masked[remark.place]
             let key = "\(remark.rule.rule.id)\u{0}\(remark.file.path)\u{0}\(remark.line)\u{0}\(text ?? "")"
             guard seen.insert(key).inserted else { continue }
-            if remark.isIgnored {
-                ignored += 1
-            } else {
-                findings.append(remark.finding(evidence: text, limits: sources.limits))
-            }
+            findings.append(remark.finding(evidence: text, limits: sources.limits))
         }
         evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
         evidence.metrics = [Metric("\(name)_findings", "findings in \(lint.subject)", Double(findings.count))]
         evidence.headline =
             "\(lint.subject), \(findings.isEmpty ? "no finding" : Grouped.many(findings.count, "finding"))"
-        if ignored > 0 {
-            evidence.notes.append("\(Grouped.many(ignored, "finding")) suppressed by amas:ignore comments.")
-        }
         return evidence
     }
 }
