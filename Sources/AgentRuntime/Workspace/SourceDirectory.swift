@@ -4,7 +4,8 @@ import Glibc
 ///
 /// Only the target stays open. Everything below it is opened one component at a time and never through a symbolic link.
 final class SourceDirectory: Sendable {
-    private let target: OwnedDescriptor?
+    /// -1 below the target.
+    private let descriptor: Int32
     private let parent: SourceDirectory?
     private let name: [CChar]
 
@@ -28,16 +29,18 @@ final class SourceDirectory: Sendable {
     static let fileFlags: Int32 = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC
 
     init(target: borrowing OwnedDescriptor) {
-        self.target = OwnedDescriptor(fcntl(target.number, F_DUPFD_CLOEXEC, 0))
+        descriptor = fcntl(target.number, F_DUPFD_CLOEXEC, 0)
         parent = nil
         name = []
     }
 
     init(_ name: [CChar], in parent: SourceDirectory) {
-        target = nil
+        descriptor = -1
         self.parent = parent
         self.name = name
     }
+
+    deinit { if descriptor >= 0 { close(descriptor) } }
 
     /// The text of a file in this directory; nil where it is no longer the file that the walk saw.
     func text(of name: [CChar], stamp: Stamp) -> [UInt8]? {
@@ -49,7 +52,7 @@ final class SourceDirectory: Sendable {
     }
 
     private func open(_ entry: [CChar], flags: Int32) -> Int32 {
-        guard let parent else { return openat(target?.number ?? -1, entry, flags) }
+        guard let parent else { return openat(descriptor, entry, flags) }
         let directory: Int32 = parent.open(name, flags: Self.directoryFlags)
         guard directory >= 0 else { return -1 }
         defer { close(directory) }

@@ -77,7 +77,7 @@ public enum FileRole: String, Sendable, Hashable, Codable, CaseIterable {
         if isSpec || places.contains(where: { isTestDirectory($0) }) { return .test }
         if packages == nil, isTestFile(name, words: words) { return .test }
         if names.contains(where: exampleDirectories.contains) { return .example }
-        if words.dropFirst().contains(where: ["example", "sample"].contains) { return .example }
+        if words.dropFirst().contains(where: { $0 == "example" || $0 == "sample" }) { return .example }
         if names.contains(where: documentationDirectories.contains) || proseExtensions.contains(suffix) {
             return .documentation
         }
@@ -93,7 +93,7 @@ public enum FileRole: String, Sendable, Hashable, Codable, CaseIterable {
         let written: Substring = name.prefix { $0 != "." }
         return stem.hasPrefix("test_") || ["conftest", "tests", "test"].contains(stem) || written.hasSuffix("Tests")
             || written.hasSuffix("Test") || (stem.hasSuffix("_spec") && ["rb", "lua"].contains(suffix))
-            || words.dropFirst().dropLast().contains(where: ["spec", "e2e-spec", "cy"].contains)
+            || words.dropFirst().dropLast().contains(where: { ["spec", "e2e-spec", "cy"].contains($0) })
     }
 
     private static let testDirectories: Set<String> = [
