@@ -68,7 +68,7 @@ public struct Limits: Sendable {
     // MARK: Documents and the web
 
     /// Values of one YAML or JSON document, those that its aliases repeat included.
-    public var documentNodes = 200_000
+    public var documentNodes = 500_000
     /// Samples of one exposition that are kept; the rest are counted.
     public var metricSamples = 50_000
     /// One answer of a server, in bytes.

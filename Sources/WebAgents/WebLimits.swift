@@ -5,9 +5,11 @@ public struct WebLimits: LimitGroup {
     // MARK: API documents
 
     /// One file of an OpenAPI document, in bytes.
-    public var apiDocumentBytes: Int = 4 * 1024 * 1024
+    public var apiDocumentBytes: Int = 16 * 1024 * 1024
     /// Files that one document consists of; references to further ones are not followed.
-    public var apiDocumentFiles: Int = 50
+    public var apiDocumentFiles: Int = 10_000
+    /// Those of them that are fetched from a server.
+    public var apiDocumentFetches: Int = 200
     /// Schemas and members that are looked at to judge one value, or to compare two documents.
     public var schemaSteps: Int = 1_000_000
     /// Steps in which a pattern must be found in a text, or it counts as neither there nor missing.

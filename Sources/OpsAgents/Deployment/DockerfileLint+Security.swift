@@ -98,7 +98,9 @@ extension DockerfileLint {
             switch instruction.keyword {
             case "COPY", "ADD":
                 let sources = instruction.words.map(\.text).dropLast()
-                let names = sources.flatMap { $0.split(separator: "/").map(String.init) }
+                let names = sources.map { source in
+                    source.hasSuffix(".aws/credentials") ? ".aws" : String(source.split(separator: "/").last ?? "")
+                }
                 if instruction.flag("from") == nil, names.contains(where: secretFiles.contains) {
                     add(Self.secretFile, line: instruction.line)
                 }

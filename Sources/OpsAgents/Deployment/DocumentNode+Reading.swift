@@ -3,28 +3,6 @@ import AnalysisKit
 import TextEncoding
 
 extension DocumentNode {
-    /// With the members that `<<` takes over from other mappings; what a mapping says itself comes first.
-    var merged: DocumentNode {
-        switch value {
-        case .null, .bool, .number, .string: return self
-        case .sequence(let elements): return DocumentNode(value: .sequence(elements.map(\.merged)), line: line)
-        case .mapping(let members):
-            var own = members.filter { $0.name != "<<" }.map {
-                Member(name: $0.name, line: $0.line, value: $0.value.merged)
-            }
-            if own.count < members.count {
-                var names = Set(own.map(\.name))
-                for source in members where source.name == "<<" {
-                    let sources = source.value.elements.isEmpty ? [source.value] : source.value.elements
-                    for member in sources.flatMap(\.merged.members) where names.insert(member.name).inserted {
-                        own.append(member)
-                    }
-                }
-            }
-            return DocumentNode(value: .mapping(own), line: line)
-        }
-    }
-
     /// Single values as texts by name: labels, selectors, annotations.
     var texts: [String: String] {
         Dictionary(members.compactMap { member in member.value.text.map { (member.name, $0) } }) { first, _ in first }
@@ -78,6 +56,11 @@ struct DocumentFiles {
                 opened.append(Opened(file: file, documents: documents.map(\.merged)))
             } catch {
                 let (line, reason) = Self.place(of: error)
+                // `${{ }}` is an expression of GitHub Actions, in a file that has to be valid as it is.
+                if file.hasTemplateStatements || (hasBraces && !ByteSearch.contains("${{", in: file.bytes)) {
+                    templates += 1
+                    continue
+                }
                 lint.remarks.append(Remark(Self.malformed, file, line: line, masked: reason))
             }
         }
@@ -85,6 +68,7 @@ struct DocumentFiles {
             lint.notes = [
                 "\(Grouped.many(templates, "template")) not read: render them first, as with `helm template`."
             ]
+            lint.uncheckedParts = [Grouped.many(templates, "unrendered template")]
         }
     }
 

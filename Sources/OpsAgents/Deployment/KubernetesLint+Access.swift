@@ -46,7 +46,9 @@ extension KubernetesLint {
     private mutating func checkBinding(_ binding: KubernetesObject) {
         let role = binding.node["roleRef"]
         let subjects = binding.node["subjects"]?.elements ?? []
-        for subject in subjects {
+        // These roles exist to be read without credentials.
+        let isPublic = ["system:public-info-viewer", "system:service-account-issuer-discovery"].contains(role?["name"]?.text)
+        for subject in subjects where !isPublic {
             let name = subject["name"]?.text ?? ""
             if name == "system:anonymous" || name == "system:unauthenticated" {
                 add(Self.anonymous, binding, line: subject.line(of: "name"))

@@ -52,7 +52,8 @@ extension KubernetesLint {
     mutating func checkPower(of workload: Workload) {
         let (object, pod) = (workload.object, workload.pod)
         for name in ["hostNetwork", "hostPID", "hostIPC"] where pod[name]?.bool ?? false {
-            add(Self.hostNamespace.with(name == "hostNetwork" ? .medium : .high), object, line: pod.line(of: name))
+            let severity: Severity = workload.isNodeAgent ? .info : name == "hostNetwork" ? .medium : .high
+            add(Self.hostNamespace.with(severity), object, line: pod.line(of: name))
         }
         for sysctl in pod[path: "securityContext", "sysctls"]?.elements ?? [] {
             if let name = sysctl["name"]?.text, !Self.safeSysctls.contains(name) {
@@ -62,11 +63,11 @@ extension KubernetesLint {
         let contexts = [pod["securityContext"]] + workload.containers.map { $0.node["securityContext"] }
         for context in contexts.compactMap(\.self) {
             if context["privileged"]?.bool ?? false {
-                add(Self.privileged, object, line: context.line(of: "privileged"))
+                add(Self.privileged.with(workload.isNodeAgent ? .medium : .high), object, line: context.line(of: "privileged"))
             }
             for added in context[path: "capabilities", "add"]?.elements ?? [] {
                 if HostAccess.isDangerous(capability: added.text ?? "") {
-                    add(Self.capability, object, line: added.line)
+                    add(Self.capability.with(workload.isNodeAgent ? .low : .high), object, line: added.line)
                 }
             }
             if let profile = context["seccompProfile"], profile["type"]?.text == "Unconfined" {
@@ -95,8 +96,10 @@ extension KubernetesLint {
                 add(Self.runtimeSocket, workload.object, line: line)
             } else if HostAccess.isSensitive(path) {
                 let isReadOnly = !writable.contains(volume["name"]?.text ?? "")
-                add(Self.hostMount.with(isReadOnly ? .medium : .high), workload.object, line: line)
-            } else if workload.kind != "DaemonSet" {
+                let severity: Severity =
+                    workload.isNodeAgent ? (isReadOnly ? .info : .medium) : (isReadOnly ? .medium : .high)
+                add(Self.hostMount.with(severity), workload.object, line: line)
+            } else if !workload.isNodeAgent {
                 add(Self.nodeData, workload.object, line: line)
             }
         }

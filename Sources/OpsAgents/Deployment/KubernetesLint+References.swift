@@ -66,7 +66,7 @@ extension KubernetesLint {
             $0.object.isBeside(service) && LabelSelector.selects(selector, $0.labels)
         }
         guard !selected.isEmpty else {
-            if knowsPods(beside: service) {
+            if knowsPods(beside: service), !view.mayHaveOtherPods(for: selector, of: service) {
                 add(Self.selectsNothing, service, line: service.spec?.line(of: "selector") ?? 1)
             }
             return
@@ -79,7 +79,9 @@ extension KubernetesLint {
             guard let target = port["targetPort"] ?? port["port"], let name = target.text, !name.contains("$") else {
                 continue
             }
-            if !declared.contains(name) { add(Self.targetPort, service, line: target.line) }
+            // A program may listen on a number that its container does not declare; a name must be declared.
+            let rule = Int(name) == nil ? Self.targetPort : Self.targetPort.with(.medium)
+            if !declared.contains(name) { add(rule, service, line: target.line) }
         }
     }
 
@@ -106,7 +108,9 @@ extension KubernetesLint {
             workload.object.isBeside(budget)
                 && (spec["selector"].map { LabelSelector.selects($0, workload.labels) } ?? false)
         }
-        if selected.isEmpty, knowsPods(beside: budget) {
+        if selected.isEmpty, knowsPods(beside: budget),
+            !(spec["selector"].map { view.mayHaveOtherPods(for: $0, of: budget) } ?? false)
+        {
             add(Self.selectsNothing, budget, line: spec.line(of: "selector"))
         }
         if let unavailable = spec["maxUnavailable"]?.text, Self.isNone(unavailable) {

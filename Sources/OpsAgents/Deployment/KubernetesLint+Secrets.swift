@@ -1,5 +1,6 @@
 import AnalysisKit
 import FoundationEssentials
+import TextEncoding
 
 extension KubernetesLint {
     private static let environment = DeploymentRule(
@@ -36,11 +37,6 @@ extension KubernetesLint {
         }
     }
 
-    /// Members of a Secret that everyone may know.
-    private static let publicNames: Set<String> = [
-        "username", "user", "host", "hostname", "port", "database", "dbname", "url",
-    ]
-
     mutating func checkStoredSecrets(of object: KubernetesObject) {
         let node = object.node
         // What SOPS has encrypted may lie there.
@@ -57,15 +53,30 @@ extension KubernetesLint {
         let plain = node["stringData"]?.members.map { ($0, $0.value.text) } ?? []
         let encoded = node["data"]?.members.map { ($0, $0.value.text.flatMap(Self.decoded)) } ?? []
         let first = (plain + encoded).first { member, value in
-            guard let value, !Self.publicNames.contains(member.name.lowercased()), !member.name.hasSuffix(".crt") else {
-                return false
-            }
-            return ClearTextSecret.isLiteral(value) || value.contains("PRIVATE KEY")
+            value.map { Self.isCredential(named: member.name, $0) } ?? false
         }
         // One is enough to say it.
         guard let (member, value) = first else { return }
         let length = value?.utf8.count ?? 0
         add(Self.stored, object, line: member.line, masked: "\(member.name): [\(length) characters masked]")
+    }
+
+    /// Secrets also carry plain settings and whole configuration files, so the name or the content has to show a credential.
+    private static func isCredential(named name: String, _ value: String) -> Bool {
+        if value.contains("PRIVATE KEY") || ClearTextSecret.masked(name: name, value: value) != nil { return true }
+        let words = name.lowercased().split { !$0.isLetter }
+        let isOneWord = !value.trimmed.contains { $0.isWhitespace || $0 == "{" }
+        if isOneWord {
+            let telling: Set<Substring> = ["key", "auth", "credential", "credentials", "cookie", "salt", "htpasswd", "pw"]
+            return words.last.map(telling.contains) == true && !words.contains("public") && ClearTextSecret.isLiteral(value)
+        }
+        return value.split { $0.isNewline || $0 == "," || $0 == "{" }.contains { setting in
+            guard let separator = setting.firstIndex(where: { $0 == ":" || $0 == "=" }) else { return false }
+            let (key, text) = (setting[..<separator].trimmed, setting[separator...].dropFirst().filter { $0 != "}" }.trimmed)
+            let plainKey = key.unquoted ?? key
+            return (ClearTextSecret.isTelling(plainKey) || plainKey == "auth")
+                && ClearTextSecret.isLiteral(text.unquoted ?? text)
+        }
     }
 
     private static func decoded(_ text: String) -> String? {

@@ -93,6 +93,8 @@ struct Workload {
     }
     /// Its number of pods is chosen, not given by the number of nodes.
     var isScaled: Bool { kind == "Deployment" || kind == "StatefulSet" }
+    /// Runs on every node to observe or configure it, which takes access to the node.
+    var isNodeAgent: Bool { kind == "DaemonSet" }
     /// The containers that do the work.
     var main: [WorkloadContainer] { containers.filter { !$0.isInitial } }
     /// A patch says only what it changes: what is missing in it may stand elsewhere.

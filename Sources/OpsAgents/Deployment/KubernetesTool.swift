@@ -37,10 +37,12 @@ extension KubernetesView {
         let isFolder = !sources.files.contains { $0.path == sources.tree.name }
         let view = KubernetesView(opened, isFolder: isFolder, limit: sources.limits.ops.kubernetesObjects)
         var lint = Lint(remarks: documents.lint.remarks, notes: documents.lint.notes)
+        lint.uncheckedParts = documents.lint.uncheckedParts
         for file in opened.map(\.file) { lint.count(file, isRead: true) }
         for remark in lint.remarks { lint.count(remark.file, isRead: false) }
         if view.omitted > 0 {
             lint.notes.append("\(Grouped.many(view.omitted, "Kubernetes object")) beyond the limit not read.")
+            lint.uncheckedParts.append("\(Grouped.many(view.omitted, "Kubernetes object")) beyond the limit")
         }
         return (view, lint)
     }

@@ -20,6 +20,7 @@ struct Lint {
     /// What was read, in words: `2 Dockerfiles`.
     var subject = ""
     var notes: [String] = []
+    var uncheckedParts: [String] = []
 
     mutating func count(_ file: SourceFile, isRead: Bool) {
         coverage.seen += file.size
@@ -39,6 +40,7 @@ extension LintTool {
         let lint = try lint(sources)
         var evidence = Evidence(tool: name, headline: "", coverage: lint.coverage)
         evidence.notes = lint.notes
+        evidence.uncheckedParts = lint.uncheckedParts
         guard lint.coverage.seen > 0 else { return evidence }
 
         var masked: [Remark.Place: String] = [:]

@@ -55,7 +55,7 @@ enum AlertRules {
         remediation: "Page for what users feel (errors, latency); make tickets or dashboards of load and memory.")
     static let unreachable = Rule(
         id: "alert.unreachable-threshold", severity: .high, certainty: .likely, title: "An alert that can never fire",
-        description: "The expression is a share between 0 and 1, and the threshold lies above it.",
+        description: "The expression is a share of a whole, and the threshold lies above its maximum.",
         remediation: "Write thresholds of shares as fractions (0.05 for 5 %), or multiply the share by 100.")
     static let zeroDivisor = Rule(
         id: "alert.zero-divisor", severity: .medium, certainty: .likely, title: "A division that may be by zero",

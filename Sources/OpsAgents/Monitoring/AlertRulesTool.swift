@@ -42,10 +42,14 @@ struct AlertRulesTool: Tool {
         var findings = found.findings
         for file in found.files { findings += try RuleLint(file, limits: limits).findings(interrupt) }
         evidence.setFindings(findings, limit: limits.findingsPerTool)
-        evidence.notes = found.notes
+        evidence.notes = found.templates.prefix(3).map { "\($0) is a template; render it first." }
+        if !found.templates.isEmpty {
+            evidence.uncheckedParts.append("rules in \(Grouped.many(found.templates.count, "unrendered template"))")
+        }
         if unjudged > 0 {
             evidence.notes.append(
                 "\(Grouped.many(unjudged, "expression")) not checked: too long, or not PromQL.")
+            evidence.uncheckedParts.append(Grouped.many(unjudged, "rule expression"))
         }
         guard !found.files.isEmpty || !found.findings.isEmpty else {
             evidence.notes.append("There are no alerting or recording rules.")

@@ -21,7 +21,7 @@ enum ConditionLint {
                 guard case .binary(let comparison) = part, [.greater, .greaterOrEqual].contains(comparison.sign) else {
                     return nil
                 }
-                return problem(comparison, in: query)
+                return problem(comparison, in: query, of: rule)
             }
     }
 
@@ -44,7 +44,7 @@ enum ConditionLint {
         ].contains(where: metric.hasPrefix)
     }
 
-    private static func problem(_ comparison: PromQLBinary, in query: PromQL) -> RuleProblem? {
+    private static func problem(_ comparison: PromQLBinary, in query: PromQL, of rule: PrometheusRule) -> RuleProblem? {
         let sign = comparison.sign.rawValue
         if let divisor = zeroDivisor(of: comparison.left, in: query) {
             return RuleProblem(rule: AlertRules.zeroDivisor, evidence: "… / \(divisor) \(sign) …")
@@ -54,10 +54,15 @@ enum ConditionLint {
             return RuleProblem(
                 rule: PromQLRules.rawCounter, evidence: "\(counter) \(sign) \(Significant.text(threshold))")
         }
-        let limit = comparison.sign == .greater ? threshold >= 1 : threshold > 1
-        guard limit, let metric = share(comparison.left) else { return nil }
+        // The syntax tree has no offsets, and a part may well exceed the whole of another time.
+        guard !rule.expression.text.contains("offset"), !rule.expression.text.contains("@"),
+            let share = PromQLShare(comparison.left),
+            comparison.sign == .greater ? threshold >= share.maximum : threshold > share.maximum
+        else { return nil }
+        let scale = share.maximum == 1 ? "" : ", at most \(Significant.text(share.maximum)),"
         return RuleProblem(
-            rule: AlertRules.unreachable, evidence: "a share of \(metric) \(sign) \(Significant.text(threshold))")
+            rule: AlertRules.unreachable,
+            evidence: "a share of \(share.metric)\(scale) \(sign) \(Significant.text(threshold))")
     }
 
     /// A counter as it stands, alone or summed.
@@ -70,23 +75,9 @@ enum ConditionLint {
         }
     }
 
-    /// The metric whose part is divided by the whole: `sum(rate(x{code="500"}[5m])) / sum(rate(x[5m]))`.
-    private static func share(_ query: PromQL) -> String? {
-        guard case .binary(let division) = query, division.sign == .divided else { return nil }
-        let (part, whole) = (division.left.selectors, division.right.selectors)
-        guard part.count == 1, whole.count == 1, let part = part.first, let whole = whole.first else { return nil }
-        let isPart = whole.matchers.allSatisfy(part.matchers.contains) && part.matchers.count > whole.matchers.count
-        // The greatest of a part may well exceed the mean of the whole.
-        let areSums = query.parts.allSatisfy { part in
-            guard case .aggregate(let aggregate) = part else { return true }
-            return aggregate.name == "sum" || aggregate.name == "count"
-        }
-        return !part.name.isEmpty && part.name == whole.name && isPart && areSums ? part.name : nil
-    }
-
     /// Limits that are 0 where there is none.
     private static let zeroForNone: Set<String> = [
-        "container_spec_memory_limit_bytes", "container_spec_memory_swap_limit_bytes", "container_spec_cpu_quota",
+        "container_spec_memory_limit_bytes", "container_spec_memory_swap_limit_bytes",
         "redis_memory_max_bytes", "redis_config_maxmemory",
     ]
 

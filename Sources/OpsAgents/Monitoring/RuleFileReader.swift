@@ -10,6 +10,8 @@ struct RuleFileReader {
         "name", "interval", "query_offset", "limit", "rules", "labels",
         // Of Thanos and Mimir, which read the same files.
         "partial_response_strategy", "source_tenants", "evaluation_delay", "align_evaluation_time_on_interval",
+        // Of vmalert.
+        "type", "concurrency", "params", "headers", "eval_offset", "eval_delay", "eval_alignment",
     ]
     private static let ruleFields: Set<String> = [
         "record", "alert", "expr", "for", "keep_firing_for", "labels", "annotations",
@@ -19,10 +21,15 @@ struct RuleFileReader {
     static func read(_ documents: [DocumentNode], path: String, limits: Limits) -> RuleFile? {
         let groups = documents.compactMap { document in
             document["kind"]?.string == "PrometheusRule" ? document[path: "spec", "groups"] : document["groups"]
-        }.flatMap(\.elements)
-        guard groups.contains(where: { $0["rules"] != nil }) else { return nil }
+        }.map(\.elements).filter { groups in
+            // Grafana's alert rules have groups too, but a condition over queries instead of an expression.
+            groups.contains { $0["rules"] != nil }
+                && !groups.contains { $0["rules"]?.elements.first?["condition"] != nil }
+        }
+        guard !groups.isEmpty else { return nil }
         var reader = RuleFileReader(file: RuleFile(path: path), limits: limits)
-        reader.read(groups)
+        // Each document becomes a rule file of its own.
+        for document in groups { reader.read(document) }
         return reader.file
     }
 
@@ -40,7 +47,7 @@ struct RuleFileReader {
                 refuse(group.line, "the group has no name")
             }
             checkDuration(group["interval"], of: "interval")
-            for rule in group["rules"]?.elements ?? [] { read(rule: rule) }
+            for rule in group["rules"]?.elements ?? [] { read(rule: rule, groupLabels: texts(group["labels"])) }
         }
     }
 
@@ -58,7 +65,7 @@ struct RuleFileReader {
         return nil
     }
 
-    private mutating func read(rule node: DocumentNode) {
+    private mutating func read(rule node: DocumentNode, groupLabels: [String: PrometheusRule.Text]) {
         refuseUnknown(node, known: Self.ruleFields, in: "a rule")
         let names = [PrometheusRule.Kind.alert, .record].filter { !(node[$0.rawValue]?.text ?? "").isEmpty }
         guard names.count == 1, let kind = names.first, let name = text(node, kind.rawValue) else {
@@ -70,7 +77,7 @@ struct RuleFileReader {
         var rule = PrometheusRule(kind, name: name, expression: expression, limits: limits)
         rule.pending = checkDuration(node["for"], of: "for")
         checkDuration(node["keep_firing_for"], of: "keep_firing_for")
-        rule.labels = texts(node["labels"])
+        rule.labels = groupLabels.merging(texts(node["labels"])) { $1 }
         rule.annotations = texts(node["annotations"])
         for (label, text) in rule.labels.sorted(by: { $0.key < $1.key }) where !Self.isName(label, colons: false) {
             refuse(text.line, "'\(label)' is no name of a label")

@@ -5,7 +5,8 @@ import JSON
 struct RuleFiles: Sendable {
     var files: [RuleFile] = []
     var findings: [Finding] = []
-    var notes: [String] = []
+    /// Paths of files that must be rendered before they are rule files.
+    var templates: [String] = []
 
     init() {}
 
@@ -13,18 +14,22 @@ struct RuleFiles: Sendable {
     mutating func read(_ file: SourceFile, isTarget: Bool, limits: Limits) throws(AgentError) {
         let endings = [".yml", ".yaml", ".rules", ".json"]
         guard isTarget || endings.contains(where: file.path.hasSuffix) else { return }
-        func contains(_ text: String) -> Bool { ByteSearch.contains(text, in: file.bytes) }
+        let bytes = file.bytes
+        func contains(_ text: String) -> Bool { ByteSearch.contains(text, in: bytes) }
         guard contains("groups"), contains("alert") || contains("record") else { return }
         // A chart of Helm is no YAML before it is rendered.
-        guard !contains("{{-"), !contains(".Values."), !contains(".Release.") else {
-            notes.append("\(file.path) is a template; render it first.")
+        guard !file.usesHelmObjects else {
+            if contains("expr") { templates.append(file.path) }
             return
         }
         do throws(AgentError) {
-            let documents = try DocumentNode.read(file.bytes, named: file.path, limits: limits)
+            let documents = try DocumentNode.read(bytes, named: file.path, limits: limits).map(\.merged)
             if let rules = RuleFileReader.read(documents, path: file.path, limits: limits) { files.append(rules) }
         } catch {
             guard case .unreadable(_, let reason) = error else { throw error }
+            // Other files have these words, too.
+            guard isTarget || contains("expr:") || contains("\"expr\"") else { return }
+            guard !file.hasTemplateStatements else { return templates.append(file.path) }
             // The parser's words begin with line and column.
             let place = reason.split(separator: " ").first { $0.first?.isNumber == true && $0.contains(":") }
             let line = place.flatMap { $0.split(separator: ":").first }.flatMap { Int($0) } ?? 1

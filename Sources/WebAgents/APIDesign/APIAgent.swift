@@ -9,7 +9,7 @@ extension AgentDeclaration {
             id: "api_agent",
             name: "API design",
             description:
-                "Reviews an OpenAPI 3 document: errors, documentation gaps, breaking changes, and responses "
+                "Reviews an OpenAPI 3 or Swagger 2.0 document: errors, documentation gaps, breaking changes, and responses "
                 + "of a running server that do not match it. Can also write a document for a list of resources.",
             taskTypes: ["api_design", "api_review"],
             tools: [APILintTool(), APIDocumentationTool(), ChangesTool(), ProbeTool(), DesignTool()],

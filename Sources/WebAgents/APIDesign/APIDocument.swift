@@ -1,6 +1,6 @@
 import AnalysisKit
 
-/// An OpenAPI 3 document with the files that it refers to.
+/// An OpenAPI 3 document, or a Swagger 2.0 document in that shape, with the files that it refers to.
 ///
 /// Lines are counted on through all files, so that a value needs no more than its line to say where it stands: see
 /// `location(of:)`. In a file that is all on one line its values are counted instead.
@@ -20,13 +20,18 @@ struct APIDocument: Sendable {
     /// What holds a schema and perhaps examples of it: parameters, headers, contents.
     let carriers: [Place]
     /// What was not looked at.
-    private(set) var notes: [String]
+    var notes: [String]
+    /// The same, as `Evidence` lists it.
+    var uncheckedParts: [String] = []
+    /// The named parts that exist to be referred to, as the author wrote them.
+    let reusableParts: [ReusablePart]
     private let targets: [String: DocumentNode]
     private let unread: Set<String>
     private(set) var operations: [APIOperation] = []
 
     struct File: Sendable {
         var name: String
+        var bytes: Int
         /// Of the files before it.
         var linesBefore: Int
         /// Of a file on one line, the way to each of its values (RFC 6901); else empty.
@@ -43,6 +48,11 @@ struct APIDocument: Sendable {
         var mediaType: String?
     }
 
+    struct ReusablePart: Sendable {
+        var reference: String
+        var member: DocumentNode.Member
+    }
+
     struct Reference: Sendable {
         /// `FILE#POINTER`; without a file for the document itself.
         var text: String
@@ -54,13 +64,14 @@ struct APIDocument: Sendable {
     }
 
     init(
-        name: String, version: String, root: DocumentNode, files: [File], walk: APIDocumentWalk,
+        name: String, version: String, files: [File], walk: APIDocumentWalk,
         targets: [String: DocumentNode], unread: Set<String>, notes: [String], limits: Limits
     ) {
         self.name = name
         self.version = version
-        dialect = version.hasPrefix("3.0") ? .openAPI30 : .jsonSchema
-        self.root = root
+        dialect = walk.isSwagger || version.hasPrefix("3.0") ? .openAPI30 : .jsonSchema
+        root = walk.isSwagger ? Swagger(walk.root, targets: targets).document : walk.root
+        reusableParts = Self.reusableParts(of: walk.root, isSwagger: walk.isSwagger)
         self.files = files
         references = walk.references
         schemas = walk.schemas
@@ -70,7 +81,20 @@ struct APIDocument: Sendable {
         self.notes = notes
         let read = APIOperation.all(in: self, room: limits.documentNodes)
         operations = read.operations
-        if read.isCut { self.notes.append("Only the first \(Grouped.many(operations.count, "operation")) were read.") }
+        if read.isCut {
+            self.notes.append("Only the first \(Grouped.many(operations.count, "operation")) were read.")
+            uncheckedParts.append("the operations beyond the limit")
+        }
+    }
+
+    static func reusableParts(of root: DocumentNode, isSwagger: Bool) -> [ReusablePart] {
+        let sections = isSwagger ? root.members.filter { Swagger.sections[$0.name] != nil } : root["components"]?.members
+        return (sections ?? []).flatMap { section in
+            section.value.members.map { member in
+                let way = "\(section.name)/\(JSONPointer.escaped(member.name))"
+                return ReusablePart(reference: isSwagger ? "#/\(way)" : "#/components/\(way)", member: member)
+            }
+        }
     }
 
     func location(of line: Int) -> Location {
@@ -95,11 +119,13 @@ struct APIDocument: Sendable {
     }
 
     /// The value at the end of all references; nil where one leads nowhere, or round in a circle.
-    func resolved(_ node: DocumentNode) -> DocumentNode? {
+    func resolved(_ node: DocumentNode) -> DocumentNode? { Self.resolved(node, in: targets) }
+
+    static func resolved(_ node: DocumentNode, in targets: [String: DocumentNode]) -> DocumentNode? {
         var node = node
         for _ in 0..<16 {
-            guard node["$ref"]?.string != nil else { return node }
-            guard let next = target(of: node) else { return nil }
+            guard let reference = node["$ref"]?.string else { return node }
+            guard let next = targets[reference] else { return nil }
             node = next
         }
         return nil

@@ -70,59 +70,8 @@ enum APIDocumentOrigin: Hashable, Sendable {
         }
     }
 
-    private var isAddress: Bool {
+    var isAddress: Bool {
         guard case .address = self else { return false }
         return true
-    }
-}
-
-extension ToolContext {
-    private var apiDocuments: RunCache<APIDocumentOrigin, APIDocument> { caches.cache() }
-
-    /// A document with the files that it refers to, read once per run.
-    /// - Throws: `unreadable` for what is no OpenAPI 3 document; what reading and fetching throw.
-    func apiDocument(_ origin: APIDocumentOrigin) async throws(AgentError) -> APIDocument {
-        if let known = apiDocuments[origin] { return known }
-        var assembly = APIDocumentAssembly(origin: origin, limits: limits)
-        while let file = assembly.nextFile {
-            do throws(AgentError) {
-                let bytes = try await bytes(of: file, at: origin)
-                let before = assembly
-                assembly = try await threads.run(deadline: deadline) { _ throws(AgentError) in
-                    var after = before
-                    try after.add(bytes, as: file)
-                    return after
-                }
-            } catch {
-                let isOver = [AgentError.cancelled, .deadlineExceeded, .shutDown].contains(error)
-                guard !file.isEmpty, !isOver else { throw error }
-                assembly.leaveOut(file, for: error)
-            }
-        }
-        let complete = assembly
-        let document = try await threads.run(deadline: deadline) { interrupt throws(AgentError) in
-            try complete.document(interrupt)
-        }
-        apiDocuments[origin] = document
-        return document
-    }
-
-    private func bytes(of file: String, at origin: APIDocumentOrigin) async throws(AgentError) -> [UInt8] {
-        switch origin {
-        case .text(let text, _): return Array(text.utf8)
-        case .path(let path):
-            let (workspace, limit) = (workspace, limits.web.apiDocumentBytes)
-            return try await threads.run(deadline: deadline) { _ throws(AgentError) in
-                try workspace.read(file.isEmpty ? path : file, limit: limit)
-            }
-        case .address(let url):
-            let other = file.isEmpty ? nil : try? EgressURL(file)
-            let page = try await fetch(other ?? url)
-            if page.status == 404, !file.isEmpty { throw .targetNotFound(path: file) }
-            guard page.status == 200 else {
-                throw .unreachable(page.url.description, reason: "returned \(page.status) instead of a document")
-            }
-            return page.body
-        }
     }
 }

@@ -41,7 +41,8 @@ extension APILint {
         _ value: DocumentNode, _ rule: Rule, _ label: String, against schema: DocumentNode,
         _ checker: inout SchemaChecker
     ) {
-        guard let problem = checker.problems(of: value.asJSON, against: schema).first else { return }
+        // Bundlers replace such a reference by the example.
+        guard value["$ref"] == nil, let problem = checker.problems(of: value.asJSON, against: schema).first else { return }
         let shown = value.text.map { " '\($0.shortened(toBytes: 60))'" } ?? ""
         report(rule, line: value.line, "\(label)\(shown): \(problem)")
     }

@@ -46,7 +46,7 @@ extension APILint {
             try interrupt.check()
             let own = operation.parameters.filter { $0.place == "path" }
             let (inPath, described) = (Set(operation.pathNames), Set(own.map(\.name)))
-            for name in operation.pathNames where !described.contains(name) {
+            for name in operation.pathNames where !described.contains(name) && !operation.hasUnknownParameters {
                 report(Self.undeclared, line: operation.line, "{\(name)} of \(operation.name)")
             }
             for parameter in own {

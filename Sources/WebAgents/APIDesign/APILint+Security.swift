@@ -12,7 +12,7 @@ extension APILint {
         id: "api.security.undefined", severity: .high, certainty: .measured,
         title: "A security scheme that does not exist",
         description: "Tools take the operation for an open one, or refuse the document.",
-        remediation: "Describe the scheme under components/securitySchemes, or correct its name.")
+        remediation: "Describe the scheme under components/securitySchemes (Swagger: securityDefinitions), or correct its name.")
     private static let plain = Rule(
         id: "api.security.plain-transport", severity: .medium, certainty: .measured,
         title: "A server without encryption",

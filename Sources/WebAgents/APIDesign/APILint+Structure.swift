@@ -10,7 +10,7 @@ extension APILint {
         id: "api.structure.unknown-member", severity: .medium, certainty: .measured,
         title: "A member that OpenAPI does not know",
         description:
-            "Tools ignore it silently: it is misspelt, misplaced, or comes from Swagger 2.",
+            "Tools ignore it silently: it is misspelt, misplaced, or belongs to another version of OpenAPI.",
         remediation: "Correct the name or the place; what is your own begins with 'x-'.")
     private static let reference = Rule(
         id: "api.reference.unresolved", severity: .high, certainty: .measured, title: "A reference leads nowhere",
@@ -107,12 +107,13 @@ extension APILint {
         guard !document.operations.isEmpty else { return }
         try interrupt.check()
         let used = usedComponents()
-        for kind in document.root["components"]?.members ?? []
-        where kind.name != "securitySchemes" && !kind.name.hasPrefix("x-") {
-            for component in kind.value.members
-            where !used.contains("#/components/\(kind.name)/\(JSONPointer.escaped(component.name))") {
-                report(Self.unused, line: component.line, "components/\(kind.name)/\(component.name)")
-            }
+        for part in document.reusableParts where !used.contains(part.reference) {
+            let section = part.reference.split(separator: "/").dropLast().last ?? ""
+            // A part in another file is also used by that file's name.
+            guard !section.hasPrefix("security"), !section.hasPrefix("x-"), part.member.value["$ref"] == nil,
+                document.location(of: part.member.line).path == document.name
+            else { continue }
+            report(Self.unused, line: part.member.line, String(part.reference.dropFirst(2)))
         }
     }
 
@@ -121,7 +122,8 @@ extension APILint {
         var next: [String: [String]] = [:]
         var waiting: [String] = []
         for reference in document.references {
-            let component = reference.text.split(separator: "/", maxSplits: 4).prefix(4).joined(separator: "/")
+            let length = reference.text.hasPrefix("#/components/") ? 4 : 3
+            let component = reference.text.split(separator: "/").prefix(length).joined(separator: "/")
             if let owner = reference.owner {
                 next[owner, default: []].append(component)
             } else {
@@ -130,13 +132,12 @@ extension APILint {
         }
         // Where a kind is told by a discriminator, the special forms refer to the general one and not the other way
         // round.
-        for schema in document.components("schemas") {
-            let name = "#/components/schemas/\(JSONPointer.escaped(schema.name))"
-            for part in schema.value["allOf"]?.elements ?? [] {
+        for schema in document.reusableParts {
+            for part in schema.member.value["allOf"]?.elements ?? [] {
                 guard let parent = part["$ref"]?.string, document.target(of: part)?["discriminator"] != nil else {
                     continue
                 }
-                next[parent, default: []].append(name)
+                next[parent, default: []].append(schema.reference)
             }
         }
         var used: Set<String> = []

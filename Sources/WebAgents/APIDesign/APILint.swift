@@ -52,6 +52,7 @@ struct APILintTool: APIDocumentTool {
         let findings = try APILint.findings(in: document, limits: limits, interrupt: interrupt)
         evidence.setFindings(findings, limit: limits.findingsPerTool)
         evidence.notes = document.notes
+        evidence.uncheckedParts = document.uncheckedParts
         evidence.metrics = [
             Metric("operations", "operations", Double(document.operations.count)),
             Metric("schemas", "named schemas", Double(document.components("schemas").count)),
@@ -86,7 +87,7 @@ extension APIDocumentOrigin {
     /// Of the arguments of a tool that takes a document.
     static func schema(and others: [String: JSONValue] = [:]) -> JSONValue {
         let own: [String: JSONValue] = [
-            "target": ["type": "string", "description": "an OpenAPI document: a path in the workspace or a URL"],
+            "target": ["type": "string", "description": "an OpenAPI document, its directory, or its URL"],
             "document": ["type": "string", "description": "the document itself, instead of a target"],
         ]
         return [
@@ -100,7 +101,9 @@ extension APIDocument {
     /// Evidence about the whole document, still without findings.
     func evidence(_ tool: ToolName) -> Evidence {
         let count = max(1, operations.count)
-        return Evidence(tool: tool, headline: "", coverage: Coverage(examined: count, seen: count))
+        var evidence = Evidence(tool: tool, headline: "", coverage: Coverage(examined: count, seen: count))
+        evidence.input = ResultCoverage(filesRead: files.count, bytesRead: files.reduce(0) { $0 + $1.bytes })
+        return evidence
     }
 }
 

@@ -12,6 +12,8 @@ struct APIOperation: Sendable {
     let parameters: [APIParameter]
     /// Those named twice in one list.
     let repeatedParameters: [APIParameter]
+    /// Whether a parameter stands behind a reference that could not be followed.
+    let hasUnknownParameters: Bool
     /// In the order of the document; those whose reference leads nowhere are left out.
     let responses: [APIResponse]
     let requestBody: DocumentNode?
@@ -82,6 +84,8 @@ extension APIOperation {
         for path in document.root["paths"]?.members ?? [] {
             guard let item = document.resolved(path.value) else { continue }
             for member in item.members where methods.contains(member.name) {
+                // The walk has replaced every such reference that leads somewhere.
+                guard member.value["$ref"] == nil else { continue }
                 let operation = APIOperation(member, of: item, at: path.name, in: document)
                 room -= 1 + operation.parameters.count + operation.responses.count
                 guard room > 0 else { return (operations, true) }
@@ -94,7 +98,9 @@ extension APIOperation {
     private init(_ member: DocumentNode.Member, of item: DocumentNode, at path: String, in document: APIDocument) {
         method = member.name.uppercased()
         self.path = path
-        line = member.line
+        // An operation in another file is reported there.
+        let isHere = document.location(of: member.line).path == document.location(of: member.value.line).path
+        line = isHere ? member.line : member.value.line
         node = member.value
         var (merged, repeated): ([APIParameter], [APIParameter]) = ([], [])
         var positions: [String: Int] = [:]
@@ -115,6 +121,9 @@ extension APIOperation {
             }
         }
         parameters = merged
+        hasUnknownParameters = [item["parameters"], member.value["parameters"]].compactMap(\.self).contains { list in
+            list["$ref"] != nil || list.elements.contains { document.resolved($0) == nil }
+        }
         repeatedParameters = repeated
         responses = (node["responses"]?.members ?? []).compactMap { response in
             document.resolved(response.value).map { APIResponse(status: response.name, line: response.line, node: $0) }

@@ -3,13 +3,16 @@ import AnalysisKit
 /// The way to a value inside a document (RFC 6901).
 enum JSONPointer {
     /// The value at the end of a pointer that begins with a slash; the document itself for an empty one.
-    static func value(at pointer: Substring, in root: DocumentNode) -> DocumentNode? {
+    /// - Parameter resolve: follows a reference on the way.
+    static func value(
+        at pointer: Substring, in root: DocumentNode, resolve: (DocumentNode) -> DocumentNode? = { _ in nil }
+    ) -> DocumentNode? {
         var node = root
         for part in pointer.split(separator: "/", omittingEmptySubsequences: false).dropFirst() {
             let name = String(part).replacing("~1", with: "/").replacing("~0", with: "~")
             switch node.value {
             case .mapping:
-                guard let next = node[name] else { return nil }
+                guard let next = node[name] ?? resolve(node)?[name] else { return nil }
                 node = next
             case .sequence(let elements):
                 guard let index = Int(name), elements.indices.contains(index) else { return nil }
