@@ -149,7 +149,7 @@ let package = Package(
         // Features
         room("Learning"),
         room("CodeAgents", imports: agentBase + ["CCmark"], also: optimizedForSize),
-        room("OpsAgents", imports: agentBase + ["SwiftCSV", yams], also: optimizedForSize),
+        room("OpsAgents", imports: agentBase + ["CExpat", yams], also: optimizedForSize),
         room(
             "WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", yams], also: optimizedForSize),
         room(

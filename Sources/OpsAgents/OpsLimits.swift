@@ -4,9 +4,19 @@ public import AnalysisKit
 public struct OpsLimits: LimitGroup {
     // MARK: Data
 
-    /// Rows that are kept; the rest are counted.
-    public var dataRows: Int = 100_000
-    public var dataColumns: Int = 200
+    public var dataColumns: Int = 2_000
+    /// Tables of one directory, archive or workbook; the rest are counted.
+    public var dataTables: Int = 100
+    /// Numbers and dates of one table that are kept for exact quantiles, at 8 bytes each. More are sampled.
+    public var dataValues: Int = 24_000_000
+    /// Hashes of one table's rows and keys that are kept to find repeats, at 8 bytes each. Later rows are not compared.
+    public var dataHashes: Int = 16_000_000
+    /// Memory for counting the distinct values of one table exactly, in bytes. Further ones are estimated.
+    public var distinctValueBytes: Int = 48 * 1024 * 1024
+    /// The shared strings of an xlsx workbook, in bytes.
+    public var workbookTextBytes: Int = 128 * 1024 * 1024
+    /// Rows that are sampled for correlations and drift.
+    public var relatedRows: Int = 100_000
     /// Columns of numbers that are compared with each other.
     public var relatedColumns: Int = 30
 
@@ -43,10 +53,14 @@ public struct OpsLimits: LimitGroup {
     public var sampledRequestsInFlight: Int = 32
     /// All their answers together, in bytes: of a long one fewer are asked for.
     public var sampledBytes: Int = 64 * 1024 * 1024
-    /// Requests, or queries, that are read from logs; the rest are counted.
-    public var loggedRequests: Int = 300_000
-    /// Routes, or shapes of queries, that are told apart in logs; the others are taken together.
-    public var loggedRoutes: Int = 2_000
+    /// Logged requests that are kept for exact quantiles, at 16 bytes each. More are sampled; counts stay exact.
+    public var loggedRequests: Int = 12_000_000
+    /// Queries that are read from logs; the rest of the logs is reported as not read.
+    public var loggedQueries: Int = 1_000_000
+    /// Routes, or shapes of queries, that are told apart in logs; the others are taken together. At most 65,000.
+    public var loggedRoutes: Int = 20_000
+    /// One query plan or profile, in bytes. Of a longer target the beginning is read.
+    public var recordingBytes: Int = 32 * 1024 * 1024
 
     public init() {}
 }

@@ -65,18 +65,14 @@ struct DataAgentTests {
 
     @Test("the same rows are read from every form, quoted line breaks and nested objects included")
     func forms() throws {
-        let limits = Limits()
-        func table(_ text: String, _ format: DataFormat) throws -> DataTable {
-            try DataTable.read(Array(text.utf8), as: format, named: "f", limits: limits)
-        }
         let csv = try table("\u{FEFF}a;b\r\n1;\"x\r\ny; z\"\r\n\r\n2;NA\r\n", .csv)
-        #expect(csv.columns.map(\.name) == ["a", "b"] && csv.columns[0].numbers == [1, 2])
-        #expect(csv.columns[1].texts == ["x\r\ny; z", nil] && csv.lines == [2, 5])
-        #expect(try table("a\tb\n1\t2\n", .tsv).columns[1].numbers == [2])
+        #expect(csv.columns.map(\.name) == ["a", "b"] && csv.columns[0].sample == [1, 2])
+        #expect(csv.columns[1].texts == ["x\r\ny; z"] && csv.firstLine == 2 && csv.columns[1].firstMissingLine == 5)
+        #expect(try table("a\tb\n1\t2\n", .tsv).columns[1].sample == [2])
         let json = try table("[\n {\"a\": 1, \"in\": {\"b\": \"]\"}},\n\n {\"a\": null}]", .json)
-        #expect(json.columns.map(\.name) == ["a", "in.b"] && json.lines == [2, 4])
-        #expect(json.columns[1].texts == ["]", nil])
-        #expect(try table("{\"a\":1}\n\n{\"a\":2}", .ndjson).lines == [1, 3])
+        #expect(json.columns.map(\.name) == ["a", "in.b"] && json.firstLine == 2)
+        #expect(json.columns[1].texts == ["]"] && json.columns[1].firstMissingLine == 4)
+        #expect(try table("{\"a\":1}\n\n{\"b\":2}", .ndjson).columns.map(\.firstMissingLine) == [3, 1])
         for (text, format) in [
             ("{}", DataFormat.json), ("[1]", .json), ("{\n{", .ndjson), ("a\n\"b\"c\n", .csv),
         ] {
@@ -103,9 +99,9 @@ struct DataAgentTests {
     @Test("a field may have quotation marks in its midst, as inches have")
     func inches() throws {
         let text = "size,n\n5\" pipe,3\n\"6\"\" pipe, long\",4\n2\"x4\",5\n"
-        let table = try DataTable.read(Array(text.utf8), as: .csv, named: "f", limits: Limits())
-        #expect(table.columns[0].texts == ["5\" pipe", "6\" pipe, long", "2\"x4\""])
-        #expect(table.columns[1].numbers == [3, 4, 5])
+        let table = try table(text)
+        #expect(table.columns[0].texts == ["2\"x4\"", "5\" pipe", "6\" pipe, long"])
+        #expect(table.columns[1].sample == [3, 4, 5])
     }
 
     @Test(
@@ -129,18 +125,18 @@ struct DataAgentTests {
         #expect(evidence.metric("rows") == 2 && evidence.coverage == Coverage(examined: 2, seen: 4))
     }
 
-    @Test("text in UTF-16 is read by its byte order mark, and refused without one", arguments: [true, false])
+    @Test("text in UTF-16 is read with or without a byte order mark", arguments: [true, false])
     func otherEncodings(isLittleEndian: Bool) throws {
         let units = Array("name,größe\nÄnne,3\n".utf16)
         func bytes(_ units: [UInt16]) -> [UInt8] {
             units.flatMap { isLittleEndian ? [UInt8($0 & 255), UInt8($0 >> 8)] : [UInt8($0 >> 8), UInt8($0 & 255)] }
         }
-        let table = try DataTable.read(bytes([0xFEFF] + units), as: .csv, named: "f", limits: Limits())
-        #expect(table.columns.map(\.name) == ["name", "größe"] && table.columns[0].texts == ["Änne"])
-        #expect(throws: AgentError.self) {
-            try DataTable.read(bytes(units), as: .csv, named: "f", limits: Limits())
+        for text in [[0xFEFF] + units, units] {
+            let table = try table(bytes: bytes(text))
+            #expect(table.columns.map(\.name) == ["name", "größe"] && table.columns[0].texts == ["Änne"])
         }
-        let latin = try DataTable.read([97, 10, 0xFC, 10], as: .csv, named: "f", limits: Limits())
+        let latin = try table(bytes: [97, 10, 0xFC, 0x80, 10])
+        #expect(latin.columns[0].texts == ["ü€"])
         #expect(latin.notes.count == 1 && latin.notes[0].contains("not in UTF-8"))
     }
 
@@ -158,9 +154,9 @@ struct DataAgentTests {
         let folder = try TemporaryFolder()
         try folder.write("empty.csv", "")
         try folder.write("header.csv", "a,b\n")
-        try folder.write("inner/a.csv", "a\n1\n")
+        try folder.write("inner/a.txt", "a\n1\n")
         let reasons = [
-            ("empty.csv", "is empty"), ("header.csv", "has a header and no rows: a, b"), ("inner", "is a directory"),
+            ("empty.csv", "is empty"), ("header.csv", "has a header and no rows: a, b"), ("inner", "contains no CSV"),
         ]
         for (target, reason) in reasons {
             let error = await #expect(throws: AgentError.self) {
@@ -185,12 +181,12 @@ struct DataAgentTests {
         let folder = try TemporaryFolder()
         try folder.write("a.csv", "a\n" + (0..<50).map { "\($0)\n" }.joined())
         var limits = Limits()
-        limits.ops.dataRows = 50
-        #expect(try await run(ProfileTool(), in: folder, target: "a.csv", limits: limits).coverage.share == 1)
-        limits.ops.dataRows = 49
-        let cut = try await run(ProfileTool(), in: folder, target: "a.csv", limits: limits)
-        #expect(
-            cut.coverage == Coverage(examined: 49, seen: 50) && cut.notes == ["1 row beyond the limit were not read."])
+        limits.ops.dataHashes = 51
+        #expect(try await run(DuplicateRowsTool(), in: folder, target: "a.csv", limits: limits).coverage.share == 1)
+        limits.ops.dataHashes = 50
+        let cut = try await run(DuplicateRowsTool(), in: folder, target: "a.csv", limits: limits)
+        #expect(cut.coverage == Coverage(examined: 49, seen: 50))
+        #expect(cut.headline == "no row is repeated in the first 49 rows")
         limits.dataBytes = 100
         await #expect(throws: AgentError.self) {
             try await run(ProfileTool(), in: folder, target: "a.csv", limits: limits)
@@ -226,12 +222,12 @@ struct DataAgentTests {
             01.03.2026;19,19;330.579
             02.03.2026;1.234,5;82.000
             """
-        let columns = try DataTable.read(Array(text.utf8), as: .csv, named: "f", limits: Limits()).columns
+        let columns = try table(text).columns
         #expect(columns.map(\.kind) == [.date, .number, .number])
-        #expect(columns[0].numbers == [1_772_323_200, 1_772_409_600])
-        #expect(columns[1].numbers == [19.19, 1_234.5] && columns[2].numbers == [330_579, 82_000])
-        let mixed = try DataTable.read(Array("a;b\n1.5;1,5\n".utf8), as: .csv, named: "f", limits: Limits()).columns
-        #expect(mixed.map(\.numbers) == [[1.5], [1.5]])
+        #expect(columns[0].sample == [1_772_323_200, 1_772_409_600])
+        #expect(columns[1].sample == [19.19, 1_234.5] && columns[2].sample == [330_579, 82_000])
+        let mixed = try table("a;b\n1.5;1,5\n").columns
+        #expect(mixed.map(\.sample) == [[1.5], [1.5]])
     }
 
     @Test(
@@ -241,8 +237,8 @@ struct DataAgentTests {
             ("a\tb\n12,500\tx", 12_500.0, 1), ("a\tb\n12,500\t0,5", 12.5, 1), ("a,b\n\"12,500\",x", 12_500.0, 0),
         ])
     func doubtfulNumbers(text: String, number: Double, notes: Int) async throws {
-        let table = try DataTable.read(Array(text.utf8), as: .csv, named: "f", limits: Limits())
-        #expect(table.columns[0].numbers == [number])
+        let table = try table(text)
+        #expect(table.columns[0].sample == [number])
         let evidence = try await run(ProfileTool(), ["data": .string(text)], in: TemporaryFolder())
         #expect(evidence.notes.count == notes && evidence.notes.allSatisfy { $0.contains("was read as \(number)") })
     }

@@ -78,16 +78,17 @@ struct PerformanceAgentTests {
         let line = #"10.0.0.1 - - [18/Dec/2026:10:00:00 +0000] "GET / HTTP/1.1" 200 512 0.010"# + "\n"
         try folder.write("access.log", String(repeating: line, count: 100))
         var limits = Limits()
-        limits.totalBytes = 100 * line.utf8.count
+        (limits.fileBytes, limits.totalBytes) = (10, 10)
+        limits.dataBytes = 100 * line.utf8.count
         let whole = try await run(RequestLogTool(), in: folder, target: "access.log", limits: limits)
         #expect(whole.metric("logged_requests") == 100 && whole.coverage.share == 1)
-        limits.totalBytes -= 1
+        limits.dataBytes -= 1
         let cut = try await run(RequestLogTool(), in: folder, target: "access.log", limits: limits)
-        #expect(cut.metric("logged_requests") == 99 && cut.coverage.share == 0.99)
+        #expect(cut.metric("logged_requests") == 99 && (0.99..<1).contains(cut.coverage.share))
         limits = Limits()
         (limits.ops.loggedRequests, limits.ops.loggedRoutes) = (60, 1)
         let counted = try await run(RequestLogTool(), in: folder, target: "access.log", limits: limits)
-        #expect(counted.metric("logged_requests") == 60)
-        #expect(counted.notes.contains("40 requests beyond the limit were not counted."))
+        #expect(counted.metric("logged_requests") == 100 && counted.metric("logged_median_ms") == 10)
+        #expect(counted.notes.contains { $0.contains("approximate") })
     }
 }

@@ -9,12 +9,6 @@ import Testing
 
 @Suite("Reading of logs, plans and SQL")
 struct PerformanceReadingTests {
-    private func log(_ text: String, _ arguments: JSONValue = [:]) throws -> RequestLog {
-        let file = SourceFile(path: "a.log", bytes: Array(text.utf8), language: .text)
-        let tree = SourceTree(name: "a.log", files: [file], skipped: Skipped(), path: nil)
-        return try RequestLog(Sources(tree: tree, arguments: arguments, limits: Limits(), interrupt: Interrupt()))
-    }
-
     private static let common = #"10.0.0.1 - anna [18/Dec/2026:10:00:00 +0100] "GET /a/17?b=1 HTTP/1.1" 200 512"#
 
     @Test(
@@ -50,8 +44,8 @@ struct PerformanceReadingTests {
             (#"{"time":"2026-12-18T10:00:00Z","msg":"job done","elapsed":"250ms"}"#, "job done", 250),
         ])
     func forms(line: String, route: String, milliseconds: Double) throws {
-        let log = try log(line)
-        #expect(log.routes == [route])
+        let log = try requestLog(line)
+        #expect(log.routes.map(\.name) == [route])
         #expect(log.entries.map { ($0.milliseconds * 1_000).rounded() / 1_000 } == [milliseconds])
         #expect(log.entries.allSatisfy { !$0.isError })
     }
@@ -63,29 +57,30 @@ struct PerformanceReadingTests {
             #"{"duration":-1,"path":"/"}"#,
             "x [18/Dec/2026:10:00:00", Self.common, Self.common + " -", Self.common + " 1e999",
             "x [99/Foo/2026:1:1:1 +1] \"\" 200 1 1",
-            #"x [18/Dec/2026:10:00:00 +0100] "\"#, "{\"a\":\u{0}}", Self.common + " 0.5",
+            #"x [18/Dec/2026:10:00:00 +0100] "\"#, "{\"a\":\u{0}}", Self.common + " 0.500",
         ]
-        #expect(try log(lines.joined(separator: "\n")).entries.map(\.line) == [16])
-        for length in 0..<Self.common.utf8.count { _ = try log(String(Self.common.prefix(length)) + " 0.1") }
+        let log = try requestLog(lines.joined(separator: "\n"))
+        #expect(log.entries.map(\.position) == [10, 11, 12, 16])
+        #expect(log.notes.contains { $0.contains("skipped 11 lines") })
+        for length in 0..<Self.common.utf8.count { _ = try requestLog(String(Self.common.prefix(length)) + " 0.1") }
     }
 
     @Test("a unit that a log does not tell can be told")
     func unit() throws {
-        #expect(try log(Self.common + " 7", ["duration_unit": "ms"]).entries.map(\.milliseconds) == [7])
-        #expect(try log(Self.common + " 7").entries.map(\.milliseconds) == [7_000])
-        #expect(try log(Self.common + " 7").assumedUnits == [.seconds])
+        #expect(try requestLog(Self.common + " 7", ["duration_unit": "ms"]).entries.map(\.milliseconds) == [7])
+        let untold = try requestLog(Self.common + " 7")
+        #expect(untold.total.requests == 1 && untold.total.timed == 0)
+        #expect(untold.notes.contains { $0.contains("ambiguous") })
     }
 
     @Test("routes beyond the limit are taken together")
     func routes() throws {
         let text = ["a", "b", "c", "b"].map { Self.common.replacing("/a/17", with: "/\($0)") + " 0.1" }.joined(
             separator: "\n")
-        let file = SourceFile(path: "a.log", bytes: Array(text.utf8), language: .text)
-        let tree = SourceTree(name: "a.log", files: [file], skipped: Skipped(), path: nil)
         func names(_ limit: Int) throws -> [String] {
             var limits = Limits()
             limits.ops.loggedRoutes = limit
-            return try RequestLog(Sources(tree: tree, arguments: [:], limits: limits, interrupt: Interrupt())).routes
+            return try requestLog(text, limits: limits).routes.map(\.name)
         }
         #expect(try names(3) == ["GET /a", "GET /b", "GET /c"])
         #expect(try names(2) == ["GET /a", "GET /b", "other routes"])
@@ -94,7 +89,7 @@ struct PerformanceReadingTests {
     @Test("times of logs are moments in UTC")
     func moments() {
         #expect(
-            LogMoment.common(Array("18/Dec/2026:01:02:03 +0130".utf8)[...])
+            "18/Dec/2026:01:02:03 +0130".withBytes(LoggedRequest.moment)
                 == LogMoment.iso(Array("2026-12-17T23:32:03Z".utf8)[...]))
         #expect(LogMoment.iso(Array("2026-12-18 10:00:00,250 UTC".utf8)[...]).map(LogMoment.text) == "12-18 10:00:00")
         #expect(LogMoment.iso(Array("2026-12-18T10:00:00.5+01:00".utf8)[...]) == 1_797_584_400.5)

@@ -1,23 +1,10 @@
 import FoundationEssentials
 import Glibc
-import TextEncoding
 
 /// What the text of one field says.
 public enum DataText {
-    /// What programs write where they have no value.
-    private static let missing: Set<String> = [
-        "", "NA", "N/A", "n/a", "#N/A", "<NA>", "NaN", "nan", "NULL", "null", "None", "nil",
-    ]
-
-    /// Without the spaces around it; nil for a value that is missing.
-    public static func value(_ field: String) -> String? {
-        let text = field.trimmed
-        return missing.contains(text) ? nil : text
-    }
-
-    /// `12`, `-1.5e3`, `1,234,567.8`; with a decimal comma `1.234.567,8`.
-    public static func number(_ text: String, decimal: DecimalSign = .point) -> Double? {
-        guard decimal == .point else { return number(withSignsSwapped(text)) }
+    /// `12`, `-1.5e3`, `1,234,567.8`.
+    public static func number(_ text: String) -> Double? {
         guard let first = text.utf8.first, Ascii.isDigit(first) || [43, 45, 46].contains(first) else { return nil }
         let isPlain = text.utf8.allSatisfy { Ascii.isDigit($0) || [43, 44, 45, 46, 69, 101].contains($0) }
         guard isPlain else { return nil }
@@ -34,19 +21,6 @@ public enum DataText {
 
     /// Nil for what is greater than any number here: nothing can be reckoned with it.
     private static func finite(_ text: String) -> Double? { Double(text).flatMap { $0.isFinite ? $0 : nil } }
-
-    private static func withSignsSwapped(_ text: String) -> String {
-        let bytes = text.utf8.map { byte -> UInt8 in byte == 44 ? 46 : byte == 46 ? 44 : byte }
-        return String(decoding: bytes, as: UTF8.self)
-    }
-
-    /// What `seconds` reads, and days as much of Europe writes them: `01.03.2026`.
-    public static func moment(_ text: String) -> Double? {
-        let day = text.utf8.prefix(10).split(separator: 46, omittingEmptySubsequences: false)
-        guard day.map(\.count) == [2, 2, 4] else { return seconds(text) }
-        let parts = day.reversed().map { String(decoding: $0, as: UTF8.self) }
-        return seconds(parts.joined(separator: "-") + String(decoding: text.utf8.dropFirst(10), as: UTF8.self))
-    }
 
     /// A day or a moment of ISO 8601, in seconds since 1970.
     public static func seconds(_ text: String) -> Double? {

@@ -15,18 +15,6 @@ public enum Statistics {
 
     static func mean(_ values: [Double]) -> Double { values.reduce(0, +) / Double(values.count) }
 
-    /// The median distance from the median: a measure of spread that outliers do not move.
-    public static func medianDeviation(_ sorted: [Double]) -> Double {
-        let middle = median(sorted)
-        return median(sorted.map { abs($0 - middle) }.sorted())
-    }
-
-    /// The mean distance from the median.
-    public static func meanDeviation(_ sorted: [Double]) -> Double {
-        let middle = median(sorted)
-        return mean(sorted.map { abs($0 - middle) })
-    }
-
     /// Pearson's correlation, -1 to 1.
     public static func correlation(_ pairs: [(x: Double, y: Double)]) -> Double? {
         line(through: pairs).map { $0.slope < 0 ? -$0.fit.squareRoot() : $0.fit.squareRoot() }
@@ -78,18 +66,6 @@ public enum Statistics {
         return Line(
             slope: slope, intercept: meanY - slope * meanX, fit: fit,
             deviation: (max(0, yy - slope * xy) / Double(pairs.count - 2)).squareRoot())
-    }
-
-    /// The greatest distance between two distributions, 0 to 1 (Kolmogorov and Smirnov).
-    public static func distance(_ left: [Double], _ right: [Double]) -> Double {
-        var (greatest, i, j) = (0.0, 0, 0)
-        while i < left.count, j < right.count {
-            let value = min(left[i], right[j])
-            while i < left.count, left[i] == value { i += 1 }
-            while j < right.count, right[j] == value { j += 1 }
-            greatest = max(greatest, abs(Double(i) / Double(left.count) - Double(j) / Double(right.count)))
-        }
-        return greatest
     }
 
     /// How far shares have moved from what they were: the population stability index. Below 0.1 is called stable, above 0.25 a

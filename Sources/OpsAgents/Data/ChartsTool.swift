@@ -9,9 +9,9 @@ struct ChartsTool: DataTool {
 
     private static let charts = 4
     private static let bars = 20
-    private static let bins = 20
 
     func examine(_ data: ExaminedData) throws(AgentError) -> Evidence {
+        guard data.isOnlyTable else { return .nothingToDo(name) }
         var evidence = data.evidence(name)
         for column in data.table.columns where evidence.artifacts.count < Self.charts {
             try data.interrupt.check()
@@ -31,17 +31,11 @@ struct ChartsTool: DataTool {
     }
 
     private func histogram(_ column: DataColumn) -> JSONValue? {
-        guard column.kind == .number, let least = column.present.first, let greatest = column.present.last,
-            least < greatest
-        else { return nil }
-        let width = (greatest - least) / Double(Self.bins)
-        // Between the greatest numbers that there are no distance can be told, nor between the least.
-        guard width.isNormal else { return nil }
-        var counts = [Int64](repeating: 0, count: Self.bins)
-        for value in column.present { counts[min(Self.bins - 1, Int((value - least) / width))] += 1 }
-        let values = counts.enumerated().map { place, count -> JSONValue in
+        guard column.kind == .number, let summary = column.summary, !summary.histogram.isEmpty else { return nil }
+        let (least, width) = (summary.least, (summary.greatest - summary.least) / Double(NumberSummary.bins))
+        let values = summary.histogram.enumerated().map { place, count -> JSONValue in
             let start = least + Double(place) * width
-            return ["from": .number(start), "to": .number(start + width), "rows": .integer(count)]
+            return ["from": .number(start), "to": .number(start + width), "rows": .integer(Int64(count))]
         }
         return chart(
             column, values, mark: "bar",
@@ -54,11 +48,9 @@ struct ChartsTool: DataTool {
 
     private func bars(_ column: DataColumn) -> JSONValue? {
         guard column.kind == .text || column.kind == .boolean else { return nil }
-        var counts: [String: Int64] = [:]
-        for text in column.texts.lazy.compactMap(\.self) { counts[text, default: 0] += 1 }
-        guard (2...Self.bars).contains(counts.count) else { return nil }
-        let values = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map { text, count -> JSONValue in
-            ["value": .string(text.shortened(toBytes: 80)), "rows": .integer(count)]
+        guard (2...Self.bars).contains(column.distinct) else { return nil }
+        let values = column.frequent.map { text, count -> JSONValue in
+            ["value": .string(text.shortened(toBytes: 80)), "rows": .integer(Int64(count))]
         }
         return chart(
             column, values, mark: "bar",

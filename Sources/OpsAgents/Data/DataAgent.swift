@@ -2,7 +2,7 @@ public import AgentRuntime
 public import AnalysisKit
 
 extension AgentDeclaration {
-    /// `data_agent`: reads a data file of the workspace, or data that comes with the task.
+    /// `data_agent`: reads the tables of a file, a directory or an archive, or data that comes with the task.
     public static func data(limits: Limits = Limits()) -> AgentDeclaration {
         AgentDeclaration(
             id: "data_agent",
@@ -24,6 +24,12 @@ extension AgentDeclaration {
                 ParameterDeclaration(
                     "format", .oneOf(DataFormat.allCases.map(\.rawValue)),
                     "the data format, if it cannot be detected from the file name or the content"),
+                ParameterDeclaration(
+                    "decimal", .oneOf(DecimalSign.allCases.map(\.rawValue)),
+                    "the decimal sign, if the numbers are ambiguous"),
+                ParameterDeclaration(
+                    "date_order", .oneOf(DateOrder.allCases.map(\.rawValue)),
+                    "the order of day and month, if the dates are ambiguous"),
                 ParameterDeclaration(
                     "baseline", .text(maximumBytes: limits.targetBytes), "a data file in the workspace to compare to"),
                 ParameterDeclaration(

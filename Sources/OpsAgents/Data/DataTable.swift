@@ -1,44 +1,63 @@
 import AnalysisKit
 
-/// The rows of a data file under their columns.
-struct DataTable: Sendable {
-    /// As a task's `target` would name it.
-    let name: String
-    let columns: [DataColumn]
-    /// The line on which each row begins, from 1.
-    let lines: [Int]
-    /// Rows with more or fewer fields than there are columns: their lines and numbers of fields.
-    let uneven: [(line: Int, fields: Int)]
-    /// What stands where an object of JSON should: lines, and the beginnings of their texts.
-    let unread: [(line: Int, text: String)]
-    /// Rows beyond the limit, which were not kept.
-    let omittedRows: Int
-    /// What a reader must know of how this was read.
-    let notes: [String]
+/// The first occurrences of something, and the number of all.
+struct Examples<Item: Sendable>: Sendable {
+    static var limit: Int { 200 }
 
-    /// A row of `rows` holds a value for each of `names`; what is missing is nil.
-    /// - Parameter usualDecimal: see `NumberNotation.ofColumns`; nil where a comma can only stand between thousands.
-    init(
-        name: String, columns names: [String], rows: [[String?]], lines: [Int], uneven: [(line: Int, fields: Int)] = [],
-        unread: [(line: Int, text: String)] = [], omittedRows: Int = 0, notes: [String] = [],
-        usualDecimal: DecimalSign? = nil
-    ) {
-        self.name = name
-        self.lines = lines
-        self.uneven = uneven
-        self.unread = unread
-        self.notes = notes
-        self.omittedRows = omittedRows
-        let texts = names.indices.map { place in rows.map { $0[place] } }
-        let notations = usualDecimal.map { NumberNotation.ofColumns(texts, usual: $0) }
-        columns = names.indices.map { place in
-            DataColumn(name: names[place], texts: texts[place], notation: notations?[place] ?? NumberNotation())
-        }
+    var items: [Item] = []
+    var count: Int = 0
+
+    var omitted: Int { count - items.count }
+
+    mutating func add(_ item: @autoclosure () -> Item) {
+        count += 1
+        if items.count < Self.limit { items.append(item()) }
     }
+}
 
-    /// Those that hold numbers, and enough of them to say something about.
+/// A row, or its key, that an earlier row already has.
+struct Repeat: Sendable {
+    var line: Int
+    var firstLine: Int
+    /// From 1.
+    var row: Int
+    var firstRow: Int
+    var hash: UInt64
+    /// The repeated key, if its text was kept.
+    var text: String?
+
+    /// Minified JSON has all rows on one line.
+    var original: String { line == firstLine ? "row \(firstRow) (this is row \(row))" : "line \(firstLine)" }
+}
+
+/// The statistics of one table. The rows themselves are not kept.
+struct DataTable: Sendable {
+    /// The file's path, followed by `#` and the sheet if a workbook has several tables.
+    var name: String
+    var columns: [DataColumn] = []
+    var rows: Int = 0
+    /// The length of its text.
+    var bytes: Int = 0
+    var headerLine: Int = 1
+    var firstLine: Int = 1
+    /// False for JSON, whose keys have no order.
+    var hasOrderedColumns: Bool = true
+    /// Rows with more or fewer fields than there are columns.
+    var uneven = Examples<(line: Int, fields: Int)>()
+    /// JSON values that are not objects.
+    var unread = Examples<(line: Int, text: String)>()
+    var repeatedRows = Examples<Repeat>()
+    /// The first rows, which were checked for repeats.
+    var comparedRows: Int = 0
+    /// The randomly chosen rows behind quantiles and histograms; `rows` if they are exact.
+    var quantileRows: Int = 0
+    /// The randomly chosen rows in each column's `sample`.
+    var sampleRows: Int = 0
+    /// How the file was read.
+    var notes: [String] = []
+
     func numeric(atLeast count: Int = 1) -> [DataColumn] {
-        columns.filter { $0.kind == .number && $0.present.count >= count }
+        columns.filter { $0.kind == .number && $0.summary?.count ?? 0 >= count }
     }
 
     /// - Parameter field: of the arguments, for the refusal.
@@ -50,74 +69,48 @@ struct DataTable: Sendable {
         ])
     }
 
-    /// A finding about one value, with the row that it was read from.
-    func finding(_ rule: Rule, row: Int, evidence: String, limits: Limits) -> Finding {
-        finding(rule, line: lines[row], evidence: evidence, limits: limits)
-    }
-
     func finding(_ rule: Rule, line: Int, evidence: String, limits: Limits) -> Finding {
-        Finding(
-            id: "", rule: rule.id, severity: rule.severity, certainty: rule.certainty, title: rule.title,
-            description: rule.description, location: Location(path: name, line: line),
-            evidence: evidence.shortened(toBytes: limits.evidenceTextBytes), remediation: rule.remediation, cwe: nil)
+        rule.finding(in: name, line: line, evidence: evidence, limits: limits)
     }
 }
 
-/// One column, with its values as they were written and, where most are numbers or moments, as numbers.
+/// The statistics of one column.
 struct DataColumn: Sendable {
     enum Kind: String, Sendable {
         case number, date, boolean, text, empty
     }
 
+    static let frequentValues: Int = 50
+
     let name: String
     let kind: Kind
-    /// Nil where a value is missing.
-    let texts: [String?]
-    /// Of numbers, and of dates as seconds since 1970; nil where missing or of another kind. Empty for the other kinds.
-    let numbers: [Double?]
-    /// The numbers that there are, ascending.
-    let present: [Double]
-    /// What a reader must know to judge the numbers.
-    let note: String?
+    let missing: Int
+    let firstMissingLine: Int
+    let distinct: Int
+    let isDistinctExact: Bool
+    /// The most frequent texts first. Empty for numbers and dates.
+    let frequent: [(text: String, count: Int)]
+    /// Values that are not of the column's kind.
+    let strays: Examples<(line: Int, text: String)>
+    /// Of numbers, and of dates as seconds since 1970.
+    let summary: NumberSummary?
+    /// The values of the table's sampled rows, NaN where a row has none. Empty without a `summary`.
+    let sample: [Double]
+    /// Nil unless the column is named like a key and was checked.
+    var repeatedKeys: Examples<Repeat>?
 
-    /// A column is of the kind that so many of its values have; the others are strays.
-    private static let share = 0.9
-
-    init(name: String, texts: [String?], notation: NumberNotation) {
-        self.name = name
-        self.texts = texts
-        let given = texts.lazy.compactMap(\.self)
-        let count = given.count
-        func converted(_ read: (String) -> Double?) -> [Double?]? {
-            // Most columns of text show what they are in their first values.
-            guard given.prefix(20).contains(where: { read($0) != nil }) else { return nil }
-            let values = texts.map { $0.flatMap(read) }
-            return Double(values.count { $0 != nil }) >= Self.share * Double(count) ? values : nil
-        }
-        if count == 0 {
-            (kind, numbers) = (.empty, [])
-        } else if let values = converted({ DataText.number($0, decimal: notation.decimal) }) {
-            (kind, numbers) = (.number, values)
-        } else if let values = converted(DataText.moment) {
-            (kind, numbers) = (.date, values)
-        } else if given.allSatisfy({ ["true", "false", "yes", "no"].contains($0.lowercased()) }) {
-            (kind, numbers) = (.boolean, [])
-        } else {
-            (kind, numbers) = (.text, [])
-        }
-        present = numbers.compactMap(\.self).sorted()
-        note = kind == .number ? notation.note(on: name) : nil
+    static func isKeyName(_ name: String) -> Bool {
+        let lastWord = name.lowercased().split { $0 == "_" || $0 == " " || $0 == "-" }.last
+        return ["id", "key", "uuid"].contains(lastWord ?? "") || name.hasSuffix("Id")
     }
 
-    var missing: Int { texts.count { $0 == nil } }
-
-    /// Rows whose value is there and not of the column's kind.
-    var strays: [Int] {
-        numbers.indices.filter { numbers[$0] == nil && texts[$0] != nil }
-    }
-
-    /// A value of this column as people read it.
+    /// A value of this column, rounded for reading.
     func shown(_ value: Double) -> String {
         kind == .date ? Day.text(Int64(value)) : Significant.text(value)
+    }
+
+    /// A number with all its digits, however the file spells it.
+    static func exact(_ value: Double) -> String {
+        value == value.rounded() && abs(value) < 1e15 ? String(Int(value)) : String(value)
     }
 }

@@ -2,10 +2,13 @@ import AgentRuntime
 import AnalysisKit
 import JSON
 
-/// A tool over rows and columns: reads the data once per run, then examines it on a tool thread.
+/// A tool over tables. They are profiled once per run, then examined one at a time on a tool thread.
 protocol DataTool: Tool {
-    /// Blocks; asks `interrupt` between columns.
+    /// Blocks; checks `interrupt` between columns.
     func examine(_ data: ExaminedData) throws(AgentError) -> Evidence
+
+    /// The headline for several tables, from their combined evidence.
+    func headline(of evidence: Evidence, tables: Int) -> String
 }
 
 /// What a `DataTool` works on.
@@ -13,16 +16,15 @@ struct ExaminedData {
     let table: DataTable
     /// Data that this is compared with.
     let baseline: DataTable?
+    /// Whether the target has no other table.
+    let isOnlyTable: Bool
     let arguments: JSONValue
     let limits: Limits
     let interrupt: Interrupt
 
     /// Evidence about all these rows, still without findings.
     func evidence(_ tool: ToolName) -> Evidence {
-        let rows = table.lines.count
-        return Evidence(
-            tool: tool, headline: "",
-            coverage: Coverage(examined: rows, seen: rows + table.unread.count + table.omittedRows))
+        Evidence(tool: tool, headline: "", coverage: Coverage(examined: table.rows, seen: table.rows + table.unread.count))
     }
 }
 
@@ -31,86 +33,79 @@ extension DataTool {
         [
             "type": "object",
             "properties": [
-                "target": ["type": "string", "description": "a data file in the workspace"],
+                "target": ["type": "string", "description": "a data file, or a directory or archive of data files"],
                 "data": ["type": "string", "description": "the data itself, instead of a target"],
                 "format": ["type": "string", "enum": .array(DataFormat.allCases.map { .string($0.rawValue) })],
-                "baseline": ["type": "string", "description": "a data file in the workspace to compare with"],
+                "baseline": ["type": "string", "description": "data in the workspace to compare with"],
             ],
             "oneOf": [["required": ["target"]], ["required": ["data"]]],
         ]
     }
 
+    func headline(of evidence: Evidence, tables: Int) -> String {
+        "\(Grouped.many(evidence.findings.count + evidence.omitted.values.reduce(0, +), "finding")) in \(tables) tables"
+    }
+
     func run(_ arguments: JSONValue, in context: ToolContext) async throws -> Evidence {
-        let request = try DataRequest(arguments)
-        let table = try await context.table(for: request)
-        var baseline: DataTable?
+        var request = try DataRequest(arguments)
+        let data = try await context.dataSet(for: request)
+        var baselines: [DataTable] = []
         if let path = arguments["baseline"]?.stringValue {
-            baseline = try await context.table(for: DataRequest(origin: .file(path), format: nil))
+            (request.origin, request.format) = (.path(path), nil)
+            baselines = try await context.dataSet(for: request).tables
         }
-        let (limits, compared) = (context.limits, baseline)
-        return try await context.threads.run(deadline: context.deadline) { interrupt throws(AgentError) in
-            try examine(
-                ExaminedData(
-                    table: table, baseline: compared, arguments: arguments, limits: limits, interrupt: interrupt))
-        }
-    }
-}
-
-/// Which data the arguments name.
-struct DataRequest: Hashable, Sendable {
-    enum Origin: Hashable, Sendable {
-        case file(String)
-        case text(String)
-    }
-
-    var origin: Origin
-    /// Nil: as the file's name says.
-    var format: DataFormat?
-
-    init(origin: Origin, format: DataFormat?) {
-        self.origin = origin
-        self.format = format
-    }
-
-    /// - Throws: `invalidInput`, naming the argument.
-    init(_ arguments: JSONValue) throws(AgentError) {
-        format = arguments["format"]?.stringValue.flatMap { DataFormat(rawValue: $0.lowercased()) }
-        if let path = arguments["target"]?.stringValue {
-            origin = .file(path)
-        } else if let text = arguments["data"]?.stringValue {
-            origin = .text(text)
-        } else {
-            throw .invalidInput([FieldError(field: "target", message: "target or data is required")])
+        let limits = context.limits
+        return try await context.threads.run(deadline: context.deadline) { [baselines] interrupt throws(AgentError) in
+            let isOnlyTable = data.tables.count == 1
+            var parts: [Evidence] = []
+            for table in data.tables {
+                let fileName = table.name.split(separator: "/").last
+                let baseline =
+                    isOnlyTable && baselines.count == 1
+                    ? baselines[0] : baselines.first { $0.name.split(separator: "/").last == fileName }
+                parts.append(
+                    try examine(
+                        ExaminedData(
+                            table: table, baseline: baseline, isOnlyTable: isOnlyTable, arguments: arguments,
+                            limits: limits, interrupt: interrupt)))
+            }
+            var evidence = isOnlyTable ? parts[0] : combine(parts, of: data.tables, limits)
+            evidence.notes = data.failures + evidence.notes
+            // The rows of an unread file are unknown, so it counts like an average table.
+            evidence.coverage.seen += data.unreadFiles * evidence.coverage.seen / data.tables.count
+            return evidence
         }
     }
-}
 
-extension ToolContext {
-    private var tables: RunCache<DataRequest, DataTable> { caches.cache() }
-
-    /// The data that is asked for, read on a tool thread, once per run.
-    func table(for request: DataRequest) async throws(AgentError) -> DataTable {
-        if let known = tables[request] { return known }
-        let (workspace, limits) = (workspace, limits)
-        let table = try await threads.run(deadline: deadline) { _ throws(AgentError) in
-            switch request.origin {
-            case .file(let path):
-                let bytes = try workspace.read(path, limit: limits.dataBytes)
-                guard let format = request.format ?? DataFormat(path: path) else {
-                    let known = DataFormat.allCases.map(\.rawValue).joined(separator: ", ")
-                    throw .invalidInput([
-                        FieldError(
-                            field: "parameters.format",
-                            message: "cannot be detected for '\(path)'; specify one of \(known)")
-                    ])
+    private func combine(_ parts: [Evidence], of tables: [DataTable], _ limits: Limits) -> Evidence {
+        var all = Evidence.nothingToDo(name)
+        all.setFindings(parts.flatMap(\.findings), limit: limits.findingsPerTool)
+        for (part, table) in zip(parts, tables) {
+            all.coverage.examined += part.coverage.examined
+            all.coverage.seen += part.coverage.seen
+            all.omitted.merge(part.omitted, uniquingKeysWith: +)
+            all.notes += part.notes.map { "\(table.name): \($0)" }
+            all.artifacts += part.artifacts
+            for var shown in part.tables {
+                shown.title += " of \(table.name)"
+                all.tables.append(shown)
+            }
+            for metric in part.metrics where metric.unit == .count {
+                if let index = all.metrics.firstIndex(where: { $0.name == metric.name }) {
+                    all.metrics[index].value += metric.value
+                } else {
+                    all.metrics.append(metric)
                 }
-                return try DataTable.read(bytes, as: format, named: path, limits: limits)
-            case .text(let text):
-                let format = request.format ?? DataFormat(text: text)
-                return try DataTable.read(Array(text.utf8), as: format, named: "data", limits: limits)
             }
         }
-        tables[request] = table
-        return table
+        if parts.contains(where: { !$0.headline.isEmpty }) { all.headline = headline(of: all, tables: tables.count) }
+        return all
+    }
+}
+
+extension Evidence {
+    /// Counts the findings that have no example.
+    mutating func omit(_ count: Int, _ severity: Severity) {
+        if count > 0 { omitted[severity, default: 0] += count }
     }
 }

@@ -30,7 +30,7 @@ struct DriftTool: DataTool {
         let old = Dictionary(baseline.columns.map { ($0.name, $0) }, uniquingKeysWith: { first, _ in first })
         let gone = old.keys.filter { name in !table.columns.contains { $0.name == name } }.sorted()
         for name in gone {
-            findings.append(table.finding(Self.column, line: 1, evidence: "\(name) is gone", limits: limits))
+            findings.append(table.finding(Self.column, line: table.headerLine, evidence: "\(name) is gone", limits: limits))
         }
         var rows: [[String]] = []
         for column in table.columns {
@@ -38,14 +38,15 @@ struct DriftTool: DataTool {
             guard let before = old[column.name] else {
                 var rule = Self.column
                 rule.severity = .low
-                findings.append(table.finding(rule, line: 1, evidence: "\(column.name) is new", limits: limits))
+                findings.append(table.finding(rule, line: table.headerLine, evidence: "\(column.name) is new", limits: limits))
                 continue
             }
             let share = (before: share(before.missing, baseline), now: share(column.missing, table))
-            if share.now - share.before >= 0.1, let row = column.texts.firstIndex(where: { $0 == nil }) {
+            if share.now - share.before >= 0.1 {
                 let evidence =
                     "\(column.name): \(Grouped.tenths(100 * share.now)) % missing, \(Grouped.tenths(100 * share.before)) % before"
-                findings.append(table.finding(Self.missing, row: row, evidence: evidence, limits: limits))
+                findings.append(
+                    table.finding(Self.missing, line: column.firstMissingLine, evidence: evidence, limits: limits))
             }
             guard let index = shift(from: before, to: column) else { continue }
             rows.append([column.name, "\(Significant.rounded(index, 3))", middle(before), middle(column)])
@@ -54,7 +55,7 @@ struct DriftTool: DataTool {
             if index < 0.25 { rule.severity = .low }
             findings.append(
                 table.finding(
-                    rule, line: 1,
+                    rule, line: table.headerLine,
                     evidence:
                         "\(column.name): stability index \(Significant.rounded(index, 2)), \(middle(before)) before, "
                         + "\(middle(column)) now", limits: limits))
@@ -72,18 +73,25 @@ struct DriftTool: DataTool {
                     .init("Now", isNumber: true),
                 ], rows: rows, limit: limits.tableRows)
         ]
+        if table.sampleRows < table.rows || baseline.sampleRows < baseline.rows {
+            evidence.notes = [
+                "The stability index of numbers and dates is approximate, from random samples of "
+                    + "\(Grouped.count(table.sampleRows)) and \(Grouped.count(baseline.sampleRows)) rows."
+            ]
+        }
         return evidence
     }
 
-    private func share(_ count: Int, _ table: DataTable) -> Double { Double(count) / Double(max(1, table.lines.count)) }
+    private func share(_ count: Int, _ table: DataTable) -> Double { Double(count) / Double(max(1, table.rows)) }
 
     /// Nil for columns that are not of the same kind, or where every row has a value of its own.
     private func shift(from before: DataColumn, to now: DataColumn) -> Double? {
         guard before.kind == now.kind, before.kind != .empty else { return nil }
-        if !before.present.isEmpty, !now.present.isEmpty {
+        let (old, new) = (before.sample.filter { !$0.isNaN }.sorted(), now.sample.filter { !$0.isNaN }.sorted())
+        if !old.isEmpty, !new.isEmpty {
             // The tenths of the baseline are the parts whose shares are compared.
             let bounds = Set(
-                (1..<Self.parts).map { Statistics.quantile(Double($0) / Double(Self.parts), of: before.present) })
+                (1..<Self.parts).map { Statistics.quantile(Double($0) / Double(Self.parts), of: old) })
             let sorted = bounds.sorted()
             func counts(_ values: [Double]) -> [Int] {
                 var counts = [Int](repeating: 0, count: sorted.count + 1)
@@ -95,18 +103,17 @@ struct DriftTool: DataTool {
                 return counts
             }
             return Statistics.stabilityIndex(
-                zip(counts(before.present), counts(now.present)).map { (before: $0, now: $1) })
+                zip(counts(old), counts(new)).map { (before: $0, now: $1) })
         }
+        guard before.summary == nil, max(before.distinct, now.distinct) <= DataColumn.frequentValues else { return nil }
         var counts: [String: (before: Int, now: Int)] = [:]
-        for text in before.texts.lazy.compactMap(\.self) { counts[text, default: (0, 0)].before += 1 }
-        for text in now.texts.lazy.compactMap(\.self) { counts[text, default: (0, 0)].now += 1 }
-        guard counts.count <= 50 else { return nil }
+        for (text, count) in before.frequent { counts[text, default: (0, 0)].before += count }
+        for (text, count) in now.frequent { counts[text, default: (0, 0)].now += count }
+        guard counts.count <= DataColumn.frequentValues else { return nil }
         return Statistics.stabilityIndex(Array(counts.values))
     }
 
     private func middle(_ column: DataColumn) -> String {
-        guard column.present.isEmpty else { return column.shown(Statistics.median(column.present)) }
-        let distinct = Set(column.texts.lazy.compactMap(\.self)).count
-        return Grouped.many(distinct, "value")
+        column.summary.map { column.shown($0.median) } ?? Grouped.many(column.distinct, "value")
     }
 }

@@ -18,48 +18,48 @@ struct DuplicateRowsTool: DataTool {
     func examine(_ data: ExaminedData) throws(AgentError) -> Evidence {
         let table = data.table
         var evidence = data.evidence(name)
-        var findings: [Finding] = []
-        var first: [[String?]: Int] = [:]
-        var repeated: Set<Int> = []
-        for row in table.lines.indices {
-            if row.isMultiple(of: 4_096) { try data.interrupt.check() }
-            let values = table.columns.map { $0.texts[row] }
-            guard let earlier = first[values] else {
-                first[values] = row
-                continue
-            }
-            repeated.insert(row)
-            findings.append(
-                table.finding(
-                    Self.row, row: row, evidence: "the same as line \(table.lines[earlier])", limits: data.limits))
+        let repeated = table.repeatedRows
+        // Without a column that tells most rows apart, equal rows may be equal observations.
+        let areDistinct = table.columns.contains { 2 * $0.distinct > table.rows - repeated.count }
+        var findings = repeated.items.map {
+            table.finding(Self.row, line: $0.line, evidence: "the same as \($0.original)", limits: data.limits)
         }
-        for column in table.columns where isKey(column) {
-            try data.interrupt.check()
-            var first: [String: Int] = [:]
-            for (row, text) in column.texts.enumerated() where !repeated.contains(row) {
-                guard let text else { continue }
-                if let earlier = first[text] {
-                    let evidence = "\(column.name) = \(text), as on line \(table.lines[earlier])"
-                    findings.append(table.finding(Self.key, row: row, evidence: evidence, limits: data.limits))
-                } else {
-                    first[text] = row
-                }
+        if !areDistinct, !findings.isEmpty {
+            findings.removeLast(findings.count - 1)
+            (findings[0].severity, findings[0].certainty) = (.low, .possible)
+            findings[0].evidence += "; \(Grouped.many(repeated.count, "repeat")) in all, but no column identifies the rows"
+        }
+        let keys = keys(of: table)
+        for (name, repeats) in keys {
+            findings += repeats.items.map { item in
+                let evidence = "\(name)\(item.text.map { " = \($0)," } ?? " is the same") as on \(item.original)"
+                return table.finding(Self.key, line: item.line, evidence: evidence, limits: data.limits)
             }
         }
         evidence.setFindings(findings, limit: data.limits.findingsPerTool)
+        if areDistinct { evidence.omit(repeated.omitted, Self.row.severity) }
+        evidence.omit(keys.reduce(0) { $0 + $1.repeats.omitted }, Self.key.severity)
         evidence.metrics = [Metric("duplicate_rows", "repeated rows", Double(repeated.count))]
-        evidence.headline = repeated.isEmpty ? "no row is repeated" : "\(Grouped.many(repeated.count, "repeated row"))"
+        evidence.headline = repeated.count == 0 ? "no row is repeated" : Grouped.many(repeated.count, "repeated row")
+        if table.comparedRows < table.rows {
+            let scope = "the first \(Grouped.count(table.comparedRows)) rows"
+            evidence.coverage.examined = table.comparedRows
+            evidence.headline += " in \(scope)"
+            evidence.notes = ["Only \(scope) were checked for repeated rows and keys."]
+        }
         return evidence
     }
 
-    /// Named like a key, and one for all but a few rows. A key of other rows repeats much more.
-    private func isKey(_ column: DataColumn) -> Bool {
-        let name = column.name.lowercased()
-        guard
-            ["id", "key", "uuid"].contains(where: { name == $0 || name.hasSuffix("_\($0)") })
-                || column.name.hasSuffix("Id")
-        else { return false }
-        let given = column.texts.lazy.compactMap(\.self)
-        return Double(Set(given).count) >= 0.95 * Double(given.count)
+    /// The columns that are named like a key and are unique in all but a few rows. If one of them has no repeats, it
+    /// is the key, and columns such as `customer_id` refer to other tables.
+    private func keys(of table: DataTable) -> [(name: String, repeats: Examples<Repeat>)] {
+        let keys = table.columns.compactMap { column -> (name: String, repeats: Examples<Repeat>)? in
+            guard let repeats = column.repeatedKeys, 20 * column.missing <= table.rows,
+                20 * (repeats.count + table.repeatedRows.count) <= table.comparedRows
+            else { return nil }
+            return (column.name, repeats)
+        }
+        guard keys.contains(where: { $0.repeats.count == 0 }) else { return keys }
+        return keys.filter { ["id", "key", "uuid"].contains($0.name.lowercased()) }
     }
 }

@@ -36,32 +36,32 @@ struct ProfileTool: DataTool {
         let (table, limits) = (data.table, data.limits)
         var evidence = data.evidence(name)
         var findings = columnNames(table, limits)
-        findings += table.uneven.map { row in
+        findings += table.uneven.items.map { row in
             table.finding(
                 Self.uneven, line: row.line, evidence: "\(row.fields) fields instead of \(table.columns.count)",
                 limits: limits)
         }
-        findings += table.unread.map { row in
+        findings += table.unread.items.map { row in
             table.finding(Self.unread, line: row.line, evidence: row.text, limits: limits)
         }
         var rows: [[String]] = []
         for column in table.columns {
             try data.interrupt.check()
-            let distinct = Set(column.texts.lazy.compactMap(\.self)).count
-            findings += self.findings(column, distinct: distinct, in: table, limits)
-            rows.append(row(column, distinct: distinct, of: table.lines.count))
+            findings += self.findings(column, in: table, limits)
+            rows.append(row(column, of: table.rows))
         }
         evidence.setFindings(findings, limit: limits.findingsPerTool)
+        evidence.omit(table.columns.reduce(table.uneven.omitted + table.unread.omitted) { $0 + $1.strays.omitted }, .medium)
         let missing = table.columns.reduce(0) { $0 + $1.missing }
-        let values = table.lines.count * table.columns.count
+        let values = table.rows * table.columns.count
         let share = values > 0 ? 100 * Double(missing) / Double(values) : 0
         evidence.metrics = [
-            Metric("rows", "rows", Double(table.lines.count)),
+            Metric("rows", "rows", Double(table.rows)),
             Metric("columns", "columns", Double(table.columns.count)),
             Metric("missing", "missing values", share, unit: .percent),
         ]
         evidence.headline =
-            "\(Grouped.many(table.lines.count, "row")) of \(Grouped.many(table.columns.count, "column")), "
+            "\(Grouped.many(table.rows, "row")) of \(Grouped.many(table.columns.count, "column")), "
             + (missing == 0 ? "no value is missing" : "\(Grouped.tenths(share)) % of the values are missing")
         evidence.tables = [
             EvidenceTable(
@@ -73,62 +73,69 @@ struct ProfileTool: DataTool {
                     .init("Greatest", isNumber: true), .init("Most frequent"),
                 ], rows: rows, limit: limits.tableRows)
         ]
-        evidence.notes = table.notes + table.columns.compactMap(\.note)
-        if table.omittedRows > 0 {
-            evidence.notes.append("\(Grouped.many(table.omittedRows, "row")) beyond the limit were not read.")
+        evidence.notes = table.notes
+        if table.quantileRows < table.rows {
+            evidence.notes.append(
+                "Quartiles, histograms and outlier scores are approximate, from a random sample of "
+                    + "\(Grouped.count(table.quantileRows)) rows. Counts and the least and greatest values are exact.")
+        }
+        if table.columns.contains(where: { !$0.isDistinctExact }) {
+            evidence.notes.append(
+                "Distinct counts marked ≈ are approximate (standard error 0.8 %), and so is the choice of their most frequent value.")
         }
         return evidence
+    }
+
+    func headline(of evidence: Evidence, tables: Int) -> String {
+        let rows = evidence.metrics.first { $0.name == "rows" }?.value ?? 0
+        return "\(tables) tables with \(Grouped.many(Int(rows), "row"))"
     }
 
     private func columnNames(_ table: DataTable, _ limits: Limits) -> [Finding] {
         var seen: Set<String> = []
         return table.columns.enumerated().compactMap { place, column in
             let isNew = seen.insert(column.name).inserted
-            guard column.name.isEmpty || !isNew else { return nil }
+            // pandas and R write their row index as a first column without a name.
+            guard column.name.isEmpty ? place > 0 : !isNew else { return nil }
             let evidence = column.name.isEmpty ? "column \(place + 1) has no name" : "\(column.name) stands there twice"
-            return table.finding(Self.columnName, line: 1, evidence: evidence, limits: limits)
+            return table.finding(Self.columnName, line: table.headerLine, evidence: evidence, limits: limits)
         }
     }
 
-    private func findings(_ column: DataColumn, distinct: Int, in table: DataTable, _ limits: Limits) -> [Finding] {
-        var findings = column.strays.map { row in
+    private func findings(_ column: DataColumn, in table: DataTable, _ limits: Limits) -> [Finding] {
+        var findings = column.strays.items.map { stray in
             table.finding(
-                Self.wrongKind, row: row,
-                evidence: "\(column.name) = \(column.texts[row] ?? "") is no \(column.kind.rawValue)",
-                limits: limits)
+                Self.wrongKind, line: stray.line,
+                evidence: "\(column.name) = \(stray.text) is no \(column.kind.rawValue)", limits: limits)
         }
-        let share = Double(column.missing) / Double(max(1, table.lines.count))
-        if share >= 0.2, let first = column.texts.firstIndex(where: { $0 == nil }) {
+        let share = Double(column.missing) / Double(max(1, table.rows))
+        if share >= 0.2 {
             var rule = Self.missing
             if share >= 0.5 { rule.severity = .medium }
             findings.append(
                 table.finding(
-                    rule, row: first,
+                    rule, line: column.firstMissingLine,
                     evidence: "\(column.name): \(Grouped.count(column.missing)) of "
-                        + "\(Grouped.many(table.lines.count, "value")) missing, the first here", limits: limits))
-        } else if distinct == 1, table.lines.count > 1 {
-            let evidence = "\(column.name) = \(column.texts.lazy.compactMap(\.self).first ?? "")"
-            findings.append(table.finding(Self.constant, row: 0, evidence: evidence, limits: limits))
+                        + "\(Grouped.many(table.rows, "value")) missing, the first here", limits: limits))
+        } else if column.distinct == 1, table.rows > 1 {
+            let value = column.summary.map { column.shown($0.least) } ?? column.frequent.first?.text ?? ""
+            findings.append(
+                table.finding(Self.constant, line: table.firstLine, evidence: "\(column.name) = \(value)", limits: limits))
         }
         return findings
     }
 
-    private func row(_ column: DataColumn, distinct: Int, of rows: Int) -> [String] {
+    private func row(_ column: DataColumn, of rows: Int) -> [String] {
         let missing = rows > 0 ? "\(Grouped.tenths(100 * Double(column.missing) / Double(rows))) %" : "–"
-        let quantiles = [0, 0.25, 0.5, 0.75, 1].map { share in
-            column.present.isEmpty ? "" : column.shown(Statistics.quantile(share, of: column.present))
-        }
-        return [column.name, column.kind.rawValue, missing, Grouped.count(distinct)] + quantiles + [
+        let quantiles = column.summary.map { ([$0.least] + $0.quartiles + [$0.greatest]).map(column.shown) }
+        let distinct = (column.isDistinctExact ? "" : "≈ ") + Grouped.count(column.distinct)
+        return [column.name, column.kind.rawValue, missing, distinct] + (quantiles ?? ["", "", "", "", ""]) + [
             mostFrequent(column)
         ]
     }
 
     private func mostFrequent(_ column: DataColumn) -> String {
-        guard column.kind == .text || column.kind == .boolean else { return "" }
-        var counts: [String: Int] = [:]
-        for text in column.texts.lazy.compactMap(\.self) { counts[text, default: 0] += 1 }
-        let first = counts.max { ($0.value, $1.key) < ($1.value, $0.key) }
-        guard let first, first.value > 1 else { return "" }
-        return "\(first.key.shortened(toBytes: 40)) (\(Grouped.count(first.value)))"
+        guard let first = column.frequent.first, first.count > 1 else { return "" }
+        return "\(first.text.shortened(toBytes: 40)) (\(Grouped.count(first.count)))"
     }
 }

@@ -53,16 +53,38 @@ struct LoggedDuration: Sendable {
         self.init(value, unit)
     }
 
-    /// The unit of numbers that have none, by what is plausible for requests.
+    /// A number with an optional unit, as in a log's field: `0.123`, `85ms`, `1m2.5s`. Nginx's lists of upstream times
+    /// (`0.1, 0.2 : 0.3`) are added up.
+    init?(field text: Bytes) {
+        var index = text.at(0) == "+" ? 1 : 0
+        guard var value = NumberText.unsigned(text, at: &index) else { return nil }
+        while text.has(", ", at: index) || text.has(" : ", at: index) {
+            index += text[index] == "," ? 2 : 3
+            if text.at(index) == "-" { index += 1 } else { value += NumberText.unsigned(text, at: &index) ?? 0 }
+        }
+        if text.at(index) == "m", Ascii.isDigit(text.at(index + 1)) {
+            index += 1
+            value = 60 * value + (NumberText.unsigned(text, at: &index) ?? 0)
+        }
+        guard index < text.count else {
+            self.init(value)
+            return
+        }
+        let suffix = text.part(from: index).withoutSpaces
+        guard let unit = suffix.equals("ms") ? .milliseconds : DurationUnit(suffix: suffix.text) else { return nil }
+        self.init(value, unit)
+    }
+
+    /// The unit of a duration field that states none, by what is plausible for requests.
     ///
-    /// nginx writes seconds with a fraction, Apache's `%D` whole microseconds and its `%T` whole seconds; in JSON, whole numbers
-    /// are milliseconds or, if enormous, nanoseconds.
+    /// nginx writes seconds with a fraction, and Apache's `%D` whole microseconds. In structured logs, whole numbers are
+    /// milliseconds or, if enormous, nanoseconds.
     /// - Parameter values: not empty.
-    static func unit(of values: [Double], inJSON: Bool) -> DurationUnit {
+    static func unit(of values: [Double], isStructured: Bool) -> DurationUnit {
         let sorted = values.sorted()
         let (median, greatest) = (Statistics.median(sorted), sorted[sorted.count - 1])
         let hasFraction = values.contains { $0 != $0.rounded() }
-        if inJSON {
+        if isStructured {
             if hasFraction { return median < 1 && greatest < 60 ? .seconds : .milliseconds }
             return median >= 100_000 ? .nanoseconds : .milliseconds
         }
@@ -80,15 +102,14 @@ struct LatencyQuantiles: Sendable {
     let sum: Double
 
     /// Nil without a duration.
-    init?(_ durations: [Double]) {
-        let sorted = durations.sorted()
-        guard let last = sorted.last else { return nil }
-        count = sorted.count
-        median = Statistics.median(sorted)
-        p95 = Statistics.quantile(0.95, of: sorted)
-        p99 = Statistics.quantile(0.99, of: sorted)
+    init?(_ durations: consuming [Double]) {
+        guard let last = durations.max() else { return nil }
+        var values = consume durations
+        count = values.count
+        sum = values.reduce(0, +)
         greatest = last
-        sum = sorted.reduce(0, +)
+        let quantiles = Statistics.quantiles([0.5, 0.95, 0.99], of: &values)
+        (median, p95, p99) = (quantiles[0], quantiles[1], quantiles[2])
     }
 
     /// `0.42`, `12.3`, `1,234`: three digits say all that a latency has to say.

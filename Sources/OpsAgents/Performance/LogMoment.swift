@@ -3,20 +3,6 @@ import Glibc
 
 /// Points in time as logs write them, in seconds since 1970.
 public enum LogMoment {
-    private static let months = ["jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec"]
-
-    /// `18/Dec/2026:10:42:07 +0100`, as the common log format has it.
-    static func common(_ bytes: ArraySlice<UInt8>) -> Double? {
-        let parts = bytes.split(maxSplits: 1) { $0 == Ascii.space }
-        guard let fields = parts.first?.split(whereSeparator: { $0 == Ascii.slash || $0 == 58 }), fields.count == 6,
-            let month = months.firstIndex(of: String(decoding: fields[1].map(Ascii.lowercased), as: UTF8.self)),
-            let day = number(fields[0]), let year = number(fields[2]), let hour = number(fields[3]),
-            let minute = number(fields[4]), let second = number(fields[5])
-        else { return nil }
-        let seconds = seconds(year, Int32(month + 1), day, hour, minute, second)
-        return seconds - (parts.count == 2 ? offset(parts[1]) : 0)
-    }
-
     /// `2026-12-18 10:42:07.123` at the beginning, with a `T`, a fraction and an offset or without. Names of zones count as UTC.
     public static func iso(_ bytes: ArraySlice<UInt8>) -> Double? {
         let head = bytes.prefix(19)

@@ -35,7 +35,11 @@ extension AgentDeclaration {
                 ParameterDeclaration(
                     "duration_unit", .oneOf(DurationUnit.allCases.map(\.rawValue)),
                     "the unit of durations in a log that does not state one"),
+                ParameterDeclaration(
+                    "format", .text(maximumBytes: limits.targetBytes),
+                    "the access log's layout, if it is not detected: a name such as haproxy, "
+                        + "or an nginx or Apache format string"),
             ],
-            needsOneOf: ["target", "data"], seeks: "log, query plan, profile or SQL")
+            needsOneOf: ["target", "data"], seeks: "log in a known format (see parameters.format), query plan, profile or SQL")
     }
 }

@@ -21,12 +21,13 @@ struct QueryLog {
         var transaction: Int32
     }
 
-    private(set) var files: [SourceFile] = []
+    private(set) var files: [String] = []
     /// Queries without their values.
     private(set) var shapes: [String] = []
     private(set) var entries: [Entry] = []
-    /// Queries beyond the limit.
-    private(set) var omitted = 0
+    /// The stored bytes that were read, and those of all query logs.
+    private(set) var coverage = Coverage(examined: 0, seen: 0)
+    private(set) var notes: [String] = []
 
     private var places: [String: Int32] = [:]
     private var transactions: [UInt64: Int32] = [:]
@@ -37,54 +38,74 @@ struct QueryLog {
     private static let enough = 10
     /// Lines of one query; what follows is cut off.
     private static let queryLines = 100
+    /// Of one line, and of the beginning of a file.
+    private static let lineBytes = 64 * 1024
+    private static let sampleBytes = 256 * 1024
 
-    init(_ sources: Sources) throws(AgentError) {
-        for file in sources.files where !file.language.isProgramming {
-            let first = entries.count
-            var line = 1
-            while line <= file.lineStarts.count {
-                if line.isMultiple(of: 1_024) { try sources.interrupt.check() }
-                if line >= Self.sample, entries.count == first { break }
-                line += add(file, line: line, sources.limits)
+    /// Reads a file if it is a query log, and returns the number of bytes that it read.
+    mutating func read(_ file: InputFile, limits: Limits) throws(AgentError) -> Int {
+        let window = try file.text()
+        guard try !window.peek(2_048).withUnsafeBufferPointer(\.isBinary) else { return 0 }
+        let (first, ops) = (entries.count, limits.ops)
+        var (line, position) = (0, 0)
+        // The query whose further lines may follow.
+        var open: (text: [UInt8], start: Int, line: Int)?
+        var isCut = false
+        do throws(AgentError) {
+            while let next = try window.nextLine() {
+                line += 1
+                let bytes = Array(next.prefix(Self.lineBytes))
+                if let query = open, line - query.line <= Self.queryLines, LoggedQueryText.continues(bytes[...]) {
+                    open?.text += [Ascii.newline] + bytes
+                } else {
+                    if let query = open.take() { add(query.text, start: query.start, line: query.line, ops) }
+                    if entries.count == first, line >= Self.sample || position >= Self.sampleBytes { break }
+                    isCut = entries.count >= ops.loggedQueries && entries.count - first >= Self.enough
+                    if isCut { break }
+                    if let start = LoggedQueryText.start(in: bytes[...]) {
+                        open = (bytes, start, line)
+                    } else if entries.count > first {
+                        addDetails(bytes[...])
+                    }
+                }
+                position += next.count + 1
             }
-            if entries.count - first >= Self.enough {
-                files.append(file)
-            } else {
-                entries.removeSubrange(first...)
-            }
+        } catch {
+            guard !error.endsWork else { throw error }
+            isCut = true
+            if entries.count - first >= Self.enough { notes.append(error.description) }
         }
+        if let query = open { add(query.text, start: query.start, line: query.line, ops) }
+        guard entries.count - first >= Self.enough else {
+            entries.removeSubrange(first...)
+            return position
+        }
+        files.append(file.path)
+        coverage.seen += file.size
+        coverage.examined += isCut ? min(position, file.size - 1) : file.size
+        if isCut {
+            notes.append(
+                "\(file.path) was read up to line \(Grouped.count(line - 1)); "
+                    + "the limit is \(Grouped.count(ops.loggedQueries)) queries.")
+        }
+        return position
     }
 
-    /// Returns how many lines were read.
-    private mutating func add(_ file: SourceFile, line: Int, _ limits: Limits) -> Int {
-        let bytes = file.lineBytes(line)
-        guard let start = LoggedQueryText.start(in: bytes) else {
-            addDetails(bytes)
-            return 1
-        }
-        let prefix = bytes[..<start]
+    /// - Parameter start: where the query begins in `text`, behind the log's prefix.
+    private mutating func add(_ text: [UInt8], start: Int, line: Int, _ limits: OpsLimits) {
+        let prefix = text[..<start]
         let session = LoggedQueryText.session(prefix)
-        if LoggedQueryText.endsTransaction(bytes[start...]) {
+        if LoggedQueryText.endsTransaction(text[start...]) {
             transactions[session, default: 0] += 1
-            return 1
+            return
         }
-        var last = line
-        while last < min(file.lineStarts.count, line + Self.queryLines),
-            LoggedQueryText.continues(file.lineBytes(last + 1))
-        { last += 1 }
-        guard let query = LoggedQueryText(file.bytes, start..<file.lineBytes(last).endIndex) else { return 1 }
-        let read = last - line + 1
-        guard entries.count < limits.ops.loggedRequests else {
-            omitted += 1
-            return read
-        }
+        guard let query = LoggedQueryText(text, start..<text.count) else { return }
         entries.append(
             Entry(
-                file: Int32(files.count), line: Int32(line),
-                shape: place(of: query.shape, limit: limits.ops.loggedRoutes),
+                file: Int32(files.count), line: Int32(clamping: line),
+                shape: place(of: query.shape, limit: limits.loggedRoutes),
                 session: session, values: query.values, moment: LogMoment.iso(prefix.drop(while: Ascii.isSpace)),
                 milliseconds: LoggedQueryText.milliseconds(prefix), transaction: transactions[session] ?? 0))
-        return read
     }
 
     /// PostgreSQL and SQLAlchemy write the values of a prepared query on a line of their own.

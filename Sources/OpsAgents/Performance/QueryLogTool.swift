@@ -2,7 +2,7 @@ import AgentRuntime
 import AnalysisKit
 
 /// Queries that a program sends one by one where one would do, and where a database spends its time.
-struct QueryLogTool: RecordingTool {
+struct QueryLogTool: LogTool {
     let name: ToolName = "query_log"
     let summary = "Reads the queries in logs: which take the most time, and which are repeated consecutively."
 
@@ -34,9 +34,11 @@ struct QueryLogTool: RecordingTool {
         var list: Int32?
     }
 
-    func examine(_ sources: Sources) throws(AgentError) -> Evidence {
-        let log = try QueryLog(sources)
-        var evidence = evidence(about: log.files, of: sources)
+    func examine(_ sources: LogSources) throws(AgentError) -> Evidence {
+        var log = QueryLog()
+        // The request log tool reports the files that cannot be opened.
+        _ = try sources.forEachFile { file, _ throws(AgentError) in try log.read(file, limits: sources.limits) }
+        var evidence = Evidence(tool: name, headline: "", coverage: log.coverage)
         guard !log.entries.isEmpty else { return evidence }
         let rows = try rows(in: log, sources.interrupt)
         let findings = rows.compactMap { finding($0, log, sources.limits) }
@@ -48,9 +50,7 @@ struct QueryLogTool: RecordingTool {
             findings.isEmpty
             ? "\(shapes), no redundant sequences" : "\(shapes), \(Grouped.many(findings.count, "redundant sequence"))"
         evidence.tables = [table(log, sources.limits)]
-        if log.omitted > 0 {
-            evidence.notes.append("\(Grouped.count(log.omitted)) queries beyond the limit were not read.")
-        }
+        evidence.notes = log.notes
         return evidence
     }
 
@@ -106,11 +106,9 @@ struct QueryLogTool: RecordingTool {
         } else {
             return nil
         }
-        var finding = log.files[Int(entry.file)].finding(rule, at: 0, limits: limits)
-        finding.location.line = Int(entry.line)
-        finding.evidence = "\(Grouped.count(row.count)) times in a row: \(shape)".shortened(
-            toBytes: limits.evidenceTextBytes)
-        return finding
+        return rule.finding(
+            in: log.files[Int(entry.file)], line: Int(entry.line),
+            evidence: "\(Grouped.count(row.count)) times in a row: \(shape)", limits: limits)
     }
 
     /// By the time that all queries of a shape took; by their number where the log has no durations.

@@ -2,7 +2,7 @@ import AgentRuntime
 import AnalysisKit
 import JSON
 
-/// A tool over files that tell what is slow: logs, query plans, profiles and SQL. They are read once per run, then examined on
+/// A tool over files that tell what is slow: query plans, profiles and SQL. They are read once per run, then examined on
 /// a tool thread.
 ///
 /// A file belongs to the tools that recognise its content, whatever its name, so a folder may hold all kinds.
@@ -47,7 +47,7 @@ extension RecordingTool {
 extension ToolContext {
     /// The files that `arguments` name; nil where they name an address.
     ///
-    /// Logs are longer than sources: one file may have all the bytes of a run, and of a longer one the beginning is read.
+    /// Profiles are longer than sources and have their own limit; of a longer file the beginning is read.
     func recordings(for arguments: JSONValue) async throws(AgentError) -> SourceTree? {
         let request: SourceRequest
         if let target = arguments["target"]?.stringValue {
@@ -65,11 +65,11 @@ extension ToolContext {
             switch request.origin {
             case .code(let text, _, let filename): return SourceTree(code: text, language: .text, filename: filename)
             case .target(let path):
-                if let long = try SourceTree.beginning(of: path, in: workspace, limit: limits.totalBytes) {
+                if let long = try SourceTree.beginning(of: path, in: workspace, limit: limits.ops.recordingBytes) {
                     return long
                 }
                 var widened = limits
-                widened.fileBytes = limits.totalBytes
+                widened.fileBytes = limits.ops.recordingBytes
                 return try SourceReader.read(path, in: workspace, limits: widened, interrupt: interrupt)
             }
         }
