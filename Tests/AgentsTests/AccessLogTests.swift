@@ -135,7 +135,22 @@ struct AccessLogTests {
         let data = String(repeating: Self.combined + "\n", count: 30)
         let evidence = try await run(RequestLogTool(), ["data": .string(data)], in: TemporaryFolder())
         #expect(evidence.headline == "30 requests to 1 route: no durations, 100.0 % errors")
+        #expect(evidence.uncheckedParts == ["latency, because data has no durations"])
         #expect(evidence.findings.map(\.rule) == ["latency.failing-route"] && evidence.metric("logged_p95_ms") == nil)
+    }
+
+    @Test("a long log that was streamed does not make the result partial", arguments: [".", "access.log"])
+    func complete(target: String) async throws {
+        let folder = try TemporaryFolder()
+        try folder.write("access.log", String(repeating: Self.combined + " 0.250\n", count: 30))
+        try folder.write("a.sql", "DELETE FROM sessions;")
+        var limits = Limits()
+        limits.ops.recordingBytes = 1_000
+        let context = AgentContext(
+            workspace: try Workspace(roots: [folder.path]), threads: testThreads, client: testClient, limits: limits)
+        let result = try await Agent(.performance()).run(AgentInput(target: target), in: context)
+        #expect(result.summary.contains("30 requests") && !result.summary.contains("Partial"))
+        #expect(!result.output.contains("not read"))
     }
 
     @Test("a WebSocket is not a slow request")

@@ -24,7 +24,8 @@ func requestLog(_ text: String, _ arguments: [String: String] = [:], limits: Lim
     let folder = try TemporaryFolder()
     return try RequestLog(
         LogSources(
-            arguments: arguments, workspace: Workspace(roots: [folder.path]), limits: limits, interrupt: Interrupt()))
+            arguments: arguments, workspace: Workspace(roots: [folder.path]), limits: limits, interrupt: Interrupt(),
+            caches: RunCaches()))
 }
 
 extension DataColumn {

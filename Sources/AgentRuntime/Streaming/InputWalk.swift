@@ -8,6 +8,15 @@ public struct InputWalk {
     /// `isTarget` is false for a file that was found in a directory or an archive.
     public typealias Visitor = (_ file: InputFile, _ isTarget: Bool) throws(AgentError) -> Int
 
+    /// What a walk did not read.
+    public struct Omissions: Sendable {
+        public var skipped = Skipped()
+        /// The cause of each failure, as a sentence.
+        public var failures: [String] = []
+
+        public init() {}
+    }
+
     /// Archive entries up to this size are buffered, so that reading one twice does not unpack the archive again.
     private static let bufferedBytes: Int = 8 * 1024 * 1024
 
@@ -16,24 +25,25 @@ public struct InputWalk {
     private let interrupt: Interrupt
     private let wants: (String) -> Bool
     private let visit: Visitor
-    private var failures: [String] = []
+    private var omissions = Omissions()
     private var entries: Int = 0
     private var bytes: Int = 0
 
     /// - Parameter wants: selects the files of a directory or an archive by their paths.
-    /// - Returns: one sentence for each file or directory that could not be read. An unreadable target throws instead.
+    /// - Throws: if the target itself cannot be read. Failures below it are returned.
     public static func run(
         _ target: String, in workspace: Workspace, limits: Limits, interrupt: Interrupt,
         wants: @escaping (String) -> Bool, visit: @escaping Visitor
-    ) throws(AgentError) -> [String] {
+    ) throws(AgentError) -> Omissions {
         var walk = InputWalk(workspace: workspace, limits: limits, interrupt: interrupt, wants: wants, visit: visit)
         try walk.read(target, depth: 0)
         if walk.isExhausted {
-            walk.failures.append(
+            walk.omissions.skipped.entriesExhausted = true
+            walk.omissions.failures.append(
                 "Reading stopped at the limit of \(Grouped.count(limits.entries)) entries or "
                     + "\(Grouped.count(walk.byteLimit)) bytes for one task")
         }
-        return walk.failures
+        return walk.omissions
     }
 
     private var byteLimit: Int { 2 * limits.dataBytes }
@@ -60,10 +70,15 @@ public struct InputWalk {
             guard !isExhausted else { return }
             try interrupt.check()
             let child = path.shown(below: entry.shown)
-            let isWanted =
-                entry.kind == .folder ? !SourceReader.ignores(folder: entry.shown) : entry.kind == .file && wants(child)
-            guard isWanted else { continue }
-            do throws(AgentError) { try read(child, depth: depth + 1) } catch { try record(error) }
+            switch entry.kind {
+            case .symbolicLink: if wants(child) { omissions.skipped.add(.symbolicLink, child) }
+            case .special: break
+            case .folder where SourceReader.ignores(folder: entry.shown):
+                omissions.skipped.add(.dependencyDirectory, child)
+            case .file, .folder:
+                guard entry.kind == .folder || wants(child) else { continue }
+                do throws(AgentError) { try read(child, depth: depth + 1) } catch { try record(error, at: child) }
+            }
         }
     }
 
@@ -77,7 +92,7 @@ public struct InputWalk {
                 entry = next
             } catch {
                 guard entries > 0 else { throw error }
-                return try record(error)
+                return try record(error, at: path)
             }
             entries += 1
             // Skipping an entry of a compressed tar file unpacks it too.
@@ -89,7 +104,7 @@ public struct InputWalk {
                     let file = try file(entry, named: parts.joined(separator: "/"), of: archive, at: path)
                     processed = max(processed, try visit(file, false))
                 } catch {
-                    try record(error)
+                    try record(error, at: entry.path)
                 }
             }
             bytes += processed
@@ -115,9 +130,11 @@ public struct InputWalk {
         }
     }
 
-    private mutating func record(_ error: AgentError) throws(AgentError) {
+    private mutating func record(_ error: AgentError, at path: String) throws(AgentError) {
         if case .invalidInput = error { throw error }
         guard !error.endsWork else { throw error }
-        failures.append(error.description)
+        if case .outsideWorkspace = error { return omissions.skipped.add(.protected, path) }
+        omissions.skipped.add(.unreadable, path)
+        omissions.failures.append(error.description)
     }
 }

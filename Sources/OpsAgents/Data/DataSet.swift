@@ -39,6 +39,8 @@ struct DataSet: Sendable {
     /// What could not be read, and why.
     let failures: [String]
     let unreadFiles: Int
+    /// Nil for data that came with the task.
+    let input: ResultCoverage?
 
     /// Blocks.
     init(_ request: DataRequest, in workspace: Workspace, limits: Limits, interrupt: Interrupt) throws(AgentError) {
@@ -48,32 +50,34 @@ struct DataSet: Sendable {
         switch request.origin {
         case .text(let text):
             let file = InputFile(Array(text.utf8), named: "data", limits: limits, interrupt: interrupt)
-            (tables, failures, unreadFiles) = (try reader.tables(in: file, isTarget: true), [], 0)
+            (tables, failures, unreadFiles, input) = (try reader.tables(in: file, isTarget: true), [], 0, nil)
         case .path(let path):
-            var (found, surplus): ([DataTable], Int) = ([], 0)
+            var (found, surplus): ([DataTable], [String]) = ([], [])
+            var (files, bytes) = (0, 0)
             // Excel keeps a lock file named `~$NAME.xlsx` beside an open workbook.
             let wants: (String) -> Bool = { DataFormat(path: $0) != nil && !$0.contains("~$") }
-            var failed = try InputWalk.run(path, in: workspace, limits: limits, interrupt: interrupt, wants: wants) {
+            var omissions = try InputWalk.run(path, in: workspace, limits: limits, interrupt: interrupt, wants: wants) {
                 file, isTarget throws(AgentError) in
                 guard found.count < limits.ops.dataTables else {
-                    surplus += 1
+                    surplus.append(file.path)
                     return 0
                 }
                 if !isTarget { (reader.sampleValues, reader.format) = (Self.sampleValues.shared, nil) }
                 let tables = try reader.tables(in: file, isTarget: isTarget)
                 found += tables
+                if !tables.isEmpty { (files, bytes) = (files + 1, bytes + file.size) }
                 return tables.reduce(0) { $0 + $1.bytes }
             }
+            var failed = omissions.failures
             guard !found.isEmpty else {
                 let cause = failed.first.map { "has no readable table: \($0)" }
                 throw .unreadable(path: path, reason: cause ?? "contains no CSV, TSV, JSON, NDJSON or xlsx table")
             }
-            unreadFiles = failed.count + surplus
+            unreadFiles = failed.count + surplus.count
             if failed.count > 10 { failed = failed.prefix(10) + ["\(failed.count - 10) more files could not be read"] }
-            if surplus > 0 {
-                failed.append(
-                    "Not read beyond the limit of \(limits.ops.dataTables) tables: \(Grouped.many(surplus, "file"))")
-            }
+            for path in surplus { omissions.skipped.add(.beyondLimits, path) }
+            if !surplus.isEmpty { failed.append("Only the first \(limits.ops.dataTables) tables were read") }
+            input = ResultCoverage(filesRead: files, bytesRead: bytes, skipped: omissions.skipped)
             (tables, failures) = (found, failed)
         }
     }

@@ -76,7 +76,7 @@ struct DataTable: Sendable {
 
 /// The statistics of one column.
 struct DataColumn: Sendable {
-    enum Kind: String, Sendable {
+    enum Kind: Sendable {
         case number, date, boolean, text, empty
     }
 

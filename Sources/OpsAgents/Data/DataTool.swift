@@ -70,6 +70,7 @@ extension DataTool {
                             limits: limits, interrupt: interrupt)))
             }
             var evidence = isOnlyTable ? parts[0] : combine(parts, of: data.tables, limits)
+            evidence.input = data.input
             evidence.notes = data.failures + evidence.notes
             // The rows of an unread file are unknown, so it counts like an average table.
             evidence.coverage.seen += data.unreadFiles * evidence.coverage.seen / data.tables.count
@@ -85,6 +86,7 @@ extension DataTool {
             all.coverage.seen += part.coverage.seen
             all.omitted.merge(part.omitted, uniquingKeysWith: +)
             all.notes += part.notes.map { "\(table.name): \($0)" }
+            all.uncheckedParts += part.uncheckedParts.map { "\($0) of \(table.name)" }
             all.artifacts += part.artifacts
             for var shown in part.tables {
                 shown.title += " of \(table.name)"

@@ -45,7 +45,7 @@ struct DuplicateRowsTool: DataTool {
             let scope = "the first \(Grouped.count(table.comparedRows)) rows"
             evidence.coverage.examined = table.comparedRows
             evidence.headline += " in \(scope)"
-            evidence.notes = ["Only \(scope) were checked for repeated rows and keys."]
+            evidence.uncheckedParts = ["repeated rows and keys beyond \(scope)"]
         }
         return evidence
     }

@@ -106,7 +106,7 @@ struct ProfileTool: DataTool {
         var findings = column.strays.items.map { stray in
             table.finding(
                 Self.wrongKind, line: stray.line,
-                evidence: "\(column.name) = \(stray.text) is no \(column.kind.rawValue)", limits: limits)
+                evidence: "\(column.name) = \(stray.text) is no \(column.kind)", limits: limits)
         }
         let share = Double(column.missing) / Double(max(1, table.rows))
         if share >= 0.2 {
@@ -129,7 +129,7 @@ struct ProfileTool: DataTool {
         let missing = rows > 0 ? "\(Grouped.tenths(100 * Double(column.missing) / Double(rows))) %" : "–"
         let quantiles = column.summary.map { ([$0.least] + $0.quartiles + [$0.greatest]).map(column.shown) }
         let distinct = (column.isDistinctExact ? "" : "≈ ") + Grouped.count(column.distinct)
-        return [column.name, column.kind.rawValue, missing, distinct] + (quantiles ?? ["", "", "", "", ""]) + [
+        return [column.name, "\(column.kind)", missing, distinct] + (quantiles ?? ["", "", "", "", ""]) + [
             mostFrequent(column)
         ]
     }

@@ -14,13 +14,14 @@ struct LogSources {
     let workspace: Workspace
     let limits: Limits
     let interrupt: Interrupt
+    let caches: RunCaches
 
     /// See `InputWalk.run`.
-    func forEachFile(_ visit: @escaping InputWalk.Visitor) throws(AgentError) -> [String] {
+    func forEachFile(_ visit: @escaping InputWalk.Visitor) throws(AgentError) -> InputWalk.Omissions {
         guard let target = arguments["target"]?.stringValue else {
             let data = Array((arguments["data"]?.stringValue ?? "").utf8)
             _ = try visit(InputFile(data, named: "data", limits: limits, interrupt: interrupt), true)
-            return []
+            return InputWalk.Omissions()
         }
         return try InputWalk.run(
             target, in: workspace, limits: limits, interrupt: interrupt, wants: Self.mayBeLog, visit: visit)
@@ -30,6 +31,16 @@ struct LogSources {
     private static func mayBeLog(_ path: String) -> Bool {
         guard let language = Language.told(by: path, []) else { return true }
         return !language.isProgramming && language != .markdown
+    }
+}
+
+extension RunCaches {
+    private struct AccessLogs: Hashable { let target: String }
+
+    /// The stored sizes of the files of a target that hold access logs and little else, by path.
+    subscript(accessLogsOf target: String) -> [String: Int] {
+        get { (cache() as RunCache<AccessLogs, [String: Int]>)[AccessLogs(target: target)] ?? [:] }
+        set { (cache() as RunCache<AccessLogs, [String: Int]>)[AccessLogs(target: target)] = newValue }
     }
 }
 
@@ -55,7 +66,10 @@ extension LogTool {
             throw AgentError.invalidInput([FieldError(field: "target", message: "target or data is required")])
         }
         return try await context.threads.run(deadline: context.deadline) { interrupt throws(AgentError) in
-            try examine(LogSources(arguments: arguments, workspace: workspace, limits: limits, interrupt: interrupt))
+            try examine(
+                LogSources(
+                    arguments: arguments, workspace: workspace, limits: limits, interrupt: interrupt,
+                    caches: context.caches))
         }
     }
 }

@@ -7,7 +7,6 @@ struct LoggedQueryText {
     /// A hash of the values; nil where only their places are known.
     var values: UInt64?
 
-    private static let verbs = ["select", "insert", "update", "delete", "with"].map { Array($0.utf8) }
     private static let clauses = [
         "from", "where", "and", "or", "on", "join", "left", "inner", "order", "group", "having", "limit", "offset",
         "set", "values",
@@ -19,22 +18,25 @@ struct LoggedQueryText {
     private static let ends = ["commit", "rollback", "begin"].map { Array($0.utf8) }
 
     /// Where a query or the end of a transaction begins; never at the beginning of the line, for that is a script.
-    static func start(in line: ArraySlice<UInt8>) -> Int? {
-        var position = line.startIndex
-        while position < line.endIndex {
-            guard Ascii.isName(line[position]) else {
-                position += 1
-                continue
-            }
-            let word = line[position...].prefix(while: Ascii.isName)
-            if (4...8).contains(word.count), position > line.startIndex, line[position - 1] != 46 {
-                let lowercased = word.map(Ascii.lowercased)
-                if verbs.contains(lowercased), word.endIndex < line.endIndex { return position }
-                if ends.contains(lowercased), line[word.endIndex...].allSatisfy({ Ascii.isSpace($0) || $0 == 59 }) {
+    static func start(in line: Bytes) -> Int? {
+        var position = 0
+        while position < line.count {
+            var end = position
+            while end < line.count, Ascii.isName(line[end]) { end += 1 }
+            if (4...8).contains(end - position), position > 0, line[position - 1] != 46 {
+                let word = line.part(position, end)
+                let isVerb =
+                    word.equalsIgnoringCase("select") || word.equalsIgnoringCase("insert")
+                    || word.equalsIgnoringCase("update") || word.equalsIgnoringCase("delete")
+                    || word.equalsIgnoringCase("with")
+                if isVerb, end < line.count { return position }
+                if line.part(from: end).allSatisfy({ Ascii.isSpace($0) || $0 == 59 }),
+                    ends.contains(word.map(Ascii.lowercased))
+                {
                     return position
                 }
             }
-            position = word.endIndex
+            position = end + 1
         }
         return nil
     }

@@ -38,6 +38,8 @@ struct QueryLog {
     private static let enough = 10
     /// Lines of one query; what follows is cut off.
     private static let queryLines = 100
+    /// Lines behind a query that may hold its values.
+    private static let detailLines = 4
     /// Of one line, and of the beginning of a file.
     private static let lineBytes = 64 * 1024
     private static let sampleBytes = 256 * 1024
@@ -47,25 +49,28 @@ struct QueryLog {
         let window = try file.text()
         guard try !window.peek(2_048).withUnsafeBufferPointer(\.isBinary) else { return 0 }
         let (first, ops) = (entries.count, limits.ops)
-        var (line, position) = (0, 0)
+        var (line, position, queryEnd) = (0, 0, 0)
         // The query whose further lines may follow.
         var open: (text: [UInt8], start: Int, line: Int)?
         var isCut = false
         do throws(AgentError) {
             while let next = try window.nextLine() {
                 line += 1
-                let bytes = Array(next.prefix(Self.lineBytes))
-                if let query = open, line - query.line <= Self.queryLines, LoggedQueryText.continues(bytes[...]) {
-                    open?.text += [Ascii.newline] + bytes
+                let bytes = next.part(0, min(next.count, Self.lineBytes))
+                if let query = open, line - query.line <= Self.queryLines, LoggedQueryText.continues(ArraySlice(bytes)) {
+                    open?.text += [Ascii.newline] + Array(bytes)
                 } else {
-                    if let query = open.take() { add(query.text, start: query.start, line: query.line, ops) }
+                    if let query = open.take() {
+ add(query.text, start: query.start, line: query.line, ops)
+ queryEnd = line
+ }
                     if entries.count == first, line >= Self.sample || position >= Self.sampleBytes { break }
                     isCut = entries.count >= ops.loggedQueries && entries.count - first >= Self.enough
                     if isCut { break }
-                    if let start = LoggedQueryText.start(in: bytes[...]) {
-                        open = (bytes, start, line)
-                    } else if entries.count > first {
-                        addDetails(bytes[...])
+                    if let start = LoggedQueryText.start(in: bytes) {
+                        open = (Array(bytes), start, line)
+                    } else if entries.count > first, line - queryEnd < Self.detailLines {
+                        addDetails(ArraySlice(bytes))
                     }
                 }
                 position += next.count + 1

@@ -35,7 +35,7 @@ extension RecordingTool {
 
     /// Evidence about the files that this tool has recognised, still without findings.
     func evidence(about files: [SourceFile], of sources: Sources) -> Evidence {
-        let examined = files.reduce(0) { $0 + $1.bytes.count }
+        let examined = files.reduce(0) { $0 + $1.size }
         let unread = files.isEmpty ? 0 : sources.tree.coverage.seen - sources.tree.coverage.examined
         var evidence = Evidence(
             tool: name, headline: "", coverage: Coverage(examined: examined, seen: examined + unread))
@@ -65,12 +65,18 @@ extension ToolContext {
             switch request.origin {
             case .code(let text, _, let filename): return SourceTree(code: text, language: .text, filename: filename)
             case .target(let path):
+                let streamed = caches[accessLogsOf: path]
+                if streamed[try workspace.resolve(path).shown] != nil {
+                    return SourceTree(name: path, files: [], skipped: Skipped())
+                }
                 if let long = try SourceTree.beginning(of: path, in: workspace, limit: limits.ops.recordingBytes) {
                     return long
                 }
                 var widened = limits
                 widened.fileBytes = limits.ops.recordingBytes
-                return try SourceReader.read(path, in: workspace, limits: widened, interrupt: interrupt)
+                var tree = try SourceReader.read(path, in: workspace, limits: widened, interrupt: interrupt)
+                tree.removeStreamed(streamed, fileBytes: widened.fileBytes)
+                return tree
             }
         }
         sources[request] = tree

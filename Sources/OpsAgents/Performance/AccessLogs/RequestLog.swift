@@ -35,7 +35,10 @@ struct RequestLog {
         let format: String
         /// The lines of the files before it.
         let offset: Int
+        let lines: Int
         let requests: Int
+        /// As stored.
+        let size: Int
     }
 
     /// The layout is detected from the first bytes of a file: more of them if the file is known to be a log.
@@ -50,6 +53,9 @@ struct RequestLog {
     /// In stored bytes.
     private(set) var coverage = Coverage(examined: 0, seen: 0)
     private(set) var notes: [String] = []
+    private(set) var skipped = Skipped()
+    /// See `Evidence.uncheckedParts`.
+    private(set) var uncheckedParts: [String] = []
 
     private let limits: OpsLimits
     private var sampler = RowSampler()
@@ -69,12 +75,13 @@ struct RequestLog {
         let format = sources.arguments["format"]?.stringValue
         let candidates = try AccessLogParser.candidates(format: format)
         var log = RequestLog(limits: sources.limits.ops)
-        let failures = try sources.forEachFile { file, isTarget throws(AgentError) in
+        let omissions = try sources.forEachFile { file, isTarget throws(AgentError) in
             try log.read(file, isTarget: isTarget, candidates: candidates, unit: unit)
         }
         self = log
-        for failure in failures { note(failure) }
-        coverage.seen += failures.count * coverage.seen / max(1, files.count)
+        skipped = omissions.skipped
+        for failure in omissions.failures { note(failure) }
+        coverage.seen += omissions.failures.count * coverage.seen / max(1, files.count)
         if format != nil, files.isEmpty { note("No line matches parameters.format.") }
         addSummaryNotes()
     }
@@ -126,15 +133,22 @@ struct RequestLog {
         } catch {
             guard !error.endsWork else { throw error }
             note("\(error). Its first \(Grouped.many(lines - offset, "line")) were analysed.")
+            uncheckedParts.append("\(file.path) after line \(Grouped.count(lines - offset))")
             isComplete = false
         }
         let requests = total.requests - before.requests
-        files.append(File(path: file.path, format: parser.name, offset: offset, requests: requests))
+        files.append(
+            File(
+                path: file.path, format: parser.name, offset: offset, lines: lines - offset, requests: requests,
+                size: file.size))
         coverage.seen += file.size
         // How much of a damaged or compressed file is missing is not known.
         coverage.examined += isComplete ? file.size : window.bytesRead < file.size ? window.bytesRead : file.size / 2
         for text in parser.notes { note(text) }
         if total.timed == before.timed { filesWithoutDurations.append(file.path) }
+        if 10 * unmatched.count > requests {
+            uncheckedParts.append("\(Grouped.many(unmatched.count, "line")) of \(file.path) in another format")
+        }
         if unmatched.count > 0 {
             note(
                 "\(file.path): skipped \(Grouped.many(unmatched.count, "line")) without a request in the \(parser.name) "
@@ -201,6 +215,7 @@ struct RequestLog {
         if let first = filesWithoutDurations.first {
             let others = filesWithoutDurations.count - 1
             let subject = others == 0 ? "\(first) has" : "\(first) and \(Grouped.many(others, "other log")) have"
+            uncheckedParts.append("latency, because \(subject) no durations")
             notes.insert(
                 "\(subject) no durations, so only requests and errors were counted. Log $request_time (nginx) or %D "
                     + "(Apache), or name the field in parameters.format.", at: 0)

@@ -28,6 +28,13 @@ struct RequestLogTool: LogTool {
         let log = try RequestLog(sources)
         var evidence = Evidence(tool: name, headline: "", coverage: log.coverage)
         evidence.notes = log.notes
+        evidence.uncheckedParts = log.uncheckedParts
+        if let target = sources.arguments["target"]?.stringValue {
+            evidence.input = ResultCoverage(
+                filesRead: log.files.count, bytesRead: log.coverage.examined, skipped: log.skipped)
+            let sizes = log.files.filter { 2 * $0.requests >= $0.lines }.map { ($0.path, $0.size) }
+            sources.caches[accessLogsOf: target] = Dictionary(sizes, uniquingKeysWith: +)
+        }
         guard log.total.requests > 0 else { return evidence }
         let slow = Double(sources.arguments["slow_ms"]?.integerValue ?? 1_000)
         var findings: [Finding] = []
