@@ -77,7 +77,7 @@ struct APIAgentTests {
                 Planted("api.example.unfit", "api/schemas.yaml", 5),
             ])
         var limits = Limits()
-        limits.web.apiDocumentFiles = 3
+        limits.web.apiDocumentFiles = 4
         #expect(try await run(APILintTool(), in: folder, target: "api/openapi.yaml", limits: limits).notes == [])
         limits.web.apiDocumentFiles = 2
         let cut = try await run(APILintTool(), in: folder, target: "api/openapi.yaml", limits: limits)
@@ -87,7 +87,7 @@ struct APIAgentTests {
     @Test(
         "what is not an OpenAPI 3 document is refused with the reason",
         arguments: [
-            ("swagger: '2.0'", "Swagger 2"), ("a: 1", "is not an OpenAPI 3"), ("openapi: [", "is no YAML or JSON"),
+            ("swagger: '1.2'", "Swagger 2.0"), ("a: 1", "is not an OpenAPI 3"), ("openapi: [", "is no YAML or JSON"),
             ("", "is empty"),
         ])
     func refused(text: String, reason: String) async throws {

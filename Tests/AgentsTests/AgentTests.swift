@@ -75,8 +75,8 @@ struct AgentTests {
         let folder = try TemporaryFolder()
         try folder.write("a.py", (0..<40).map { "eval(x\($0))\n" }.joined() + "hashlib.md5(x)\n")
         let result = try await agent.run(AgentInput(target: "."), in: context(folder))
-        #expect(result.output.split(separator: "**high**").count - 1 == 5)
-        #expect(result.output.contains("hashlib.md5(x)") && result.output.contains("and 35 more."))
+        #expect(result.output.split(separator: "**high**").count - 1 == 3)
+        #expect(result.output.contains("hashlib.md5(x)") && result.output.contains("and 37 more."))
         #expect(result.output.split(separator: "An attacker who controls part of the string can run code.").count == 2)
     }
 
@@ -86,7 +86,7 @@ struct AgentTests {
         try folder.write("a.py", String(repeating: "# TODO\n", count: 7) + "# FIXME\n")
         let output = try await agent.run(AgentInput(target: "."), in: context(folder)).output
         #expect(output.contains("**8 minor findings.**"))
-        #expect(output.contains("\n6. **info**") && output.contains("and 2 more."))
+        #expect(output.contains("\n4. **info**") && output.contains("and 4 more."))
     }
 
     @Test("equal input gives equal bytes, times aside")
@@ -156,7 +156,7 @@ struct AgentTests {
             (AgentInput(target: "nothing", parameters: [:]), ["target"]),
             (AgentInput(target: ".", parameters: ["code": "x"]), ["target"]),
             (AgentInput(parameters: ["code": 1]), ["parameters.code"]),
-            (AgentInput(parameters: ["code": .string(String(repeating: "x", count: 65_537))]), ["parameters.code"]),
+            (AgentInput(parameters: ["code": .string(String(repeating: "x", count: Limits().codeBytes + 1))]), ["parameters.code"]),
             (AgentInput(target: ".", parameters: ["a": 1, "b": 2]), ["parameters.a", "parameters.b"]),
             (AgentInput(parameters: ["code": "x", "language": "klingon"]), ["parameters.language"]),
             (AgentInput(target: ".", parameters: ["max_complexity": 0]), ["parameters.max_complexity"]),
@@ -179,7 +179,7 @@ struct AgentTests {
         let folder = try TemporaryFolder()
         let workspace = try Workspace(roots: [folder.path])
         let input = AgentInput(parameters: [
-            "code": .string(String(repeating: "x", count: 65_536)), "language": "SWIFT", "max_complexity": 1_000,
+            "code": .string(String(repeating: "x", count: Limits().codeBytes)), "language": "SWIFT", "max_complexity": 1_000,
             "max_function_lines": 1,
         ])
         #expect(agent.declaration.validate(input, in: workspace) == [])

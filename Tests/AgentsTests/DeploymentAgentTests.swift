@@ -101,7 +101,9 @@ struct DeploymentAgentTests {
         try folder.write("main.py", "print(1)\n")
         try folder.write("data.yaml", "services: 3\nkind: none\n")
         for tool in AgentDeclaration.deployment().tools {
-            let evidence = try await run(tool, in: folder)
+            var evidence = try await run(tool, in: folder)
+            #expect(evidence.input?.filesRead == 2)
+            evidence.input = nil
             #expect(
                 evidence == Evidence(tool: tool.name, headline: "", coverage: Coverage(examined: 0, seen: 0)),
                 "\(tool.name)")

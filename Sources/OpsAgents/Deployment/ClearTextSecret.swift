@@ -46,6 +46,8 @@ enum ClearTextSecret {
         guard !text.contains("$"), !text.contains("{{"), !text.contains("("), text.first != "/", text.first != "<",
             !text.contains("://"), !text.hasPrefix("enc["), !text.hasPrefix("vault:"), !text.hasPrefix("arn:")
         else { return false }
+        // `API_KEY_VALUE` and `__TOKEN__` are replaced by a script.
+        guard !(value.contains("_") && value.allSatisfy { $0.isUppercase || $0 == "_" }) else { return false }
         return !placeholders.contains { text.contains($0) }
     }
 

@@ -6,7 +6,11 @@ enum CommandRules {
     static func remarks(on script: ShellScript, place: String) -> [(rule: DeploymentRule, line: Int)] {
         var found: [(rule: DeploymentRule, line: Int)] = []
         for (position, command) in script.commands.enumerated() {
-            if isPipedDownload(script.commands, at: position) { found.append((piped(place), command.line)) }
+            if isPipedDownload(script.commands, at: position) {
+                // Over TLS only the publisher can change the script, and many document this way to install.
+                let isEncrypted = command.arguments.contains { $0.hasPrefix("https://") }
+                found.append((piped(place).with(isEncrypted ? .medium : .high), command.line))
+            }
             if isUnverified(command) { found.append((unverified(place), command.line)) }
             if command.program == "chmod",
                 command.arguments.contains(where: { ["777", "0777", "a+rwx", "ugo+rwx"].contains($0) })

@@ -43,22 +43,25 @@ extension ComposeLint {
 
     mutating func checkAccess(of service: ComposeFile.Service) {
         let node = service.node
-        if node["privileged"]?.bool ?? false { add(Self.privileged, line: node.line(of: "privileged")) }
+        let isExpected = compose.isForDevelopment || service.image.map(HostAccess.isHostTool) == true
+        func report(_ rule: DeploymentRule, line: Int) { add(isExpected ? rule.with(.info) : rule, line: line) }
+        if node["privileged"]?.bool ?? false { report(Self.privileged, line: node.line(of: "privileged")) }
         for name in ["network_mode", "pid", "ipc", "userns_mode", "uts", "cgroup"] where node[name]?.text == "host" {
-            add(Self.hostNamespace.with(name == "network_mode" ? .medium : .high), line: node.line(of: name))
+            report(Self.hostNamespace.with(name == "network_mode" ? .medium : .high), line: node.line(of: name))
         }
-        for element in node["cap_add"]?.elements ?? [] where HostAccess.isDangerous(capability: element.text ?? "") {
-            add(Self.capability, line: element.line)
+        for element in node["cap_add"]?.elements ?? []
+        where HostAccess.isDangerous(capability: element.text ?? "", onHostNetwork: node["network_mode"]?.text == "host") {
+            report(Self.capability, line: element.line)
         }
         for element in node["security_opt"]?.elements ?? [] {
             let text = element.text?.replacing("=", with: ":") ?? ""
-            if text.hasSuffix(":unconfined") || text == "label:disable" { add(Self.unconfined, line: element.line) }
+            if text.hasSuffix(":unconfined") || text == "label:disable" { report(Self.unconfined, line: element.line) }
         }
         for mount in service.mounts {
             if HostAccess.isRuntimeSocket(mount.source) {
-                add(Self.runtimeSocket, line: mount.line)
+                report(Self.runtimeSocket, line: mount.line)
             } else if HostAccess.isSensitive(mount.source) {
-                add(Self.sensitiveMount.with(mount.isReadOnly ? .medium : .high), line: mount.line)
+                report(Self.sensitiveMount.with(mount.isReadOnly ? .medium : .high), line: mount.line)
             }
         }
     }

@@ -5,6 +5,11 @@ enum HostAccess {
         ["docker.sock", "containerd.sock", "crio.sock", "podman.sock"].contains { path.hasSuffix($0) }
     }
 
+    /// Images whose purpose is to observe or manage the host.
+    static func isHostTool(_ image: ImageReference) -> Bool {
+        ["node-exporter", "cadvisor", "portainer", "watchtower", "netdata", "socket-proxy"].contains { image.name.contains($0) }
+    }
+
     private static let sensitive: Set<String> = [
         "/", "/boot", "/dev", "/etc", "/lib", "/proc", "/root", "/sys", "/usr", "/var", "/var/run", "/run",
         "/var/lib/docker", "/var/lib/kubelet", "/var/lib/containerd", "/etc/kubernetes", "/home", "/var/lib",
@@ -22,8 +27,10 @@ enum HostAccess {
     ]
 
     /// Capabilities that lead out of the container, or to other people's traffic.
-    static func isDangerous(capability: String) -> Bool {
+    static func isDangerous(capability: String, onHostNetwork: Bool) -> Bool {
         let name = capability.uppercased()
+        // Otherwise it only configures the container's own network.
+        guard onHostNetwork || !name.hasSuffix("NET_ADMIN") else { return false }
         return capabilities.contains(name.hasPrefix("CAP_") ? String(name.dropFirst(4)) : name)
     }
 }

@@ -27,7 +27,11 @@ extension KubernetesLint {
         case "ClusterRole", "Role":
             for rule in object.node["rules"]?.elements ?? [] {
                 let isBoundless = ["verbs", "resources"].allSatisfy { rule[$0]?.textElements.contains("*") ?? false }
-                if isBoundless { add(Self.wildcard, object, line: rule.line(of: "verbs")) }
+                // Full access to one extension's own API group is how operators and adapters are set up.
+                let groups = rule["apiGroups"]?.textElements ?? [""]
+                let isBroad = groups.contains { ["*", "", "apps", "batch", "rbac.authorization.k8s.io"].contains($0) }
+                let severity: Severity = !isBroad ? .low : object.kind == "Role" ? .medium : .high
+                if isBoundless { add(Self.wildcard.with(severity), object, line: rule.line(of: "verbs")) }
             }
         case "Ingress":
             // Some controllers take the certificate from an annotation.

@@ -6,7 +6,7 @@ extension KubernetesLint {
         "A restarted pod may run a different version than the other replicas, and a rollback has no effect.",
         fix: "Name a version of the image, best with its digest.")
     private static let singleReplica = DeploymentRule(
-        "kubernetes.single-replica", .reliability, .medium, "Single replica",
+        "kubernetes.single-replica", .reliability, .low, "Single replica",
         "The service is unavailable whenever its node is updated or fails.",
         fix: "Run at least two replicas, or scale with an autoscaler from two on.")
     private static let noBudget = DeploymentRule(
@@ -35,7 +35,8 @@ extension KubernetesLint {
         fix: "Give the program as many seconds as its longest request takes.")
 
     mutating func checkImages(of workload: Workload) {
-        for container in workload.containers {
+        for container in workload.containers
+        where !view.builtImages.contains(container.image.text) && !container.image.text.hasPrefix("ko://") {
             let image = view.taggedImages[container.image.name] ?? container.image
             if image.isMoving { add(Self.movingImage, workload.object, line: container.node.line(of: "image")) }
         }

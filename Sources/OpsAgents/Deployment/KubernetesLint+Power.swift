@@ -66,7 +66,7 @@ extension KubernetesLint {
                 add(Self.privileged.with(workload.isNodeAgent ? .medium : .high), object, line: context.line(of: "privileged"))
             }
             for added in context[path: "capabilities", "add"]?.elements ?? [] {
-                if HostAccess.isDangerous(capability: added.text ?? "") {
+                if HostAccess.isDangerous(capability: added.text ?? "", onHostNetwork: pod["hostNetwork"]?.bool == true) {
                     add(Self.capability.with(workload.isNodeAgent ? .low : .high), object, line: added.line)
                 }
             }

@@ -10,7 +10,7 @@ extension KubernetesLint {
         "Kubernetes sees that a process has ended, not that it hangs.",
         fix: "Add a livenessProbe that checks only that the program responds, with a generous failure threshold.")
     private static let sameProbes = DeploymentRule(
-        "kubernetes.same-probes", .reliability, .medium, "Liveness probe as strict as the readiness probe",
+        "kubernetes.same-probes", .reliability, .low, "Liveness probe as strict as the readiness probe",
         "Both probes run the same check with the same tolerance: a short overload restarts every pod at once.",
         fix: "Give the livenessProbe several times the tolerance, and do not let it depend on other services.")
     private static let unknownPort = DeploymentRule(
@@ -22,6 +22,8 @@ extension KubernetesLint {
     mutating func checkProbes(of workload: Workload) {
         guard workload.isLasting else { return }
         let isServed = !view.services(of: workload).isEmpty && workload.main.count == 1
+        // Readiness belongs to the pod: sidecars need no probe of their own.
+        var isReadinessSettled = workload.main.contains { $0.node["readinessProbe"] != nil }
         for container in workload.main {
             let (readiness, liveness) = (container.node["readinessProbe"], container.node["livenessProbe"])
             for probe in [readiness, liveness, container.node["startupProbe"]].compactMap(\.self) {
@@ -29,7 +31,8 @@ extension KubernetesLint {
             }
             // Whoever serves nobody need not say when it is ready; what runs on every node mostly serves that node.
             guard isServed || (!container.ports.isEmpty && workload.kind != "DaemonSet") else { continue }
-            if readiness == nil { add(Self.noReadiness, workload.object, line: container.line) }
+            if !isReadinessSettled { add(Self.noReadiness, workload.object, line: container.line) }
+            isReadinessSettled = true
             if liveness == nil { add(Self.noLiveness, workload.object, line: container.line) }
             guard let readiness, let liveness, Self.patience(liveness) <= Self.patience(readiness) else { continue }
             if Self.asksSame(readiness, liveness) {

@@ -6,6 +6,8 @@ struct KubernetesView {
     private(set) var workloads: [Workload] = []
     /// What kustomize makes of the images with these names.
     private(set) var taggedImages: [String: ImageReference] = [:]
+    /// Names of the images that Skaffold builds and tags when it deploys.
+    private(set) var builtImages: Set<String> = []
     /// Files that only change objects of other files.
     private(set) var patches: Set<String> = []
     /// Whether what is not here may be called missing: one object alone says nothing about its companions.
@@ -42,6 +44,10 @@ struct KubernetesView {
     private mutating func add(_ document: DocumentNode, of file: SourceFile, depth: Int) {
         if Self.isKustomization(file) { return addKustomization(document, of: file) }
         guard let object = KubernetesObject(file, document) else { return }
+        if object.apiVersion.hasPrefix("skaffold/") {
+            builtImages.formUnion((document[path: "build", "artifacts"]?.elements ?? []).compactMap { $0["image"]?.text })
+            return
+        }
         guard object.kind == "List", depth < 3 else {
             if objects.count < limit { objects.append(object) } else { omitted += 1 }
             return

@@ -46,6 +46,8 @@ enum ShellVariables {
         guard let close = bytes[end...].firstIndex(of: Ascii.closeBrace) else { return (nil, bytes.count) }
         var rest = bytes[end..<close]
         if rest.first == 58 { rest = rest.dropFirst() }
+        // The message of `${NAME:?message}` is no value.
+        if rest.first == 63 { return (known ?? Array(bytes[dollar..<end]) + [Ascii.closeBrace], close + 1) }
         let preset = rest.first == 45 ? Array(rest.dropFirst()) : nil
         return (known ?? preset, close + 1)
     }

@@ -45,7 +45,7 @@ extension WorkflowLint {
         if !Self.official.contains(String(name.prefix { $0 != "/" })) || isBranch {
             // Whole workflows are mostly shared within an organisation.
             let isShared = name.contains("/.github/workflows/")
-            add(isBranch && !isShared ? Self.unpinned.with(.high) : Self.unpinned, line: line)
+            add(Self.unpinned.with(isShared ? .low : isBranch ? .high : .medium), line: line)
         }
         let major = Int(version.drop { $0 == "v" }.prefix { $0 != "." })
         if let least = Self.leastVersions[name], let major, major < least { add(Self.retiredAction, line: line) }

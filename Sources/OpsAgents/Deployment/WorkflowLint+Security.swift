@@ -60,7 +60,7 @@ extension WorkflowLint {
         }
     }
 
-    mutating func checkCheckout(_ step: Workflow.Step) {
+    mutating func checkCheckout(_ step: Workflow.Step, of job: DocumentNode) {
         guard !workflow.triggers.isDisjoint(with: ["pull_request_target", "workflow_run"]),
             step.action?.text.hasPrefix("actions/checkout") ?? false
         else { return }
@@ -70,7 +70,10 @@ extension WorkflowLint {
         for name in ["ref", "repository"] {
             guard let value = step.input(name), let text = value.text, marks.contains(where: { text.contains($0) })
             else { continue }
-            return add(Self.foreignCode, line: value.line)
+            // An environment can require an approval, and a condition can exclude forks; neither is proof.
+            let gates = ["label", ".fork", "full_name", "author_association", "github.actor", "user.login", "'push'"]
+            let isGated = job["environment"] != nil || gates.contains { job["if"]?.text?.contains($0) == true }
+            return add(isGated ? Self.foreignCode.with(.medium) : Self.foreignCode, line: value.line)
         }
     }
 

@@ -56,7 +56,7 @@ struct WorkflowLint {
             if let called = job.node["uses"], let text = called.text { lint.checkAction(text, line: called.line) }
             for step in job.steps {
                 if let action = step.action { lint.checkAction(action.text, line: action.line) }
-                lint.checkCheckout(step)
+                lint.checkCheckout(step, of: job.node)
                 lint.checkText(of: step)
             }
         }

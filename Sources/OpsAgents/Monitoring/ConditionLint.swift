@@ -6,7 +6,7 @@ enum ConditionLint {
         var problems: [RuleProblem] = []
         let names = query.selectors.map(\.name)
         // `vector(1)` fires always, and is meant to: its silence tells that alerting is broken.
-        if !names.isEmpty, !query.hasCondition {
+        if !names.isEmpty, !query.hasCondition, !testsPresence(query) {
             problems.append(RuleProblem(rule: AlertRules.noThreshold, evidence: rule.expression.text.onOneLine))
         } else if rule.pending == nil, !names.isEmpty, !isSlow(query) {
             problems.append(
@@ -25,10 +25,23 @@ enum ConditionLint {
             }
     }
 
+    /// An info metric has its state in its labels, so selecting by them is the condition. So is counting selected series.
+    private static func testsPresence(_ query: PromQL) -> Bool {
+        let counts = query.parts.contains { part in
+            guard case .aggregate(let aggregate) = part else { return false }
+            return aggregate.name == "count"
+        }
+        return query.selectors.contains { selector in
+            (counts || selector.name.contains("_info") || selector.name.hasSuffix("_metadata"))
+                && selector.matchers.contains { !["job", "instance", "namespace", "cluster"].contains($0.label) }
+        }
+    }
+
     /// What looks back over minutes, at other alerts or at a day to come does not fire for one bad scrape.
     private static func isSlow(_ query: PromQL) -> Bool {
         query.selectors.contains {
             ($0.range ?? .zero) >= .seconds(300) || $0.name.contains(":") || $0.name.hasPrefix("ALERTS")
+                || $0.name.contains("_ttl_") || $0.name.contains("expir")
         }
             || query.parts.contains { part in
                 guard case .call(let function, _) = part else { return false }

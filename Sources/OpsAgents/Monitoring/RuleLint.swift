@@ -28,19 +28,23 @@ struct RuleLint {
     }
 
     private var duplicates: [Finding] {
-        var first: [String: Int] = [:]
+        var first: [String: PrometheusRule] = [:]
         return file.rules.compactMap { rule in
             let labels = rule.labels.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.text)" }
             // Parts of one recorded series may well come from several expressions.
             let expression = rule.kind == .record ? rule.expression.text : ""
             let key = ([rule.kind.rawValue, rule.name.text, expression] + labels).joined(separator: "\u{0}")
-            guard let line = first[key] else {
-                first[key] = rule.name.line
+            guard let other = first[key] else {
+                first[key] = rule
                 return nil
             }
+            let line = other.name.line
             // Rules that a server has loaded have no lines.
             let place = line == rule.name.line ? "stands there twice" : "the same as on line \(line)"
-            return finding(AlertRules.duplicate, rule, place)
+            // With another expression it is often meant as a second cause of one alert.
+            var duplicate = AlertRules.duplicate
+            if other.expression.text != rule.expression.text { duplicate.severity = .info }
+            return finding(duplicate, rule, place)
         }
     }
 
@@ -92,7 +96,10 @@ struct RuleLint {
     private func lostLabels(_ rule: PrometheusRule, _ query: PromQL) -> [Finding] {
         let kept = query.labels
         return rule.annotations.sorted { $0.key < $1.key }.compactMap { annotation, value in
-            guard let lost = Self.labels(in: value.text).first(where: { !kept.contains($0) }) else { return nil }
+            let lost = Self.labels(in: value.text).first { label in
+                !kept.contains(label) && !["if", "with"].contains { value.text.contains("\($0) $labels.\(label)") }
+            }
+            guard let lost else { return nil }
             return finding(AlertRules.lostLabel, rule, at: value.line, "\(annotation) names $labels.\(lost)")
         }
     }

@@ -1,4 +1,5 @@
 import AnalysisKit
+import JSON
 
 // Examples and defaults, held against their schemas.
 extension APILint {
@@ -19,7 +20,10 @@ extension APILint {
             try interrupt.check()
             let node = schema.node
             if node["$ref"] != nil, document.dialect == .openAPI30 { continue }
-            if let value = node["default"] { check(value, Self.preset, schema.label, against: node, &checker) }
+            // `default: null` says that there is no default.
+            if let value = node["default"], value.asJSON != .null {
+                check(value, Self.preset, schema.label, against: node, &checker)
+            }
             for value in [node["example"]].compactMap(\.self) + (node["examples"]?.elements ?? []) {
                 check(value, Self.example, schema.label, against: node, &checker)
             }

@@ -3,7 +3,7 @@ import AnalysisKit
 // Input and answers that may be as large as a client likes.
 extension APILint {
     private static let text = Rule(
-        id: "api.limit.string", severity: .low, certainty: .measured, title: "Text of any length is accepted",
+        id: "api.limit.string", severity: .info, certainty: .measured, title: "Text of any length is accepted",
         description: "Clients learn of the server's real limit by an error, and a server without one can be filled up.",
         remediation: "Give strings in request bodies a maxLength, a format or a list of values.", cwe: "CWE-770")
     private static let list = Rule(
@@ -104,6 +104,9 @@ extension APILint {
     // MARK: Pages
 
     mutating func checkPages() throws(AgentError) {
+        // Only a list that clients add to is known to grow.
+        let growing = Set(document.operations.filter { $0.method == "POST" }.map(\.path))
+        var seen: Set<Int> = []
         for operation in document.operations where operation.method == "GET" {
             try interrupt.check()
             let query = operation.parameters.filter { $0.place == "query" }
@@ -111,7 +114,7 @@ extension APILint {
                 query.filter { names.contains($0.name.lowercased().filter(\.isLetter)) }
             }
             let sizes = named(Self.sizes)
-            for parameter in sizes {
+            for parameter in sizes where seen.insert(parameter.node.line).inserted {
                 guard let schema = parameter.schema else { continue }
                 let shape = document.shape(of: schema)
                 if shape.types.contains("integer"), shape.values == nil, shape.bounds["maximum"] == nil,
@@ -120,7 +123,9 @@ extension APILint {
                     report(Self.pageSize, line: parameter.node.line, "\(parameter.name) of \(operation.name)")
                 }
             }
-            if sizes.isEmpty, named(Self.positions).isEmpty, let list = unboundedList(of: operation) {
+            if sizes.isEmpty, named(Self.positions).isEmpty, growing.contains(operation.path),
+                let list = unboundedList(of: operation)
+            {
                 report(Self.pages, line: operation.line, "\(operation.name) answers with \(list)")
             }
         }

@@ -83,7 +83,8 @@ extension APILint {
         let isAnswered = responses.contains { $0.isSuccess || $0.status == "default" }
         if !isAnswered { report(Self.unanswered, line: operation.line, operation.name) }
         let takesInput = !operation.parameters.isEmpty || operation.requestBody != nil || operation.isProtected
-        if isAnswered, takesInput, !responses.contains(where: { !$0.isSuccess }) {
+        let isProbe = Self.probes.contains(operation.path.split(separator: "/").last?.lowercased() ?? "")
+        if isAnswered, takesInput, !isProbe, !responses.contains(where: { !$0.isSuccess }) {
             report(Self.faultless, line: operation.line, operation.name)
         }
     }

@@ -32,6 +32,7 @@ extension APILint {
 
     mutating func checkPaths() throws(AgentError) {
         var templates: [String: String] = [:]
+        let methods = Dictionary(grouping: document.operations, by: \.path).mapValues { Set($0.map(\.method)) }
         for path in document.root["paths"]?.members ?? [] where !path.name.hasPrefix("x-") {
             let name = path.name
             let isClosed = name.count { $0 == "{" } == APIOperation.names(in: name).count
@@ -39,7 +40,12 @@ extension APILint {
                 report(Self.form, line: path.line, name)
             }
             let template = APIOperation.template(name)
-            if let other = templates[template] { report(Self.ambiguous, line: path.line, "\(name) and \(other)") }
+            if let other = templates[template] {
+                // With different methods the document is invalid, but every request has one operation.
+                var rule = Self.ambiguous
+                if methods[name, default: []].isDisjoint(with: methods[other, default: []]) { rule.severity = .medium }
+                report(rule, line: path.line, "\(name) and \(other)")
+            }
             templates[template] = name
         }
         for operation in document.operations {

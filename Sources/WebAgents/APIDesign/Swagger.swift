@@ -32,7 +32,7 @@ struct Swagger {
                 members.removeAll { $0.name == "type" || $0.name == "format" }
                 members += [text("type", "string", line: node.line), text("format", "binary", line: node.line)]
             }
-        } else if kind == .object, node["schema"] == nil, node["type"] != nil,
+        } else if kind == .object, node["schema"] == nil, node["type"] != nil, node["type"]?.string != "apiKey",
             ["path", "query", "header", "formData"].contains(node["in"]?.string)
         {
             let schema: [Member] = members.filter { schemaKeywords.contains($0.name) }

@@ -1,0 +1,83 @@
+import Testing
+
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import OpsAgents
+
+@Suite("Alert rules as people write them")
+struct AlertRuleReadingTests {
+    private func evidence(_ text: String, path: String = "rules.yml") async throws -> Evidence {
+        let folder: TemporaryFolder = try TemporaryFolder()
+        try folder.write(path, text)
+        return try await run(AlertRulesTool(), in: folder)
+    }
+
+    private func rules(_ expression: String, summary: String = "Broken") -> String {
+        """
+        groups:
+        - name: shop
+          labels: {severity: warning}
+          rules:
+          - alert: Failing
+            expr: '\(expression)'
+            for: 5m
+            annotations:
+              summary: |
+                \(summary)
+
+        """
+    }
+
+    @Test(
+        "a share's maximum follows its scale factors",
+        arguments: [
+            ("PART / ALL > 5", true), ("100 * PART / ALL > 5", false), ("PART * 100 / ALL > 5", false),
+            ("PART / ALL * 100 > 5", false), ("PART / (ALL / 100) > 5", false), ("PART / (0.01 * ALL) > 5", false),
+            ("100 * (PART / ALL) > 100", true), ("100 * PART / ALL >= 100", false), ("PART / ALL / 10 > 0.5", true),
+            ("(PART + 1) / ALL > 5", false), ("PART / sum(rate(x_total[1h])) > 5", false),
+            ("PART / sum(rate(x_total[5m] offset 1d)) > 5", false), ("PART / count(rate(x_total[5m])) > 5", false),
+        ])
+    func shares(expression: String, isUnreachable: Bool) async throws {
+        let text: String = expression.replacing("PART", with: "sum(rate(x_total{code=\"500\"}[5m]))")
+            .replacing("ALL", with: "sum(rate(x_total[5m]))")
+        let found: [String] = try await evidence(rules(text)).findings.map(\.rule)
+        #expect(found == (isUnreachable ? ["alert.unreachable-threshold"] : []))
+    }
+
+    @Test(
+        "Prometheus's own templates do not make a file a chart",
+        arguments: ["{{- if $labels.job }}x{{- end }}", "{{ $value }}: raise .Values.replicas"])
+    func annotations(summary: String) async throws {
+        let evidence: Evidence = try await evidence(rules("up == 0", summary: summary))
+        #expect(evidence.metric("alerts") == 1 && evidence.uncheckedParts.isEmpty)
+    }
+
+    @Test("templates of Helm and Jinja are named as unchecked")
+    func templates() async throws {
+        for text in [rules("up < {{ .Values.least }}"), "{% if alerts %}\n\(rules("up == 0")){% endif %}\n"] {
+            let evidence: Evidence = try await evidence(text)
+            #expect(evidence.findings.isEmpty && evidence.uncheckedParts == ["rules in 1 unrendered template"])
+        }
+    }
+
+    @Test("each document has its own group names, and Grafana's rules are not Prometheus's")
+    func documents() async throws {
+        let two: String = rules("up == 0") + "---\n" + rules("up == 0").replacing("Failing", with: "Down")
+        #expect(try await evidence(two).findings.isEmpty)
+        let grafana: String = "groups:\n- name: alerts\n  orgId: 1\n  rules:\n  - {title: a, condition: A, data: []}\n"
+        #expect(try await evidence(grafana).findings.isEmpty)
+    }
+
+    @Test("selecting an info metric by its state is a condition")
+    func presence() async throws {
+        #expect(try await evidence(rules("link_info{state=\"down\"}")).findings.isEmpty)
+        #expect(try await evidence(rules("link_up{state=\"down\"}")).findings.map(\.rule) == ["alert.no-threshold"])
+    }
+
+    @Test("one alert may have several expressions, and may test for a label")
+    func deliberate() async throws {
+        let second: String = rules("sum(up) < 2", summary: "{{ if $labels.job }}{{ $labels.job }}{{ end }}")
+        let text: String = rules("up == 0") + second.replacing("groups:\n- name: shop", with: "- name: other")
+        #expect(try await evidence(text).findings.map(\.severity) == [.info])
+    }
+}

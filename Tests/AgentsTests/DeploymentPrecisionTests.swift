@@ -1,0 +1,113 @@
+import Testing
+
+@testable import AgentRuntime
+@testable import AnalysisKit
+@testable import OpsAgents
+
+@Suite("Safe deployment files")
+struct DeploymentPrecisionTests {
+    private func findings(_ rule: String, _ files: [String: String], tool: any Tool = KubernetesTool()) async throws
+        -> [Finding]
+    {
+        let folder: TemporaryFolder = try TemporaryFolder()
+        for (path, text) in files { try folder.write(path, text) }
+        return try await run(tool, in: folder).findings.filter { $0.rule == rule }
+    }
+
+    private func workload(_ kind: String = "Deployment", pod: String = "") -> String {
+        """
+        apiVersion: apps/v1
+        kind: \(kind)
+        metadata: {name: web}
+        spec:
+          selector: {matchLabels: {app: web}}
+          template:
+            metadata: {labels: {app: web}}
+            spec: {\(pod)containers: [{name: web, image: "web:1"}]}
+
+        """
+    }
+
+    @Test(
+        "a Secret is reported only if it holds a credential",
+        arguments: [
+            ("LOG_LEVEL: debug", false), ("region: eu-west-1", false), ("public.key: abcdef", false),
+            ("app.ini: \"[dates]\\nzone = UTC\"", false),
+            ("sources.json: '{\"name\": \"a\", \"access\": \"proxy\"}'", false),
+            ("password: hunter22", true), ("key: hunter22", true), ("app.ini: \"[db]\\npassword = hunter22\"", true),
+            ("a.json: '{\"user\": \"a\", \"token\": \"hunter22\"}'", true),
+        ])
+    func secrets(member: String, isReported: Bool) async throws {
+        let text: String = "apiVersion: v1\nkind: Secret\nmetadata: {name: a}\nstringData:\n  \(member)\n"
+        #expect(try await findings("kubernetes.secret-in-file", ["a.yaml": text]).count == (isReported ? 1 : 0))
+    }
+
+    @Test(
+        "a Service may select the pods of an operator",
+        arguments: [
+            ("tier: store", false), ("cluster: orders", false), ("app: database", false),
+            ("db.example.org/role: primary", false), ("app: wbe", true),
+        ])
+    func operatorPods(selector: String, isReported: Bool) async throws {
+        let files: [String: String] = [
+            "web.yaml": workload(),
+            "db.yaml":
+                "{apiVersion: db.example.org/v1, kind: Database, metadata: {name: orders}, spec: {podLabels: {tier: store}}}",
+            "service.yaml": "{apiVersion: v1, kind: Service, metadata: {name: a}, spec: {selector: {\(selector)}}}",
+        ]
+        #expect(try await findings("kubernetes.selects-nothing", files).count == (isReported ? 1 : 0))
+    }
+
+    @Test(
+        "access to the node is expected of a node agent",
+        arguments: [("DaemonSet", Severity.info), ("Deployment", .high)])
+    func nodeAgents(kind: String, severity: Severity) async throws {
+        let files: [String: String] = ["a.yaml": workload(kind, pod: "hostPID: true, ")]
+        #expect(try await findings("kubernetes.host-namespace", files).map(\.severity) == [severity])
+    }
+
+    @Test("a template outside a chart is not malformed")
+    func templates() async throws {
+        let text: String = "apiVersion: v1\nkind: Service\n{% if named %}\nmetadata: {{ metadata }}\n{% endif %}\n"
+        #expect(try await findings("deployment.malformed", ["a.yaml": text]).isEmpty)
+    }
+
+    @Test(
+        "of an SSH directory only the keys are secret",
+        arguments: [(".ssh/known_hosts", 0), (".ssh/id_rsa", 1), (".ssh/", 1)])
+    func copiedFiles(path: String, count: Int) async throws {
+        let files: [String: String] = ["Dockerfile": "FROM debian:12\nCOPY \(path) /a/\n"]
+        #expect(try await findings("dockerfile.secret-file", files, tool: DockerfileTool()).count == count)
+    }
+
+    @Test(
+        "what a Compose service is meant to do is not urgent",
+        arguments: [
+            ("image: 'a:1', environment: ['DB_PASSWORD=${DB_PASSWORD:?Variable not set}']", false),
+            ("image: 'a:1', environment: [API_KEY=API_KEY_VALUE]", false),
+            ("image: 'a:1', cap_add: [NET_ADMIN]", false),
+            ("image: 'a:1', cap_add: [NET_ADMIN], network_mode: host", true), ("image: 'a:1', pid: host", true),
+            ("image: 'prom/node-exporter:1', pid: host", false),
+        ])
+    func compose(service: String, isUrgent: Bool) async throws {
+        let folder: TemporaryFolder = try TemporaryFolder()
+        try folder.write("compose.yaml", "services:\n  a: {\(service)}\n")
+        #expect(try await run(ComposeTool(), in: folder).findings.contains { $0.severity <= .high } == isUrgent)
+    }
+
+    @Test("a wildcard role is rated by its API groups", arguments: [("*", Severity.high), ("db.example.org", .low)])
+    func roles(group: String, severity: Severity) async throws {
+        let text: String =
+            "{apiVersion: rbac.authorization.k8s.io/v1, kind: ClusterRole, "
+            + "rules: [{apiGroups: ['\(group)'], resources: ['*'], verbs: ['*']}]}"
+        #expect(try await findings("kubernetes.wildcard-role", ["a.yaml": text]).map(\.severity) == [severity])
+    }
+
+    @Test("an image that Skaffold builds needs no tag")
+    func builtImages() async throws {
+        var files: [String: String] = ["a.yaml": workload().replacing("web:1", with: "web")]
+        #expect(try await findings("kubernetes.moving-image", files).count == 1)
+        files["skaffold.yaml"] = "{apiVersion: skaffold/v3, kind: Config, build: {artifacts: [{image: web}]}}"
+        #expect(try await findings("kubernetes.moving-image", files).isEmpty)
+    }
+}
