@@ -123,6 +123,14 @@ struct TableReadingTests {
         #expect(evidence.notes.count { $0.contains("approximate") } == 2)
     }
 
+    @Test("thousands of distinct values are counted exactly")
+    func manyValues() throws {
+        let rows = (0..<5_003).map { "\($0 % 3_000),name \($0 < 5_000 ? $0 : 4_990)\n" }
+        let columns = try table("n,name\n" + rows.joined()).columns
+        #expect(columns.map(\.distinct) == [3_000, 5_000] && columns.allSatisfy(\.isDistinctExact))
+        #expect(columns[1].frequent.first?.text == "name 4990" && columns[1].frequent.first?.count == 4)
+    }
+
     @Test("the end of a tail is counted, and only values beyond a gap are findings")
     func gaps() async throws {
         let values = (0..<400).map { 100 + $0 % 20 } + [150, 155, 160, -999, -999]

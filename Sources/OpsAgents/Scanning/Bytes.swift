@@ -1,7 +1,8 @@
 import AnalysisKit
 import Glibc
 
-/// Borrowed bytes of a line or a field. The readers of tables and logs create no string per value.
+/// Borrowed bytes of a line or a field. The readers of tables and logs create no string per value, and mark their hot
+/// loops `@_optimize(speed)` because this module is otherwise optimized for size.
 typealias Bytes = UnsafeBufferPointer<UInt8>
 
 extension UInt8 {
@@ -44,6 +45,32 @@ extension UnsafeBufferPointer<UInt8> {
         return UnsafeRawPointer(found) - UnsafeRawPointer(base)
     }
 
+    /// The position of the next of three bytes, or `count`. Compares eight bytes at a time.
+    @inline(__always)
+    func position(ofAny first: UInt8, _ second: UInt8, _ third: UInt8, from start: Int) -> Int {
+        let ones: UInt64 = 0x0101_0101_0101_0101
+        var index = start
+        while index &+ 8 <= count {
+            let word = word(at: index)
+            let (a, b, c) = (
+                word ^ (ones &* UInt64(first)), word ^ (ones &* UInt64(second)), word ^ (ones &* UInt64(third))
+            )
+            var zeros: UInt64 = (a &- ones) & ~a
+            zeros |= (b &- ones) & ~b
+            zeros |= (c &- ones) & ~c
+            zeros &= ones &<< 7
+            if zeros != 0 { return index &+ (zeros.trailingZeroBitCount &>> 3) }
+            index &+= 8
+        }
+        while index < count, self[index] != first, self[index] != second, self[index] != third { index &+= 1 }
+        return index
+    }
+
+    @inline(__always)
+    private func word(at index: Int) -> UInt64 {
+        UInt64(littleEndian: UnsafeRawPointer(baseAddress.unsafelyUnwrapped + index).loadUnaligned(as: UInt64.self))
+    }
+
     @inline(__always)
     func has(_ text: StaticString, at start: Int = 0) -> Bool {
         let length = text.utf8CodeUnitCount
@@ -80,11 +107,11 @@ extension UnsafeBufferPointer<UInt8> {
     @inline(__always)
     var fingerprint: UInt64 {
         var (hash, index) = (UInt64(truncatingIfNeeded: count) &* 0x9E37_79B9_7F4A_7C15, 0)
-        while index &+ 8 <= count {
-            let word = UnsafeRawPointer(baseAddress.unsafelyUnwrapped + index).loadUnaligned(as: UInt64.self)
-            hash = (hash ^ word).mixed
+        while index &+ 8 < count {
+            hash = (hash ^ word(at: index)).mixed
             index &+= 8
         }
+        if count >= 8 { return (hash ^ word(at: count &- 8)).mixed }
         var rest: UInt64 = 0
         while index < count {
             rest = rest &<< 8 | UInt64(self[index])

@@ -15,6 +15,7 @@ struct DateText {
         return parser.parse()
     }
 
+    @_optimize(speed)
     private mutating func parse() -> Readings? {
         guard let days = Ascii.isDigit(text[0]) ? dateFromNumber() : dateFromName(),
             !days.first.isNaN || !days.second.isNaN, let seconds = index == text.count ? 0 : time()
@@ -22,6 +23,7 @@ struct DateText {
         return Readings(first: days.first * 86_400 + seconds, second: days.second * 86_400 + seconds)
     }
 
+    @_optimize(speed)
     private mutating func dateFromNumber() -> Readings? {
         let (first, firstLength) = number()
         let separator = next
@@ -67,6 +69,7 @@ struct DateText {
         return Self.certain(year, month, day)
     }
 
+    @_optimize(speed)
     private mutating func time() -> Double? {
         guard next == "T" || next == " " || next == ":" || next == "," else { return nil }
         index += 1
@@ -177,6 +180,7 @@ struct DateText {
     }
 
     /// Days since 1970 in the Gregorian calendar; NaN for a day that does not exist.
+    @_optimize(speed)
     private static func days(_ year: Int, _ month: Int, _ day: Int) -> Double {
         guard year >= 1, month >= 1, month <= 12, day >= 1 else { return .nan }
         if day > 28 {

@@ -30,7 +30,7 @@ struct ColumnProfiler {
     let isKey: Bool
     private(set) var plan: ColumnPlan
     private(set) var votes = ColumnVotes()
-    private(set) var counter = ValueCounter()
+    var counter = ValueCounter()
     /// One for each sampled row, NaN if the row has none. Empty unless the column holds numbers or dates.
     var values: [Double] = []
     private(set) var present: Int = 0
@@ -131,12 +131,14 @@ struct ColumnProfiler {
     @inline(__always)
     static func isMissing(_ text: Bytes) -> Bool {
         guard text.count > 0 else { return true }
-        guard text.count <= 4, !Ascii.isDigit(text[0]) else { return false }
+        let first = text[0]
+        guard first | 32 == 110 || first == 35 || first == 60 || first == 92, text.count <= 4 else { return false }
         return text.equals("NA") || text.equalsIgnoringCase("n/a") || text.equals("NaN") || text.equals("nan")
             || text.equals("NULL") || text.equals("null") || text.equals("None") || text.equals("nil")
             || text.equals("#N/A") || text.equals("<NA>") || text.equals("\\N")
     }
 
+    @_optimize(speed)
     private static func isBoolean(_ text: Bytes) -> Bool {
         text.equalsIgnoringCase("true") || text.equalsIgnoringCase("false") || text.equalsIgnoringCase("yes")
             || text.equalsIgnoringCase("no")

@@ -22,6 +22,7 @@ struct NumberSummary: Sendable {
     ///   - values: all values, or a sample in which each stands for `weight` values. They are reordered.
     ///   - greatest: the greatest of all values, descending.
     ///   - least: the least of all values, ascending.
+    @_optimize(speed)
     init?(
         _ values: inout [Double], count: Int, weight: Int, greatest: [(value: Double, line: Int)],
         least: [(value: Double, line: Int)], findsOutliers: Bool
@@ -79,6 +80,8 @@ struct Outliers: Sendable {
         var unit: Double = 0
         /// No value this near to the median is an outlier.
         var tolerance: Double = 0
+        /// The ratio of two distances that makes a gap. Rare amounts among zeros spread widely.
+        var gap: Double = 1.5
 
         init(_ values: [Double], quartiles: [Double]) {
             let (middle, reach) = (quartiles[1], 1.5 * (quartiles[2] - quartiles[0]))
@@ -87,6 +90,7 @@ struct Outliers: Sendable {
             var distances = values.map { min(abs($0 - middle), .greatestFiniteMagnitude) }
             unit = Statistics.quantiles([0.5], of: &distances)[0] / 0.6745
             guard unit == 0 else { return }
+            gap = 10
             unit = 1.253314 * distances.reduce(0, +) / Double(distances.count)
             // A rare 1 among zeros is a flag, and a 2 among ones is a count.
             if values.allSatisfy({ $0 == $0.rounded() }) { tolerance = 1 }
@@ -103,6 +107,7 @@ struct Outliers: Sendable {
 
     init() {}
 
+    @_optimize(speed)
     fileprivate init(
         _ values: inout [Double], quartiles: [Double], weight: Int, greatest: [(value: Double, line: Int)],
         least: [(value: Double, line: Int)]
@@ -135,7 +140,7 @@ struct Outliers: Sendable {
             let lastExtreme = lastBeforeGap(3)
             // Beside a column of equal values, every other value is infinitely far away.
             let hasSpread = distances.dropFirst(lastExtreme + 1).first != 0
-            for (rank, (value, line)) in extremes.prefix(lastBeforeGap(1.5) + 1).enumerated() {
+            for (rank, (value, line)) in extremes.prefix(lastBeforeGap(scale.gap) + 1).enumerated() {
                 let score = scale.score(scored[rank])
                 let isExtreme = rank <= lastExtreme && score > 10 && hasSpread
                 isolated.append(Isolated(value: value, line: line, score: score, isExtreme: isExtreme))

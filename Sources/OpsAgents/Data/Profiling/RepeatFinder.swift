@@ -55,6 +55,7 @@ struct RepeatFinder {
         return (repeatedRows, repeatedKeys)
     }
 
+    @_optimize(speed)
     private func repeats(in hashes: [UInt64], found: (Int) -> Void) -> Examples<Repeat> {
         func powerOfTwo(atLeast count: Int) -> Int { 1 << (Int.bitWidth - max(0, count - 1).leadingZeroBitCount) }
         let partitions = powerOfTwo(atLeast: (hashes.count + Self.partitionSize - 1) / Self.partitionSize)

@@ -44,6 +44,7 @@ struct TableProfiler {
     }
 
     /// - Parameter fields: by column. Missing ones have no value, and further ones are ignored.
+    @_optimize(speed)
     mutating func add(_ fields: [Bytes], line: Int) {
         if rows == 0 { table.firstLine = line }
         let sampleIndex = sampler.selects(rows) ? sampledRows : -1
@@ -71,6 +72,7 @@ struct TableProfiler {
     mutating func finish(
         _ plans: [(plan: ColumnPlan, note: String?)], sampleValues: Int, interrupt: Interrupt
     ) throws(AgentError) -> DataTable {
+        for index in columns.indices { columns[index].counter.flush(budget: &counterBudget) }
         table.rows = rows
         table.comparedRows = repeats.comparedRows
         let repeated = repeats.finish()

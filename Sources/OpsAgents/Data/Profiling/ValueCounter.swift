@@ -16,11 +16,19 @@ struct ValueCounter {
     /// 16,384 registers give a standard error of 0.8 %.
     private static let registerBits: UInt64 = 14
     private static let keptTexts: Int = 10_000
+    /// Lookups in a table with more slots are batched, so that their cache misses overlap.
+    private static let cachedSlots: Int = 2_048
+    private static let batch: Int = 128
 
     private var slots: [Slot] = Array(repeating: Slot(), count: 16)
     private var used: Int = 0
     private var texts: [String] = []
     private var registers: [UInt8] = []
+    /// Values that are not yet counted, with the end of each one's text in `pendingText`.
+    private var pending: [(hash: UInt64, end: Int)] = []
+    private var pendingText: [UInt8] = []
+    /// Keeps the loads that warm the cache from being optimized away.
+    private var warmed: UInt32 = 0
     private(set) var isExact: Bool = true
 
     /// - Parameters:
@@ -28,6 +36,33 @@ struct ValueCounter {
     ///   - budget: the bytes that the counters of all columns may still allocate.
     @inline(__always)
     mutating func add(_ hash: UInt64, text: Bytes, budget: inout Int) {
+        guard slots.count > Self.cachedSlots, text.count <= 256 else { return count(hash, text: text, budget: &budget) }
+        if text.count > 0 { pendingText.append(contentsOf: text) }
+        pending.append((hash, pendingText.count))
+        if pending.count == Self.batch { flush(budget: &budget) }
+    }
+
+    /// Must be called after the last value.
+    @_optimize(speed)
+    mutating func flush(budget: inout Int) {
+        let (mask, values, bytes) = (slots.count &- 1, pending, pendingText)
+        var sum: UInt32 = 0
+        for value in values { sum &+= slots[Int(truncatingIfNeeded: value.hash) & mask].count }
+        warmed = sum
+        bytes.withUnsafeBufferPointer { text in
+            var start = 0
+            for value in values {
+                count(value.hash, text: text.part(start, value.end), budget: &budget)
+                start = value.end
+            }
+        }
+        (pending, pendingText) = ([], [])
+        pending.reserveCapacity(values.count)
+        pendingText.reserveCapacity(bytes.count)
+    }
+
+    @inline(__always)
+    private mutating func count(_ hash: UInt64, text: Bytes, budget: inout Int) {
         let index = slot(for: hash)
         if slots[index].count > 0 {
             slots[index].count &+= 1

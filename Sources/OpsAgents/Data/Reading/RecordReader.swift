@@ -26,6 +26,7 @@ struct RecordReader {
     }
 
     /// Returns false after the last record.
+    @_optimize(speed)
     mutating func next() throws(AgentError) -> Bool {
         while true {
             if unread.count > 0, try parse() { break }
@@ -41,6 +42,7 @@ struct RecordReader {
     }
 
     /// Returns false if the record continues beyond `unread`.
+    @_optimize(speed)
     private mutating func parse() throws(AgentError) -> Bool {
         let (text, separator) = (unread, separator)
         var (index, count, innerLines) = (0, 0, 0)
@@ -53,6 +55,8 @@ struct RecordReader {
                 var hasEscapes = false
                 index &+= 1
                 while index < text.count {
+                    index = text.position(ofAny: 34, 10, 10, from: index)
+                    guard index < text.count else { break }
                     let byte = text[index]
                     if byte == "\"" {
                         guard text.at(index &+ 1) == "\"" else { break }
@@ -79,7 +83,7 @@ struct RecordReader {
                 }
             }
             if end < 0 {
-                while index < text.count, !Self.ends(text[index], separator) { index &+= 1 }
+                index = text.position(ofAny: separator, 10, 13, from: index)
                 end = index
             }
             if count < fields.count {

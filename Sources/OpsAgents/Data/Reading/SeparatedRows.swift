@@ -30,6 +30,7 @@ struct SeparatedRows: RowSource {
 
     var usualDecimal: DecimalSign? { layout.usualDecimal }
 
+    @_optimize(speed)
     func read(_ window: ByteWindow, into profiler: inout TableProfiler) throws(AgentError) {
         for name in layout.names { try profiler.addColumn(SecretScanner.masked(name).shortened(toBytes: 200)) }
         profiler.table.headerLine = layout.headerLine
