@@ -75,6 +75,7 @@ let package = Package(
         .package(url: "https://github.com/hummingbird-project/hummingbird", exact: "2.28.1", traits: []),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
         .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
+        .package(url: "https://github.com/LebJe/TOMLKit", exact: "0.6.0"),
         .package(url: "https://github.com/swiftcsv/SwiftCSV", exact: "0.10.0"),
     ],
     targets: [
@@ -148,7 +149,7 @@ let package = Package(
             also: [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
         // Features
         room("Learning"),
-        room("CodeAgents", imports: agentBase + ["CCmark"], also: optimizedForSize),
+        room("CodeAgents", imports: agentBase + ["CCmark", "TOMLKit"], also: optimizedForSize),
         room("OpsAgents", imports: agentBase + ["CExpat", yams], also: optimizedForSize),
         room(
             "WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", yams], also: optimizedForSize),

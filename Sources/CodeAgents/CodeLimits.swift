@@ -2,6 +2,9 @@ public import AnalysisKit
 
 /// The limits that only this module's agents use.
 public struct CodeLimits: LimitGroup {
+    /// A target with at most this many files has its informational findings listed by default.
+    public var smallTargetFiles: Int = 20
+
     // MARK: Documentation
 
     /// One Markdown document, in bytes: its parser cannot be interrupted.
@@ -13,6 +16,9 @@ public struct CodeLimits: LimitGroup {
     public var outlineBytes: Int = 11 * 1024
     public var changelogBytes: Int = 7 * 1024
     public var diagramBytes: Int = 4 * 1024
+    /// Public symbols that the outline chooses from, and files per language whose imports the diagram shows.
+    public var outlineSymbols: Int = 20_000
+    public var diagramFiles: Int = 20_000
 
     // MARK: Tests
 
@@ -40,6 +46,8 @@ public struct CodeLimits: LimitGroup {
     public var functionLines: Int = 100
     /// Tokens that two passages must share to be called a duplicate.
     public var duplicateTokens: Int = 100
+    /// Tokens kept for comparison with later files, at eight bytes each: about a million lines of code.
+    public var duplicateIndexTokens: Int = 8_000_000
 
     public init() {}
 }

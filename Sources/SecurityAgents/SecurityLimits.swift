@@ -2,6 +2,9 @@ public import AnalysisKit
 
 /// The limits that only this module's agents use.
 public struct SecurityLimits: LimitGroup {
+    /// The file of OSV records, in bytes.
+    public var advisoryBytes: Int = 64 * 1024 * 1024
+
     // MARK: Looking at servers
 
     /// One TLS handshake, the connection included.

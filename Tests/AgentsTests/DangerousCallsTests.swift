@@ -130,7 +130,7 @@ struct DangerousCallsTests {
             Runtime.getRuntime().exec(cmd); // !! java.exec
             runtime.exec("ls " + d); // !! java.exec
             transaction.exec(); runtime.exec("ls");
-            in.readObject(); // !! java.read-object
+            new ObjectInputStream(in).readObject(); // !! java.read-object
             MessageDigest.getInstance("MD5"); // !! java.weak-hash
             MessageDigest.getInstance("SHA-256");
             Cipher.getInstance("DES/CBC/PKCS5Padding"); // !! java.weak-cipher

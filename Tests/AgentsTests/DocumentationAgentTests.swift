@@ -63,7 +63,7 @@ struct DocumentationAgentTests {
         #expect(evidence.planted == [Planted("markdown.dead-web-link", "README.md", 5)])
         #expect(evidence.findings.first?.evidence == "\(server.url("/gone")) answers 404")
         #expect(evidence.coverage == Coverage(examined: 2, seen: 3))
-        #expect(evidence.notes == ["1 link to web pages not checked: no response, or beyond the limit."])
+        #expect(evidence.uncheckedParts == ["1 link to web pages (no response, or beyond the limit)"])
     }
 
     @Test("what the agent writes passes its own checks")

@@ -90,7 +90,7 @@ struct LexerTests {
                 #expect(end <= bytes.count, "seed \(seed), \(language)")
                 #expect(source.lines.total == source.lineStarts.count, "seed \(seed), \(language)")
                 _ = FunctionFinder.functions(in: source)
-                _ = CallRules.matches(in: CodeView(source))
+                _ = CallRules.matches(ValueOrigins(CodeView(source)))
             }
         }
     }

@@ -119,7 +119,7 @@ struct MarkdownTests {
         limits.code.markdownBytes = 11
         let cut = try await run(MarkdownTool(), in: folder, limits: limits)
         #expect(cut.findings.isEmpty && cut.coverage == Coverage(examined: 0, seen: 12))
-        #expect(cut.notes == ["1 Markdown document above the size limit."])
+        #expect(cut.uncheckedParts == ["1 Markdown document above the size limit"])
     }
 
     @Test("the longest document of nothing but openings is read in good time", .timeLimit(.minutes(1)))

@@ -60,7 +60,8 @@ struct DuplicationTests {
     func repetitive(piece: String) throws {
         let text = String(repeating: piece, count: 100_000 / piece.utf8.count)
         let streams = (0..<2).map { DuplicateFinder.Stream(file("f\($0).swift", text)) }
-        let found = try DuplicateFinder.duplicates(in: streams, minimumTokens: 100, interrupt: Interrupt())
+        var finder = DuplicateFinder(minimumTokens: 100, indexTokens: .max)
+        let found = streams.flatMap { finder.duplicates(in: $0) }
         #expect(found.isEmpty)
     }
 
@@ -80,8 +81,8 @@ struct DuplicationTests {
             let streams = [first, second].enumerated().map { number, words in
                 DuplicateFinder.Stream(file("f\(number).py", words.joined(separator: "\n")))
             }
-            let found = try DuplicateFinder.duplicates(
-                in: streams, minimumTokens: minimum, interrupt: Interrupt())
+            var finder = DuplicateFinder(minimumTokens: minimum, indexTokens: .max)
+            let found = streams.flatMap { finder.duplicates(in: $0) }
             #expect(found.count == 1, "seed \(seed)")
             #expect(found.first.map { $0.tokens >= copied.count } == true, "seed \(seed)")
         }
@@ -117,7 +118,7 @@ struct MarkersTests {
 @Suite("Dependencies")
 struct DependenciesTests {
     private func read(_ path: String, _ text: String) -> [String] {
-        Manifest.dependencies(in: file(path, text)).map {
+        ((try? Manifest.dependencies(in: file(path, text), interrupt: Interrupt())) ?? []).map {
             "\($0.line) \($0.name) \($0.requirement) \($0.pin.rawValue)\($0.isFetchedInPlain ? " plain" : "")"
         }
     }

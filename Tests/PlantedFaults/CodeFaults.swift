@@ -9,7 +9,7 @@ public enum CodeFaults {
             \((0..<20).map { "    if x == \($0): y()" }.joined(separator: "\n"))
 
             # FIXME later
-            os.system(x)
+            os.system("ls " + x)
 
             """,
             "app/config.py": "aws = 'AKIA" + "Q3EGRZ7WPN5KTVB2'\n", "requirements.txt": "requests\n",

@@ -9,7 +9,8 @@ public struct SecretPattern: Sendable {
     var length: ClosedRange<Int>
 
     private init(_ format: SecretFormat) {
-        rule = Self.rule(format.kind, format.title, severity: .critical)
+        // Web and mobile apps ship Google API keys by design.
+        rule = Self.rule(format.kind, format.title, severity: format.kind == "google-api-key" ? .medium : .critical)
         prefix = format.prefix
         alphabet = format.alphabet
         length = format.length

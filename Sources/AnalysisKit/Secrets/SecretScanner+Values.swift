@@ -53,6 +53,8 @@ extension SecretScanner {
             signs += 1
             next += 1
         }
+        // In `${PASSWORD:?message}` an error message follows.
+        guard byte(next) != UInt8(ascii: "?") || byte(next - 1) != UInt8(ascii: ":") else { return nil }
         // `==` compares, `::` names.
         guard signs == 1 || (signs == 2 && byte(next - 1) != byte(next - 2)) else { return nil }
         next = skipSpaces(next)

@@ -9,6 +9,8 @@ public struct SecretScanner {
         public var range: Range<Int>
         /// Bytes at its beginning that every such credential has, and that may be shown.
         var publicPrefix: Int
+        /// In the documented format of a provider's tokens.
+        public var isIssued = false
     }
 
     let bytes: UnsafeBufferPointer<UInt8>
@@ -89,7 +91,7 @@ public struct SecretScanner {
             guard pattern.length.contains(end - start), !isPlaceholder(start..<end), entropy(start..<end) > 2.5 else {
                 continue
             }
-            return Secret(rule: pattern.rule, range: position..<end, publicPrefix: pattern.prefix.count)
+            return Secret(rule: pattern.rule, range: position..<end, publicPrefix: pattern.prefix.count, isIssued: true)
         }
         return nil
     }

@@ -5,6 +5,8 @@
 public struct CodeView {
     public let file: SourceFile
     public let tokens: [Token]
+    /// The file's bytes, held here because the file may load them on demand.
+    private let source: [UInt8]
     /// For each bracket the position of its partner in `tokens`; -1 for all others and for brackets without one.
     let partners: [Int32]
 
@@ -15,6 +17,7 @@ public struct CodeView {
 
     public init(_ file: SourceFile) {
         self.file = file
+        source = file.bytes
         var kept: [Token] = []
         kept.reserveCapacity(file.tokens.count)
         var partners: [Int32] = []
@@ -89,12 +92,12 @@ public struct CodeView {
     public func isName(_ position: Int) -> Bool { kind(position) == .name }
 
     public func text(_ position: Int) -> String {
-        position >= 0 && position < tokens.count ? file.text(tokens[position]) : ""
+        position >= 0 && position < tokens.count ? String(decoding: bytes(position), as: UTF8.self) : ""
     }
 
     /// The bytes of a token.
     public func bytes(_ position: Int) -> ArraySlice<UInt8> {
-        file.bytes[tokens[position].start..<tokens[position].end]
+        source[tokens[position].start..<tokens[position].end]
     }
 
     /// The partner of a bracket, if it has one.
@@ -108,17 +111,17 @@ public struct CodeView {
     /// True where a line ends between two neighbouring tokens.
     public func newlineBefore(_ position: Int) -> Bool {
         guard position > 0, position < tokens.count else { return true }
-        return file.bytes[tokens[position - 1].end..<tokens[position].start].contains(Ascii.newline)
+        return source[tokens[position - 1].end..<tokens[position].start].contains(Ascii.newline)
     }
 
     /// True where something blank stands directly before the token.
     public func spaceBefore(_ position: Int) -> Bool {
         let start = tokens[position].start
-        return start == 0 || Ascii.isSpace(file.bytes[start - 1])
+        return start == 0 || Ascii.isSpace(source[start - 1])
     }
 
     func spaceAfter(_ position: Int) -> Bool {
         let end = tokens[position].end
-        return end >= file.bytes.count || Ascii.isSpace(file.bytes[end])
+        return end >= source.count || Ascii.isSpace(source[end])
     }
 }

@@ -6,6 +6,8 @@ public struct FunctionMetrics: Sendable, Hashable {
     public var lastLine: Int
     /// Cyclomatic complexity: one, and one for each decision.
     public var complexity: Int
+    /// The part of the complexity that comes from the arms of `switch` and `match`.
+    public var cases: Int = 0
 
     public var lines: Int { lastLine - firstLine + 1 }
 }
@@ -50,6 +52,7 @@ public struct FunctionFinder {
             var head: Head
             var end: Int
             var complexity = 1
+            var cases = 0
         }
         var found: [FunctionMetrics] = []
         var pending: [Int: Head] = [:]
@@ -63,13 +66,16 @@ public struct FunctionFinder {
             {
                 stack.append(Open(head: head, end: end))
             }
-            if !stack.isEmpty, isDecision(position) { stack[stack.count - 1].complexity += 1 }
+            if !stack.isEmpty, isDecision(position) {
+                stack[stack.count - 1].complexity += 1
+                if [.case, .fatArrow].contains(view.symbol(position)) { stack[stack.count - 1].cases += 1 }
+            }
             while let last = stack.last, last.end == position {
                 stack.removeLast()
                 found.append(
                     FunctionMetrics(
                         name: last.head.name, firstLine: view.line(last.head.first), lastLine: view.line(last.end),
-                        complexity: last.complexity))
+                        complexity: last.complexity, cases: last.cases))
             }
         }
         return found.sorted { ($0.firstLine, $0.lastLine) < ($1.firstLine, $1.lastLine) }

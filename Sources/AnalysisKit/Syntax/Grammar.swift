@@ -13,6 +13,8 @@ public struct Grammar: Sendable {
     var directives = Directives.none
     /// `/…/` may be a regular expression.
     var hasPatterns = false
+    /// What opens a here document: `<<` or `<<<`.
+    var heredocMark: [UInt8] = []
     /// `'` may begin a lifetime instead of a character.
     var hasLifetimes = false
     /// Bytes besides letters, digits and `_` that a name may have.

@@ -66,10 +66,13 @@ extension Language {
         case .scala, .dart:
             return .slashes(strings: [.tripleDouble, .tripleSingle, .double, .single], nested: true)
         case .ruby:
-            return .hashes(strings: [
+            var grammar = Grammar.hashes(strings: [
                 StringForm(delimiter: [34], spansLines: true, interpolation: .hashBrace), .single,
                 StringForm(delimiter: [Ascii.backtick], interpolation: .hashBrace),
             ])
+            grammar.heredocMark = Array("<<".utf8)
+            grammar.hasPatterns = true
+            return grammar
         case .php:
             var grammar = Grammar.slashes(strings: [
                 StringForm(delimiter: [34], spansLines: true, interpolation: .dollar),
@@ -77,14 +80,17 @@ extension Language {
                 StringForm(delimiter: [Ascii.backtick], interpolation: .dollar),
             ])
             grammar.lineComments.append([Ascii.hash])
+            grammar.heredocMark = Array("<<<".utf8)
             return grammar
         case .perl, .r, .elixir, .cmake: return .hashes(needsSpace: true)
         case .shell:
-            return .hashes(
+            var grammar = Grammar.hashes(
                 strings: [
                     StringForm(delimiter: [34], interpolation: .dollar), .singlePlain,
                     StringForm(delimiter: [Ascii.backtick], interpolation: .dollar),
                 ], needsSpace: true)
+            grammar.heredocMark = Array("<<".utf8)
+            return grammar
         case .lua: return .marks("--", block: ("--[[", "]]"), strings: [.double, .single])
         case .haskell: return .marks("--", block: ("{-", "-}"), strings: [.double])
         case .sql: return .marks("--", block: ("/*", "*/"), strings: [.singlePlain])

@@ -7,6 +7,8 @@ public struct Lexer {
     let grammar: Grammar
     var position = 0
     var tokens: [Token] = []
+    /// The terminator of the here document that begins on the next line.
+    var heredoc: [UInt8]?
 
     public static func tokens(of bytes: UnsafeBufferPointer<UInt8>, grammar: Grammar) -> [Token] {
         guard grammar.isLexed else { return [] }
@@ -42,6 +44,9 @@ public struct Lexer {
             let byte = bytes[position]
             if Ascii.isSpace(byte) {
                 position += 1
+                if byte == Ascii.newline, heredoc != nil { lexHeredocBody() }
+            } else if byte == 60, lexHeredocOpening() {
+                continue
             } else if Ascii.isNameStart(byte) || grammar.nameBytes.contains(byte) {
                 if !lexPrefixedString() { lexName() }
             } else if Ascii.isDigit(byte) {

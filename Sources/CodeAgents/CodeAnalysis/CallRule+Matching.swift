@@ -7,6 +7,8 @@ extension CallRule {
     func matches(_ view: CodeView, at start: Int) -> Bool {
         guard start >= 0, Self.stands(pieces, in: view, at: start), isUse(view, at: start) else { return false }
         let last = start + pieces.count - 1
+        // `try !done` negates.
+        if view.symbol(last) == .bang, view.spaceBefore(last) { return false }
         switch condition {
         case .always: return true
         case .contains(let wanted):
@@ -23,7 +25,37 @@ extension CallRule {
             }
         case .built: return isBuilt(view, last)
         case .anyArgument: return !arguments(view, last).isEmpty
+        case .fileMentions(let words): return words.contains { ByteSearch.contains($0, in: view.file.bytes) }
+        case .argumentOf(let functions): return functions.contains(callee(around: start, in: view))
+        case .unsafeLoader:
+            let parts = view.parts(of: last, hasAngles: false)
+            guard parts.count > 1 else { return !ByteSearch.contains("ruamel", in: view.file.bytes) }
+            return ["Loader", "CLoader", "UnsafeLoader", "CUnsafeLoader"].contains(view.text(parts[1].upperBound - 1))
+                && view.symbol(parts[1].upperBound - 2) == .dot
+        case .weakCipher:
+            let parts = (view.text(last + 1).unquoted ?? "").uppercased().split(separator: "/")
+            guard let algorithm = parts.first, algorithm != "RSA" else { return false }
+            return ["DES", "DESEDE", "RC2", "RC4", "ARCFOUR"].contains(algorithm) || parts == ["AES"]
+                || parts.contains("ECB")
         }
+    }
+
+    /// The rule with the severity of a match; nil where the match is safe.
+    func rated(_ origins: ValueOrigins, at start: Int) -> Rule? {
+        CallSite(origins: origins, pattern: start...(start + pieces.count - 1)).rated(self)
+    }
+
+    /// The name of the function in whose argument list a token stands; empty where there is none.
+    private func callee(around position: Int, in view: CodeView) -> String {
+        var next = position - 1
+        while next > max(0, position - Self.longestArguments) {
+            if let partner = view.partner(next) {
+                guard partner < next else { return view.symbol(next - 2) == .def ? "" : view.text(next - 1) }
+                next = partner
+            }
+            next -= 1
+        }
+        return ""
     }
 
     static func stands(_ pieces: [Piece], in view: CodeView, at start: Int) -> Bool {

@@ -3,23 +3,23 @@ import AnalysisKit
 extension CallRule {
     static let swift: [CallRule] = [
         CallRule(
-            "swift.force-try", [.swift], "try !", .medium, cwe: 248, "Forced try",
+            "swift.force-try", [.swift], "try !", .low, cwe: 248, "Forced try",
             "An error here crashes the process.", fix: "Handle the error or propagate it to the caller.", inTests: false
         ),
         CallRule(
-            "swift.force-cast", [.swift], "as !", .medium, cwe: 704, "Forced cast",
+            "swift.force-cast", [.swift], "as !", .low, cwe: 704, "Forced cast",
             "A value of another type here crashes the process.", fix: "Use a conditional cast and handle the failure.",
             inTests: false),
         CallRule(
-            "swift.unsafe-bit-cast", [.swift], "unsafeBitCast (", .high, cwe: 843, "Reinterpreted bits",
+            "swift.unsafe-bit-cast", [.swift], "unsafeBitCast (", .info, cwe: 843, "Reinterpreted bits",
             "The compiler no longer checks that the value is one of that type.",
             fix: "Convert by initialisers, or bind memory to its type."),
         CallRule(
-            "swift.unowned-unsafe", [.swift], "unowned ( unsafe )", .high, cwe: 416, "Unchecked unowned reference",
+            "swift.unowned-unsafe", [.swift], "unowned ( unsafe )", .info, cwe: 416, "Unchecked unowned reference",
             "Access after the object is deallocated is undefined behaviour.",
             fix: "Use weak, or unowned without (unsafe)."),
         CallRule(
-            "swift.weak-hash", [.swift], "Insecure . *", .medium, cwe: 327, "Broken hash function",
+            "swift.weak-hash", [.swift], "Insecure . *", .low, cwe: 327, "Broken hash function",
             "MD5 and SHA-1 are vulnerable to collision attacks.", fix: "Use SHA-256 or better."),
         CallRule(
             "swift.shell", [.swift], "system (", .high, cwe: 78, "Shell command",
@@ -50,18 +50,18 @@ extension CallRule {
             "Special characters in an argument become commands.", fix: "Drop shell=True and pass an argument list.",
             when: .contains(pieces("shell = True"))),
         CallRule(
-            "python.pickle", [.python], "pickle . loads (", .high, cwe: 502, "Unpickled data",
+            "python.pickle", [.python], "pickle . loads (", .medium, cwe: 502, "Unpickled data",
             "Loading a pickle runs whatever code its author put there.", fix: "Use JSON or another plain format."),
         CallRule(
-            "python.pickle", [.python], "pickle . load (", .high, cwe: 502, "Unpickled data",
+            "python.pickle", [.python], "pickle . load (", .medium, cwe: 502, "Unpickled data",
             "Loading a pickle runs whatever code its author put there.", fix: "Use JSON or another plain format."),
         CallRule(
-            "python.marshal", [.python], "marshal . loads (", .high, cwe: 502, "Unmarshalled data",
+            "python.marshal", [.python], "marshal . loads (", .medium, cwe: 502, "Unmarshalled data",
             "The format is not safe for untrusted data.", fix: "Use JSON or another plain format."),
         CallRule(
             "python.yaml-load", [.python], "yaml . load (", .high, cwe: 502, "YAML loaded with constructors",
             "Tags in the document can create objects of any class.", fix: "Use yaml.safe_load.",
-            when: .lacks(["SafeLoader", "CSafeLoader"])),
+            when: .unsafeLoader),
         CallRule(
             "python.mktemp", [.python], "tempfile . mktemp (", .medium, cwe: 377, "Insecure temporary file name",
             "Another process can create the file first.", fix: "Use tempfile.mkstemp or NamedTemporaryFile."),
@@ -73,7 +73,11 @@ extension CallRule {
             "SHA-1 is vulnerable to collision attacks.", fix: "Use hashlib.sha256.", when: .lacks(["usedforsecurity"])),
         CallRule(
             "python.no-verify", [.python], "verify = False", .high, cwe: 295, "Certificate verification disabled",
-            "An on-path attacker can read and modify the traffic.", fix: "Leave verification on; give a CA file."),
+            "An on-path attacker can read and modify the traffic.", fix: "Leave verification on; give a CA file.",
+            when: .argumentOf([
+                "get", "post", "put", "patch", "delete", "head", "options", "request", "send", "stream", "Client",
+                "AsyncClient", "Session", "client", "resource",
+            ])),
         CallRule(
             "python.debug-server", [.python], ". run (", .medium, cwe: 489, "Server in debug mode",
             "Anyone who can reach the debugger can run code.",
@@ -100,7 +104,8 @@ extension CallRule {
             when: .notLiteral(argument: 0)),
         CallRule(
             "script.exec", [.javascript, .typescript], "exec (", .high, cwe: 78, "Shell command built from strings",
-            "The string is interpreted by a shell.", fix: "Use execFile with an argument list.", when: .built),
+            "The string is interpreted by a shell.", fix: "Use execFile with an argument list.",
+            when: .fileMentions(["child_process", "shelljs"])),
         CallRule(
             "script.inner-html", [.javascript, .typescript], ". innerHTML =", .medium, cwe: 79,
             "HTML set from a string",
@@ -141,7 +146,7 @@ extension CallRule {
             "go.weak-hash", [.go], "sha1 . *", .low, cwe: 327, "Broken hash function",
             "SHA-1 is vulnerable to collision attacks.", fix: "Use crypto/sha256."),
         CallRule(
-            "go.unsafe-pointer", [.go], "unsafe . Pointer (", .medium, cwe: 704, "Pointer outside the type system",
+            "go.unsafe-pointer", [.go], "unsafe . Pointer (", .info, cwe: 704, "Pointer outside the type system",
             "The compiler and collector no longer know what it points to.", fix: "Use typed memory."),
         CallRule(
             "go.template-html", [.go], "template . HTML (", .medium, cwe: 79, "Text passed as safe HTML",
@@ -150,23 +155,23 @@ extension CallRule {
 
     static let rust: [CallRule] = [
         CallRule(
-            "rust.unsafe", [.rust], "unsafe {", .medium, cwe: 119, "Unsafe block",
+            "rust.unsafe", [.rust], "unsafe {", .info, cwe: 119, "Unsafe block",
             "The compiler does not check memory safety here.",
             fix: "Use a safe interface, or add a comment that explains why the block is safe."),
         CallRule(
-            "rust.unsafe", [.rust], "unsafe fn", .low, cwe: 119, "Unsafe function",
+            "rust.unsafe", [.rust], "unsafe fn", .info, cwe: 119, "Unsafe function",
             "Memory safety depends on every caller.", fix: "Check the requirements inside, or document them."),
         CallRule(
-            "rust.transmute", [.rust], "transmute (", .high, cwe: 843, "Reinterpreted bits",
+            "rust.transmute", [.rust], "transmute (", .info, cwe: 843, "Reinterpreted bits",
             "The compiler no longer checks that the value is one of that type.", fix: "Convert with From, as or bytes."),
         CallRule(
-            "rust.transmute", [.rust], "mem :: transmute", .high, cwe: 843, "Reinterpreted bits",
+            "rust.transmute", [.rust], "mem :: transmute", .info, cwe: 843, "Reinterpreted bits",
             "The compiler no longer checks that the value is one of that type.", fix: "Convert with From, as or bytes."),
         CallRule(
-            "rust.unchecked-text", [.rust], "from_utf8_unchecked (", .medium, cwe: 20, "Unchecked UTF-8 conversion",
+            "rust.unchecked-text", [.rust], "from_utf8_unchecked (", .info, cwe: 20, "Unchecked UTF-8 conversion",
             "A string that is not valid UTF-8 is undefined behaviour.", fix: "Use from_utf8."),
         CallRule(
-            "rust.unchecked-index", [.rust], ". get_unchecked (", .medium, cwe: 125, "Index not checked",
+            "rust.unchecked-index", [.rust], ". get_unchecked (", .info, cwe: 125, "Index not checked",
             "Reading outside of the slice is undefined.", fix: "Use get or indexing."),
         CallRule(
             "rust.no-verify", [.rust], "danger_accept_invalid_certs ( true", .high, cwe: 295,
@@ -191,9 +196,9 @@ extension CallRule {
             fix: "Use ProcessBuilder with an argument list.",
             when: .built),
         CallRule(
-            "java.read-object", [.java], ". readObject (", .high, cwe: 502, "Deserialised object",
-            "Untrusted data can run code during deserialisation.", fix: "Use a plain format, or an object input filter."
-        ),
+            "java.read-object", [.java], ". readObject (", .medium, cwe: 502, "Deserialised object",
+            "Untrusted data can run code during deserialisation.", fix: "Use a plain format, or an object input filter.",
+            when: .fileMentions(["ObjectInputStream", "XMLDecoder"])),
         CallRule(
             "java.weak-hash", [.java], "MessageDigest . getInstance (", .low, cwe: 327, "Broken hash function",
             "MD5 and SHA-1 are vulnerable to collision attacks.", fix: "Use SHA-256.",
@@ -201,7 +206,7 @@ extension CallRule {
         CallRule(
             "java.weak-cipher", [.java], "Cipher . getInstance (", .high, cwe: 327, "Broken cipher",
             "DES, RC4 and ECB mode do not provide confidentiality.", fix: "Use AES/GCM/NoPadding.",
-            when: .literal(["des", "rc4", "/ecb", "\"aes\""])),
+            when: .weakCipher),
         CallRule(
             "java.no-verify", [.java], "ALLOW_ALL_HOSTNAME_VERIFIER", .high, cwe: 295, "Host name not checked",
             "Any certificate is accepted for any host.", fix: "Use the default verifier."),
@@ -242,7 +247,7 @@ extension CallRule {
             "c.mktemp", [.c, .cpp, .objectiveC], "tmpnam (", .medium, cwe: 377, "Insecure temporary file name",
             "Another process can create the file first.", fix: "Use mkstemp."),
         CallRule(
-            "c.alloca", [.c, .cpp, .objectiveC], "alloca (", .low, cwe: 770, "Variable-size stack allocation",
+            "c.alloca", [.c, .cpp, .objectiveC], "alloca (", .info, cwe: 770, "Variable-size stack allocation",
             "A large size overflows the stack.", fix: "Use malloc with a limit.", when: .notLiteral(argument: 0)),
     ]
 
@@ -268,20 +273,21 @@ extension CallRule {
             "php.shell", [.php], "system (", .high, cwe: 78, "Shell command", "The string is interpreted by a shell.",
             fix: "Avoid it, or escapeshellarg every argument.", when: .notLiteral(argument: 0)),
         CallRule(
-            "php.unserialize", [.php], "unserialize (", .high, cwe: 502, "Deserialised object",
-            "Untrusted data can run code during deserialisation.", fix: "Use json_decode."),
+            "php.unserialize", [.php], "unserialize (", .medium, cwe: 502, "Deserialised object",
+            "Untrusted data can run code during deserialisation.", fix: "Use json_decode.",
+            when: .lacks(["'allowed_classes'", "\"allowed_classes\""])),
         CallRule(
             "ruby.eval", [.ruby], "eval (", .high, cwe: 95, "Dynamic code evaluation",
             "An attacker who controls part of the string can run code.", fix: "Use public_send with a table of names.",
             when: .notLiteral(argument: 0)),
         CallRule(
-            "ruby.marshal", [.ruby], "Marshal . load (", .high, cwe: 502, "Unmarshalled data",
+            "ruby.marshal", [.ruby], "Marshal . load (", .medium, cwe: 502, "Unmarshalled data",
             "Untrusted data can run code during deserialisation.", fix: "Use JSON."),
         CallRule(
             "ruby.system", [.ruby], "system (", .high, cwe: 78, "Shell command built from strings",
             "The string is interpreted by a shell.", fix: "Pass the arguments one by one.", when: .built),
         CallRule(
-            "csharp.binary-formatter", [.csharp], "BinaryFormatter", .high, cwe: 502, "Deserialised object",
+            "csharp.binary-formatter", [.csharp], "new BinaryFormatter", .medium, cwe: 502, "Deserialised object",
             "Untrusted data can run code during deserialisation.", fix: "Use System.Text.Json."),
         CallRule(
             "csharp.weak-hash", [.csharp], "MD5 . Create (", .low, cwe: 327, "Broken hash function",

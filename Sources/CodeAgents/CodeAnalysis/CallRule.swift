@@ -8,6 +8,8 @@ struct CallRule: Sendable {
     var condition: Condition
     /// False where tests may well do it.
     var countsInTests: Bool
+    /// The number of the weakness in the CWE list. It selects how `CallSite` rates a match.
+    var weakness: Int
 
     enum Piece: Sendable, Hashable {
         case word([UInt8])
@@ -29,6 +31,14 @@ struct CallRule: Sendable {
         case built
         /// There is at least one argument.
         case anyArgument
+        /// The file mentions one of these, which tells the function from others of its name.
+        case fileMentions([String])
+        /// The pattern is a named argument of one of these functions.
+        case argumentOf(Set<String>)
+        /// PyYAML's `load` without a loader, or with one that constructs arbitrary objects.
+        case unsafeLoader
+        /// A Java cipher name with a broken algorithm or mode.
+        case weakCipher
     }
 
     /// - Parameters:
@@ -46,6 +56,7 @@ struct CallRule: Sendable {
         pieces = Self.pieces(pattern)
         self.condition = condition
         countsInTests = inTests
+        weakness = cwe
     }
 
     static func pieces(_ pattern: String) -> [Piece] {
@@ -88,8 +99,11 @@ struct CallRules: Sendable {
     private static let byLanguage: [Language: CallRules] = Dictionary(
         uniqueKeysWithValues: Language.allCases.map { ($0, CallRules(all, for: $0)) })
 
+    static func covers(_ language: Language) -> Bool { byLanguage[language]?.byWord.isEmpty == false }
+
     /// Every match in a file: the rule and the byte where it begins.
-    static func matches(in view: CodeView) -> [(rule: Rule, offset: Int)] {
+    static func matches(_ origins: ValueOrigins) -> [(rule: Rule, offset: Int)] {
+        let view = origins.view
         guard let rules = byLanguage[view.file.language], !rules.byWord.isEmpty else { return [] }
         var found: [(rule: Rule, offset: Int)] = []
         let isTest = view.file.isTest
@@ -101,7 +115,8 @@ struct CallRules: Sendable {
                 let match = candidates.first {
                     ($0.countsInTests || !isTest) && $0.matches(view, at: position - $0.anchor)
                 }
-                if let match { found.append((match.rule, view.tokens[position - match.anchor].start)) }
+                guard let match, let rule = match.rated(origins, at: position - match.anchor) else { continue }
+                found.append((rule, view.tokens[position - match.anchor].start))
             }
         }
         return found

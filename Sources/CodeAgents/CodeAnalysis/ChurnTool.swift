@@ -1,5 +1,6 @@
 import AgentRuntime
 import AnalysisKit
+import JSON
 
 /// Hot-spots: the files that change most often, from the history of the work tree the target lies in.
 struct ChurnTool: SourceTool {
@@ -12,13 +13,16 @@ struct ChurnTool: SourceTool {
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
-        guard let path = sources.tree.path else { return evidence }
+        guard let path = sources.tree.path else {
+            if sources.arguments["target"] != nil { evidence.uncheckedParts = ["change history (an archive has none)"] }
+            return evidence
+        }
         guard let top = GitLog.workTree(of: path) else {
-            evidence.notes = ["The target is not in a git work tree inside the workspace, so no history was read."]
+            evidence.uncheckedParts = ["change history (the target is not in a git work tree)"]
             return evidence
         }
         guard let program = GitLog.program else {
-            evidence.notes = ["git is not installed, so no history was read."]
+            evidence.uncheckedParts = ["change history (git is not installed)"]
             return evidence
         }
         let below = path.real == top ? "." : String(path.real.dropFirst(top.count + 1))
@@ -73,7 +77,9 @@ struct ChurnTool: SourceTool {
             $0.change.commits >= Self.hotCommits
                 && Double($0.change.commits) >= Self.hotShare * Double(log.commits) && $0.file.language.isProgramming
         }
-        evidence.setFindings(hot.map { finding($0.file, $0.change, of: log.commits) }, limit: 10)
+        var findings = FindingCollector(sources)
+        for (file, change) in hot.prefix(10) { findings.add(finding(file, change, of: log.commits)) }
+        findings.store(in: &evidence, info: "often changed files")
     }
 
     private func finding(_ file: SourceFile, _ change: GitLog.Change, of commits: Int) -> Finding {

@@ -34,6 +34,7 @@ extension AgentDeclaration {
                 ParameterDeclaration(
                     "max_function_lines", .wholeNumber(1...100_000),
                     "the number of lines above which a function is a finding", isOpenToModels: true),
+                FindingCollector.parameter,
             ],
             needsOneOf: ["target", "code"])
     }

@@ -20,33 +20,45 @@ enum CommandRule {
         remediation: "Run the program directly with an argument list.",
         cwe: "CWE-78")
 
-    static func matches(in view: CodeView) -> [(rule: Rule, offset: Int)] {
-        switch view.file.language {
-        case .javascript, .typescript, .unrecognised: scriptMatches(in: view)
-        case .ruby, .php:
-            view.tokens.filter { $0.kind == .interpolation && view.file.bytes[$0.start] == Ascii.backtick }
-                .map { (marks, $0.start) }
+    static func matches(_ origins: ValueOrigins) -> [(rule: Rule, offset: Int)] {
+        switch origins.view.file.language {
+        case .javascript, .typescript, .unrecognised: scriptMatches(origins)
+        case .ruby, .php: backtickMatches(origins)
         default: []
         }
     }
 
-    private static func scriptMatches(in view: CodeView) -> [(rule: Rule, offset: Int)] {
+    private static func backtickMatches(_ origins: ValueOrigins) -> [(rule: Rule, offset: Int)] {
+        let view = origins.view
+        return (0..<view.count).compactMap { position in
+            // A command begins an expression. Elsewhere the mark is part of a literal such as `%(see `#{x}`)`.
+            guard view.kind(position) == .interpolation, view.bytes(position).first == Ascii.backtick,
+                !view.isName(position - 1) || view.newlineBefore(position)
+                    || ["echo", "return", "puts", "print", "if", "unless"].contains(view.text(position - 1)),
+                let severity = CallSite.severity(ofCommand: origins.value(of: position..<(position + 1)))
+            else { return nil }
+            var rule = marks
+            rule.severity = severity
+            return (rule, view.tokens[position].start)
+        }
+    }
+
+    private static func scriptMatches(_ origins: ValueOrigins) -> [(rule: Rule, offset: Int)] {
+        let view = origins.view
         var found: [(rule: Rule, offset: Int)] = []
         var names: Set<String> = []
         for position in 0..<view.count where view.kind(position) == .string && isModule(view.text(position)) {
             names.formUnion(self.names(before: position, in: view))
-            if onRequirement.contains(where: { $0.matches(view, at: position + 1) }) {
-                found.append((direct.rule, view.tokens[position].start))
-            }
+            let call = onRequirement.first { $0.matches(view, at: position + 1) }
+            if let rule = call?.rated(origins, at: position + 1) { found.append((rule, view.tokens[position].start)) }
         }
         guard !names.isEmpty else { return found }
         let functions = names.intersection(["exec"]).union(wrappers(in: view))
         for position in 0..<view.count where view.isName(position) {
             let name = view.text(position)
-            let isCommand =
-                names.contains(name) && onModule.contains { $0.matches(view, at: position) }
-                || functions.contains(name) && direct.matches(view, at: position)
-            if isCommand { found.append((direct.rule, view.tokens[position].start)) }
+            let calls = (names.contains(name) ? onModule : []) + (functions.contains(name) ? [direct] : [])
+            let call = calls.first { $0.matches(view, at: position) }
+            if let rule = call?.rated(origins, at: position) { found.append((rule, view.tokens[position].start)) }
         }
         return found
     }

@@ -11,35 +11,44 @@ public struct DangerousCallsTool: SourceTool {
     public let summary = "Finds calls and constructs that lead to known weaknesses, with their CWE ids."
 
     public func examine(_ sources: Sources) throws(AgentError) -> Evidence {
-        var findings: [Finding] = []
+        var findings = FindingCollector(sources)
         var counts: [String: Int] = [:]
+        let scope = ReviewScope(sources.tree)
         for file in sources.files where file.language.isProgramming {
             try sources.interrupt.check()
-            let view = CodeView(file)
+            let origins = ValueOrigins(CodeView(file))
             let matches =
-                CallRules.matches(in: view) + CommandRule.matches(in: view) + QueryRule.matches(in: view)
-                + ShellRule.matches(in: view)
+                CallRules.matches(origins) + CommandRule.matches(origins) + QueryRule.matches(origins)
+                + ShellRule.matches(in: origins.view)
+            guard !matches.isEmpty else { continue }
+            // Build scripts handle their developers' own input, but what they download comes from others.
+            let (isShipped, isReviewed) = (scope.isShipped(file), scope.isReviewed(file))
+            let tests = file.inlineTestsOffset ?? .max
             var seen: Set<String> = []
-            for (rule, offset) in matches where seen.insert("\(rule.id) \(offset)").inserted {
+            for (var rule, offset) in matches where seen.insert("\(rule.id) \(offset)").inserted {
                 counts[rule.title, default: 0] += 1
-                var finding = file.finding(rule, at: offset, limits: sources.limits)
-                if file.language == .unrecognised { finding.certainty = .possible }
-                findings.append(finding)
+                let matters = (rule.cwe == "CWE-494" ? isReviewed : isShipped) && offset < tests
+                if file.language == .unrecognised { rule.certainty = .possible }
+                findings.add(
+                    matters && !file.hasWaiver(at: offset) ? rule.severity : .info,
+                    file.finding(rule, at: offset, limits: sources.limits))
             }
         }
         var evidence = sources.evidence(name)
         if let file = sources.files.first(where: { $0.language == .unrecognised }) {
-            evidence.notes = [
+            evidence.notes.append(
                 "The language of the code was not recognised, so only language-independent rules were "
-                    + "applied. Set parameters.language."
-            ]
-            evidence.coverage.seen += file.bytes.count
+                    + "applied. Set parameters.language.")
+            evidence.coverage.seen += file.size
         }
-        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
+        if let languages = sources.files.unsupportedLanguages({ $0 == .unrecognised || CallRules.covers($0) }) {
+            evidence.uncheckedParts = ["dangerous calls other than SQL in \(languages)"]
+        }
+        findings.store(in: &evidence, info: "risky constructs that are deliberate, or in tests and build scripts")
         evidence.metrics = [Metric("dangerous_calls", "dangerous constructs", Double(findings.count))]
         let common = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(3)
         evidence.headline =
-            findings.isEmpty
+            counts.isEmpty
             ? "no known dangerous construct"
             : "\(Grouped.many(findings.count, "dangerous construct")), most often: "
                 + common.map { "\($0.key.lowercased()) (\($0.value))" }.joined(separator: ", ")

@@ -17,36 +17,50 @@ struct DependenciesTool: SourceTool {
         remediation: "Fetch dependencies over https or ssh.", cwe: "CWE-494")
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
-        var findings: [Finding] = []
+        var findings = FindingCollector(sources)
+        var project = ProjectDependencies(sources)
+        let scope = ReviewScope(sources.tree)
         var rows: [[String]] = []
+        var count = 0
         var manifests = 0
         for file in sources.files {
             try sources.interrupt.check()
-            let dependencies = Manifest.dependencies(in: file)
-            manifests += dependencies.isEmpty ? 0 : 1
+            let dependencies = try project.declared(in: file)
+            guard let first = dependencies.first else { continue }
+            manifests += 1
+            count += dependencies.count
+            let isLocked = project.lockFile(for: file, first.ecosystem) != nil
+            let isShipped = scope.isShipped(file)
             for dependency in dependencies {
-                let requirement = SecretScanner.masked(dependency.requirement)
-                rows.append([
-                    dependency.name, requirement.isEmpty ? "–" : requirement, dependency.ecosystem.rawValue, file.path,
-                ])
-                for rule in rules(for: dependency) {
-                    let line = Int(file.lineStarts[dependency.line - 1])
-                    var finding = file.finding(rule, at: line, limits: sources.limits)
-                    finding.title = "\(dependency.name): \(rule.title.lowercased())"
-                    findings.append(finding)
+                if rows.count < sources.limits.tableRows {
+                    let requirement = SecretScanner.masked(dependency.requirement)
+                    rows.append([
+                        dependency.name, requirement.isEmpty ? "–" : requirement, dependency.ecosystem.rawValue,
+                        file.path,
+                    ])
                 }
+                func finding(_ rule: Rule) -> Finding {
+                    var finding = file.finding(rule, line: dependency.line, limits: sources.limits)
+                    finding.title = "\(dependency.name): \(rule.title.lowercased())"
+                    return finding
+                }
+                if dependency.pin == .none, !isLocked, !dependency.isPeer {
+                    findings.add(isShipped && needsPins(file) ? Self.open.severity : .info, finding(Self.open))
+                }
+                if dependency.isFetchedInPlain { findings.add(finding(Self.plain)) }
             }
         }
         var evidence = sources.evidence(name)
-        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
+        findings.store(in: &evidence, info: "open version ranges of libraries and development tools")
+        evidence.uncheckedParts = project.uncheckedParts
         evidence.metrics = [
-            Metric("dependencies", "dependencies", Double(rows.count)),
+            Metric("dependencies", "dependencies", Double(count)),
             Metric("manifests", "manifests", Double(manifests)),
         ]
         evidence.headline =
             rows.isEmpty
             ? "no dependencies in supported manifests"
-            : "\(Grouped.many(rows.count, "dependency", "dependencies")) in "
+            : "\(Grouped.many(count, "dependency", "dependencies")) in "
                 + "\(Grouped.many(manifests, "manifest"))"
         if !rows.isEmpty {
             evidence.tables = [
@@ -55,17 +69,14 @@ struct DependenciesTool: SourceTool {
                     columns: [.init("Name"), .init("Version"), .init("Kind"), .init("Manifest")], rows: rows,
                     limit: sources.limits.tableRows)
             ]
+            evidence.tables[0].omittedRows = count - rows.count
         }
         return evidence
     }
 
-    private func rules(for dependency: Dependency) -> [Rule] {
-        var rules: [Rule] = []
-        switch dependency.pin {
-        case .exact, .range: break
-        case .none: rules.append(Self.open)
-        }
-        if dependency.isFetchedInPlain { rules.append(Self.plain) }
-        return rules
+    /// False where open ranges are the convention: in the metadata of a Python package, and for development tools.
+    private func needsPins(_ manifest: SourceFile) -> Bool {
+        guard Manifest.isRequirements(manifest) else { return manifest.fileName != "pyproject.toml" }
+        return !["dev", "test", "doc", "lint", "ci.", "build", "typing"].contains(where: { manifest.fileName.contains($0) })
     }
 }

@@ -8,38 +8,41 @@ import AnalysisKit
 struct DuplicateFinder {
     /// The comparable tokens of one file.
     struct Stream {
-        let file: SourceFile
+        let path: String
         /// Equal values are equal tokens; literals of one kind are all equal.
         let values: [UInt32]
-        /// The position of each in `file.tokens`.
-        let positions: [Int32]
+        /// The line of each.
+        let lines: [Int32]
 
         /// Leaves out comments, conditional compilation and import lines, which files rightly share.
         init(_ file: SourceFile) {
-            self.file = file
+            path = file.path
+            let (lineStarts, end) = (file.lineStarts, file.inlineTestsOffset ?? .max)
+            var line = 0
             var values: [UInt32] = []
-            var positions: [Int32] = []
+            var lines: [Int32] = []
             var importEnd = -1
             file.bytes.withUnsafeBufferPointer { bytes in
-                for (position, token) in file.tokens.enumerated() {
+                for token in file.tokens where token.start < end {
                     if token.start < importEnd { continue }
                     switch token.kind {
                     case .comment, .directive: continue
                     case .string, .interpolation, .pattern: values.append(1)
                     case .number: values.append(2)
                     case .name, .sign:
-                        if [.import, .use, .package].contains(token.symbol), Self.beginsLine(token, bytes) {
+                        if [.import, .use, .package, .from].contains(token.symbol), Self.beginsLine(token, bytes) {
                             importEnd = Self.lineEnd(token.end, bytes)
                             continue
                         }
                         let text = UnsafeBufferPointer(rebasing: bytes[token.start..<token.end])
                         values.append(UInt32(truncatingIfNeeded: ByteHash.of(text)) | 4)
                     }
-                    positions.append(Int32(position))
+                    while line < lineStarts.count, Int(lineStarts[line]) <= token.start { line += 1 }
+                    lines.append(Int32(line))
                 }
             }
             self.values = values
-            self.positions = positions
+            self.lines = lines
         }
 
         private static func beginsLine(_ token: Token, _ bytes: UnsafeBufferPointer<UInt8>) -> Bool {
@@ -59,14 +62,16 @@ struct DuplicateFinder {
         var original: Passage
         var copy: Passage
         var tokens: Int
+        /// How many of the tokens are literals, which were not compared.
+        var literals: Int
     }
 
     struct Passage {
-        var stream: Int
+        var path: String
         /// The first and last line.
         var lines: ClosedRange<Int>
-        /// The first byte.
-        var offset: Int
+        /// Those of them that are neither blank nor comments.
+        var codeLines: Int
     }
 
     private struct Place {
@@ -76,34 +81,42 @@ struct DuplicateFinder {
 
     private static let multiplier: UInt64 = 0x9e37_79b9_7f4a_7c15
 
-    static func duplicates(
-        in streams: [Stream], minimumTokens: Int, interrupt: Interrupt
-    ) throws(AgentError) -> [Duplicate] {
-        let window = max(8, minimumTokens / 2)
-        var finder = DuplicateFinder(streams: streams, window: window, minimum: max(minimumTokens, 2 * window))
-        for stream in streams.indices {
-            try interrupt.check()
-            finder.search(stream)
-        }
-        return finder.found
-    }
-
-    private let streams: [Stream]
+    private var streams: [Stream] = []
     private let window: Int
     private let minimum: Int
+    /// Tokens that the index can still take.
+    private var room: Int
     private var anchors: [UInt64: Place] = [:]
     private var found: [Duplicate] = []
     /// `multiplier` to the power of the window's length, to take the oldest token out of the hash.
     private var outgoing: UInt64 = 1
+    /// Files that were compared with earlier ones, but had no room in the index for later ones.
+    private(set) var unindexedFiles = 0
 
-    private init(streams: [Stream], window: Int, minimum: Int) {
-        self.streams = streams
-        self.window = window
-        self.minimum = minimum
+    init(minimumTokens: Int, indexTokens: Int) {
+        window = max(8, minimumTokens / 2)
+        minimum = max(minimumTokens, 2 * window)
+        room = indexTokens
         for _ in 0..<window { outgoing = outgoing &* Self.multiplier }
     }
 
-    private mutating func search(_ stream: Int) {
+    /// The passages of a file that repeat its own or those of the files before it.
+    mutating func duplicates(in stream: Stream) -> [Duplicate] {
+        streams.append(stream)
+        found = []
+        var added: [UInt64] = []
+        search(streams.count - 1, added: &added)
+        if stream.values.count <= room {
+            room -= stream.values.count
+        } else {
+            for hash in added { anchors[hash] = nil }
+            streams.removeLast()
+            unindexedFiles += 1
+        }
+        return found
+    }
+
+    private mutating func search(_ stream: Int, added: inout [UInt64]) {
         let values = streams[stream].values
         guard values.count >= window else { return }
         var hash: UInt64 = 0
@@ -119,6 +132,7 @@ struct DuplicateFinder {
                 next = match.end
             }
             if start.isMultiple(of: window), anchors[hash] == nil {
+                added.append(hash)
                 anchors[hash] = Place(stream: Int32(stream), token: Int32(start))
             }
         }
@@ -150,7 +164,8 @@ struct DuplicateFinder {
         guard length >= minimum else { return nil }
         guard isVaried(right[begin.right..<(begin.right + length)]) else { return (nil, begin.right + length) }
         let duplicate = Duplicate(
-            original: passage(original, begin.left, length), copy: passage(stream, begin.right, length), tokens: length)
+            original: passage(original, begin.left, length), copy: passage(stream, begin.right, length), tokens: length,
+            literals: right[begin.right..<(begin.right + length)].count { $0 < 4 })
         return (duplicate, begin.right + length)
     }
 
@@ -162,11 +177,9 @@ struct DuplicateFinder {
     }
 
     private func passage(_ stream: Int, _ start: Int, _ length: Int) -> Passage {
-        let (file, positions) = (streams[stream].file, streams[stream].positions)
-        let first = file.tokens[Int(positions[start])]
-        let last = file.tokens[Int(positions[start + length - 1])]
+        let lines = streams[stream].lines
         return Passage(
-            stream: stream, lines: file.line(at: first.start)...file.line(at: max(last.start, last.end - 1)),
-            offset: first.start)
+            path: streams[stream].path, lines: Int(lines[start])...Int(lines[start + length - 1]),
+            codeLines: Set(lines[start..<(start + length)]).count)
     }
 }

@@ -7,43 +7,58 @@ struct DuplicationTool: SourceTool {
     let summary = "Finds duplicated blocks of code."
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
-        var streams: [DuplicateFinder.Stream] = []
-        for file in sources.files where file.language.isProgramming && !file.isGenerated {
+        let limits = sources.limits
+        let scope = ReviewScope(sources.tree)
+        var finder = DuplicateFinder(
+            minimumTokens: limits.code.duplicateTokens, indexTokens: limits.code.duplicateIndexTokens)
+        var findings = FindingCollector(sources)
+        var (codeLines, doubledLines) = (0, 0)
+        for file in sources.files where file.language.isProgramming && !file.isGenerated && scope.isReviewed(file) {
             try sources.interrupt.check()
-            streams.append(DuplicateFinder.Stream(file))
+            let duplicates = finder.duplicates(in: DuplicateFinder.Stream(file))
+            codeLines += file.lines.code
+            doubledLines += Set(duplicates.flatMap(\.copy.lines)).count
+            for duplicate in duplicates {
+                let original = duplicate.original
+                let rule = Rule(
+                    id: "duplicate", severity: scope.isShipped(file) ? severity(of: duplicate, in: file) : .info,
+                    certainty: .measured,
+                    title: "\(Grouped.many(duplicate.copy.lines.count, "line")) duplicated from "
+                        + "\(original.path):\(original.lines.lowerBound)",
+                    description: "\(duplicate.tokens) tokens match lines \(original.lines.lowerBound) to "
+                        + "\(original.lines.upperBound) of that file, ignoring literals.",
+                    remediation: "Extract duplicated code into a function and call it from each place.", cwe: "CWE-1041")
+                findings.add(rule.severity, file.finding(rule, line: duplicate.copy.lines.lowerBound, limits: limits))
+            }
         }
-        let duplicates = try DuplicateFinder.duplicates(
-            in: streams, minimumTokens: sources.limits.code.duplicateTokens, interrupt: sources.interrupt)
-
-        var doubled: [Int: Set<Int>] = [:]
-        let findings = duplicates.map { duplicate -> Finding in
-            doubled[duplicate.copy.stream, default: []].formUnion(duplicate.copy.lines)
-            let file = streams[duplicate.copy.stream].file
-            let original = duplicate.original
-            let lines = duplicate.copy.lines.count
-            let place = "\(streams[original.stream].file.path):\(original.lines.lowerBound)"
-            let rule = Rule(
-                id: "duplicate", severity: lines >= 50 && !file.isTest ? .medium : .low, certainty: .measured,
-                title: "\(Grouped.many(lines, "line")) duplicated from \(place)",
-                description: "\(duplicate.tokens) tokens match lines \(original.lines.lowerBound) to "
-                    + "\(original.lines.upperBound) of that file, ignoring literals.",
-                remediation: "Extract duplicated code into a function and call it from each place.", cwe: "CWE-1041")
-            return file.finding(rule, at: duplicate.copy.offset, limits: sources.limits)
-        }
-        let codeLines = streams.reduce(0) { $0 + $1.file.lines.code }
-        let doubledLines = doubled.values.reduce(0) { $0 + $1.count }
         let share = codeLines > 0 ? min(100, 100 * Double(doubledLines) / Double(codeLines)) : 0
 
         var evidence = sources.evidence(name)
-        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
+        findings.store(in: &evidence, info: "duplicates that are short, or mostly data or declarations")
+        if finder.unindexedFiles > 0 {
+            evidence.uncheckedParts = [
+                "duplication among \(Grouped.many(finder.unindexedFiles, "file")) beyond the size of the index"
+            ]
+        }
         evidence.metrics = [
-            Metric("duplicates", "duplicated blocks", Double(duplicates.count)),
+            Metric("duplicates", "duplicated blocks", Double(findings.count)),
             Metric("duplicated_share", "duplicated code", (share * 10).rounded() / 10, unit: .percent),
         ]
         evidence.headline =
-            duplicates.isEmpty
-            ? "no duplicated block of \(sources.limits.code.duplicateTokens) tokens or more"
-            : "\(Grouped.tenths(share)) % of the code is duplicated, in \(Grouped.many(duplicates.count, "passage"))"
+            findings.count == 0
+            ? "no duplicated block of \(limits.code.duplicateTokens) tokens or more"
+            : "\(Grouped.tenths(share)) % of the code is duplicated, in \(Grouped.many(findings.count, "passage"))"
         return evidence
+    }
+
+    /// Only logic can be extracted. Tables, parameter lists and declarations look alike by nature.
+    private func severity(of duplicate: DuplicateFinder.Duplicate, in file: SourceFile) -> Severity {
+        let lines = duplicate.copy.lines
+        let first = file.firstToken(from: Int(file.lineStarts[lines.lowerBound - 1]))
+        let branches = file.tokens[first...].lazy.filter { $0.kind != .comment }.prefix(duplicate.tokens).count {
+            [.if, .for, .while, .guard, .switch, .match, .try, .catch].contains($0.symbol)
+        }
+        guard duplicate.copy.codeLines >= 15, branches >= 2, duplicate.literals * 6 < duplicate.tokens else { return .info }
+        return duplicate.copy.codeLines >= 50 ? .medium : .low
     }
 }

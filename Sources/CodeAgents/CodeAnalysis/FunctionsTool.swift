@@ -8,94 +8,131 @@ struct FunctionsTool: SourceTool {
     let summary = "Measures the length and cyclomatic complexity of functions."
 
     private struct Measured {
-        var file: SourceFile
+        var path: String
         var metrics: FunctionMetrics
     }
 
+    private struct Totals {
+        var functions = 0
+        var complexity = 0
+        var lines = 0
+        /// The ten most complex, in order.
+        var worst: [Measured] = []
+
+        mutating func add(_ functions: [FunctionMetrics], in path: String) {
+            self.functions += functions.count
+            complexity += functions.reduce(0) { $0 + $1.complexity }
+            lines += functions.reduce(0) { $0 + $1.lines }
+            let least = worst.count < 10 ? 0 : worst[9].metrics.complexity
+            let candidates = functions.filter { $0.complexity >= least }.map { Measured(path: path, metrics: $0) }
+            guard !candidates.isEmpty else { return }
+            let ordered = (worst + candidates).sorted {
+                ($1.metrics.complexity, $1.metrics.lines, $0.path, $0.metrics.firstLine)
+                    < ($0.metrics.complexity, $0.metrics.lines, $1.path, $1.metrics.firstLine)
+            }
+            worst = Array(ordered.prefix(10))
+        }
+    }
+
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
-        let limits = sources.limits
-        let complexityLimit =
-            sources.arguments["max_complexity"]?.integerValue.map(Int.init) ?? limits.code.functionComplexity
-        let lineLimit = sources.arguments["max_function_lines"]?.integerValue.map(Int.init) ?? limits.code.functionLines
-        var all: [Measured] = []
-        var examined = 0
-        var notes: [String] = []
-        var unmeasured: Set<Language> = []
+        let scope = ReviewScope(sources.tree)
+        var findings = FindingCollector(sources)
+        var totals = Totals()
+        var coverage = Coverage(examined: 0, seen: 0)
         for file in sources.files where file.language.isProgramming {
             try sources.interrupt.check()
-            guard FunctionFinder.covers(file.language) else {
-                unmeasured.insert(file.language)
-                continue
-            }
-            examined += file.bytes.count
+            coverage.seen += file.size
+            guard FunctionFinder.covers(file.language) else { continue }
+            coverage.examined += file.size
             guard !file.isGenerated else { continue }
-            all += FunctionFinder.functions(in: file).map { Measured(file: file, metrics: $0) }
+            let functions = FunctionFinder.functions(in: file)
+            totals.add(functions, in: file.path)
+            let tests: Int = file.inlineTestsOffset.map { file.line(at: $0) } ?? .max
+            for index in functions.indices {
+                for rule in rules(for: functions[index...], in: file, sources) {
+                    let line = functions[index].firstLine
+                    findings.add(
+                        scope.isShipped(file) && line < tests ? rule.severity : .info,
+                        file.finding(rule, line: line, limits: sources.limits))
+                }
+            }
         }
-        if !unmeasured.isEmpty {
-            let names = unmeasured.map(\.rawValue).sorted().joined(separator: ", ")
-            notes.append("Functions are not measured in \(names).")
+        var evidence = Evidence(tool: name, headline: "", coverage: coverage)
+        if let languages = sources.files.unsupportedLanguages(FunctionFinder.covers) {
+            evidence.uncheckedParts = ["function length and complexity in \(languages)"]
         }
-
-        let found = all.flatMap {
-            findings(for: $0, complexityLimit: max(1, complexityLimit), lineLimit: max(1, lineLimit), limits: limits)
-        }
-        let seen = sources.files.reduce(0) { $0 + ($1.language.isProgramming ? $1.bytes.count : 0) }
-        var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: examined, seen: seen))
-        evidence.notes = notes
-        evidence.setFindings(found, limit: limits.findingsPerTool)
-        describe(all, in: &evidence)
+        findings.store(in: &evidence, info: "large functions that are tests, build scripts, flat switches or data")
+        describe(totals, in: &evidence)
         return evidence
     }
 
-    private func findings(
-        for measured: Measured, complexityLimit: Int, lineLimit: Int, limits: Limits
-    ) -> [Finding] {
-        let metrics = measured.metrics
-        let offset = Int(measured.file.lineStarts[metrics.firstLine - 1])
-        var findings: [Finding] = []
+    /// - Parameter functions: the one to rate, then those that follow it in its file.
+    private func rules(for functions: ArraySlice<FunctionMetrics>, in file: SourceFile, _ sources: Sources) -> [Rule] {
+        guard let metrics = functions.first else { return [] }
+        let givenComplexity = sources.arguments["max_complexity"]?.integerValue.map(Int.init)
+        let givenLines = sources.arguments["max_function_lines"]?.integerValue.map(Int.init)
+        let complexityLimit = max(1, givenComplexity ?? sources.limits.code.functionComplexity)
+        let lineLimit = max(1, givenLines ?? sources.limits.code.functionLines)
+        func severity(_ value: Int, over limit: Int) -> Severity {
+            value > 2 * limit ? .medium : value > limit ? .low : .info
+        }
+        var rules: [Rule] = []
         if metrics.complexity > complexityLimit {
-            let rule = Rule(
-                id: "function.complex", severity: metrics.complexity > 2 * complexityLimit ? .medium : .low,
-                certainty: .measured, title: "\(metrics.name) has a complexity of \(metrics.complexity)",
-                description: "Cyclomatic complexity is 1 plus the number of decision points; the limit is "
-                    + "\(complexityLimit). Code with this many paths is hard to test and to follow.",
-                remediation: "Split functions by decision: early returns, a table, or a function for each branch.",
-                cwe: "CWE-1121")
-            findings.append(measured.file.finding(rule, at: offset, limits: limits))
+            // A flat switch is easy to follow however many arms it has. A limit that the task sets is applied as it is.
+            let arms = givenComplexity == nil ? max(0, metrics.cases - 1) : 0
+            rules.append(
+                Rule(
+                    id: "function.complex", severity: severity(metrics.complexity - arms, over: complexityLimit),
+                    certainty: .measured, title: "\(metrics.name) has a complexity of \(metrics.complexity)",
+                    description: "Cyclomatic complexity is 1 plus the number of decision points; the limit is "
+                        + "\(complexityLimit). Code with this many paths is hard to test and to follow.",
+                    remediation: "Split functions by decision: early returns, a table, or a function for each branch.",
+                    cwe: "CWE-1121"))
         }
         if metrics.lines > lineLimit {
-            let rule = Rule(
-                id: "function.long", severity: metrics.lines > 2 * lineLimit ? .medium : .low, certainty: .measured,
-                title: "\(metrics.name) is \(Grouped.count(metrics.lines)) lines long",
-                description: "From line \(metrics.firstLine) to \(metrics.lastLine); \(lineLimit) lines is the limit.",
-                remediation: "Split long functions into named steps.", cwe: "CWE-1080")
-            findings.append(measured.file.finding(rule, at: offset, limits: limits))
+            // One finding is enough for a function, and one without branches is a list of data.
+            let isMinor = rules.contains { $0.severity != .info } || metrics.complexity - metrics.cases < 4
+            let lines = givenLines != nil ? metrics.lines : isMinor ? 0 : ownCodeLines(of: functions, in: file)
+            rules.append(
+                Rule(
+                    id: "function.long", severity: severity(lines, over: lineLimit), certainty: .measured,
+                    title: "\(metrics.name) is \(Grouped.count(metrics.lines)) lines long",
+                    description:
+                        "From line \(metrics.firstLine) to \(metrics.lastLine); \(lineLimit) lines is the limit.",
+                    remediation: "Split long functions into named steps.", cwe: "CWE-1080"))
         }
-        return findings
+        return rules
     }
 
-    private func describe(_ all: [Measured], in evidence: inout Evidence) {
-        guard !all.isEmpty else {
+    /// The lines on which code of the first function starts: without comments, docstrings and nested functions.
+    private func ownCodeLines(of functions: ArraySlice<FunctionMetrics>, in file: SourceFile) -> Int {
+        guard let outer = functions.first else { return 0 }
+        let tokens = file.tokens[file.firstToken(from: Int(file.lineStarts[outer.firstLine - 1]))...]
+        var lines = Set(
+            tokens.lazy.filter { $0.kind != .comment }.map { file.line(at: $0.start) }.prefix { $0 <= outer.lastLine })
+        for inner in functions.dropFirst().prefix(while: { $0.lastLine <= outer.lastLine }) {
+            lines.subtract(inner.firstLine...inner.lastLine)
+        }
+        return lines.count
+    }
+
+    private func describe(_ totals: Totals, in evidence: inout Evidence) {
+        guard let highest = totals.worst.first?.metrics.complexity else {
             evidence.headline = evidence.coverage.examined > 0 ? "no functions" : ""
             return
         }
-        let complexities = all.map(\.metrics.complexity)
-        let mean = Double(complexities.reduce(0, +)) / Double(all.count)
-        let meanLines = Double(all.reduce(0) { $0 + $1.metrics.lines }) / Double(all.count)
-        let worst = all.sorted {
-            ($1.metrics.complexity, $1.metrics.lines, $0.file.path, $0.metrics.firstLine)
-                < ($0.metrics.complexity, $0.metrics.lines, $1.file.path, $1.metrics.firstLine)
-        }
+        let mean = Double(totals.complexity) / Double(totals.functions)
+        let meanLines = Double(totals.lines) / Double(totals.functions)
         evidence.metrics = [
-            Metric("functions", "functions", Double(all.count)),
+            Metric("functions", "functions", Double(totals.functions)),
             Metric("mean_complexity", "mean complexity", (mean * 100).rounded() / 100),
-            Metric("max_complexity", "highest complexity", Double(complexities.max() ?? 0)),
+            Metric("max_complexity", "highest complexity", Double(highest)),
             Metric(
                 "mean_function_lines", "mean function length in lines", (meanLines * 10).rounded() / 10, unit: .lines),
         ]
         evidence.headline =
-            "\(Grouped.many(all.count, "function")), mean complexity \(Grouped.tenths(mean)), "
-            + "highest \(complexities.max() ?? 0)"
+            "\(Grouped.many(totals.functions, "function")), mean complexity \(Grouped.tenths(mean)), "
+            + "highest \(highest)"
         evidence.tables = [
             EvidenceTable(
                 title: "Most complex functions",
@@ -103,9 +140,9 @@ struct FunctionsTool: SourceTool {
                     .init("Function"), .init("Place"), .init("Lines", isNumber: true),
                     .init("Complexity", isNumber: true),
                 ],
-                rows: worst.prefix(10).map {
+                rows: totals.worst.map {
                     [
-                        $0.metrics.name, "\($0.file.path):\($0.metrics.firstLine)", Grouped.count($0.metrics.lines),
+                        $0.metrics.name, "\($0.path):\($0.metrics.firstLine)", Grouped.count($0.metrics.lines),
                         Grouped.count($0.metrics.complexity),
                     ]
                 }, limit: 10)

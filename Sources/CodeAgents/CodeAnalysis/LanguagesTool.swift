@@ -10,10 +10,10 @@ struct LanguagesTool: SourceTool {
         var files: [Language: Int] = [:]
         var lines: [Language: LineCount] = [:]
         for file in sources.files {
+            try sources.interrupt.check()
             files[file.language, default: 0] += 1
             lines[file.language, default: LineCount()] += file.lines
         }
-        try sources.interrupt.check()
         var total = LineCount()
         for (language, count) in lines where language.isProgramming { total += count }
         let ordered = lines.sorted { left, right in

@@ -1,10 +1,9 @@
-import AgentRuntime
 import AnalysisKit
 import JSON
 
 extension Manifest {
-    static func npmPackage(_ file: SourceFile) -> [Dependency] {
-        guard let manifest = try? AgentJSON.decode(JSONValue.self, from: file.bytes) else { return [] }
+    static func npmPackage(_ file: SourceFile) throws(AgentError) -> [Dependency] {
+        let manifest = try json(file)
         let sections = ["dependencies", "devDependencies", "optionalDependencies", "peerDependencies"]
         var found: [Dependency] = []
         for section in sections {
@@ -16,7 +15,8 @@ extension Manifest {
                 found.append(
                     Dependency(
                         ecosystem: .npm, name: name, requirement: requirement, pin: npmPin(requirement),
-                        line: file.line(at: place), isFetchedInPlain: isPlain(requirement)))
+                        line: file.line(at: place), isFetchedInPlain: isPlain(requirement),
+                        isPeer: section == "peerDependencies"))
             }
         }
         return found
@@ -26,11 +26,14 @@ extension Manifest {
         if requirement.isEmpty || ["*", "x", "latest", "next"].contains(requirement) { return .none }
         if requirement.hasPrefix(">"), !requirement.contains("<") { return .none }
         // A place on disk or in the same workspace is no version to be surprised by.
-        if ["file:", "link:", "workspace:"].contains(where: requirement.hasPrefix) { return .exact }
+        if ["file:", "link:", "workspace:", "catalog:", "portal:"].contains(where: requirement.hasPrefix) { return .exact }
         if requirement.contains("://") || requirement.hasPrefix("git") {
             return requirement.contains("#") ? .exact : .none
         }
-        if let first = requirement.first, first.isNumber { return requirement.contains(" ") ? .range : .exact }
+        if let first = requirement.first, first.isNumber {
+            let isPartial = requirement.split(separator: ".").count < 3 || requirement.hasSuffix(".x")
+            return isPartial || requirement.contains(" ") || requirement.contains("*") ? .range : .exact
+        }
         return .range
     }
 

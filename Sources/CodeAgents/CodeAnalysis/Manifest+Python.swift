@@ -7,68 +7,25 @@ extension Manifest {
         lines(of: file).compactMap { line in
             let text = withoutComment(line.text)
             guard !text.isEmpty, !text.hasPrefix("-") else { return nil }
-            return pythonDependency(text, line: line.number)
+            // Hashes and other options follow the requirement, often on continuation lines.
+            let requirement = text.firstRange(of: " --").map { text[..<$0.lowerBound] } ?? text[...]
+            return pythonDependency(requirement.prefix { $0 != "\\" }.trimmed, line: line.number)
         }
-    }
-
-    /// `pyproject.toml`: the lists of `[project]`, and the tables of Poetry.
-    static func pythonProject(_ file: SourceFile) -> [Dependency] {
-        var found: [Dependency] = []
-        var section = ""
-        var isInList = false
-        for line in lines(of: file) {
-            let text = withoutComment(line.text)
-            if !isInList, text.hasPrefix("["), text.hasSuffix("]") {
-                section = text
-                continue
-            }
-            if isInList || isListStart(text, section: section) {
-                isInList = !text.hasSuffix("]")
-                found += quotedTexts(text).compactMap { pythonDependency($0, line: line.number) }
-            } else if section.hasPrefix("[tool.poetry"), section.contains("dependencies") {
-                guard let (name, value) = text.halves(at: "="), name.trimmed != "python" else { continue }
-                found.append(poetryDependency(name.trimmed, value.trimmed, line: line.number))
-            }
-        }
-        return found
-    }
-
-    private static func isListStart(_ text: String, section: String) -> Bool {
-        guard let (name, value) = text.halves(at: "="), value.trimmed.hasPrefix("[") else { return false }
-        if section == "[project]" { return name.trimmed == "dependencies" }
-        return section == "[project.optional-dependencies]" || section == "[dependency-groups]"
-            || (section == "[build-system]" && name.trimmed == "requires")
-    }
-
-    private static func quotedTexts(_ text: String) -> [String] {
-        var texts: [String] = []
-        var quote: Character?
-        var current = ""
-        for character in text {
-            if let open = quote {
-                if character == open {
-                    texts.append(current)
-                    quote = nil
-                } else {
-                    current.append(character)
-                }
-            } else if character == "\"" || character == "'" {
-                quote = character
-                current = ""
-            }
-        }
-        return texts
     }
 
     /// `name[extra] >= 1.0, < 2 ; marker`, or `name @ url`.
-    private static func pythonDependency(_ text: String, line: Int) -> Dependency? {
+    static func pythonDependency(_ text: String, line: Int) -> Dependency? {
         let plain = text.halves(at: ";").map { $0.0 } ?? text
         let name = plain.prefix { $0.isLetter || $0.isNumber || $0 == "-" || $0 == "_" || $0 == "." }
         guard let first = name.first, first.isLetter || first.isNumber else { return nil }
         var requirement = plain.dropFirst(name.count).trimmed
         if requirement.hasPrefix("["), let (_, behind) = requirement.halves(at: "]") { requirement = behind.trimmed }
+        if requirement.hasPrefix("("), requirement.hasSuffix(")") { requirement = requirement.dropFirst().dropLast().trimmed }
         let pin: Dependency.Pin
-        if requirement.hasPrefix("==") && !requirement.contains("*") {
+        // A URL names a revision behind a further `@`, or one archive.
+        if let (_, location) = requirement.halves(at: "/") {
+            pin = location.contains("@") || [".whl", ".zip", ".tar.gz"].contains(where: { location.contains($0) }) ? .exact : .none
+        } else if requirement.hasPrefix("==") && !requirement.contains("*") {
             pin = .exact
         } else if requirement.contains("<") || requirement.contains("~=") || requirement.contains("==") {
             pin = .range
@@ -78,24 +35,6 @@ extension Manifest {
         return Dependency(
             ecosystem: .python, name: String(name), requirement: requirement, pin: pin, line: line,
             isFetchedInPlain: isPlain(requirement))
-    }
-
-    private static func poetryDependency(_ name: String, _ value: String, line: Int) -> Dependency {
-        var requirement = value.unquoted ?? ""
-        if value.hasPrefix("{"), let version = value.firstRange(of: "version"),
-            let text = quotedTexts(String(value[version.upperBound...])).first
-        {
-            requirement = text
-        }
-        let pin: Dependency.Pin
-        if requirement.isEmpty || requirement == "*" || (requirement.hasPrefix(">") && !requirement.contains("<")) {
-            pin = .none
-        } else {
-            pin = requirement.first.map { $0.isNumber || $0 == "=" } ?? false ? .exact : .range
-        }
-        return Dependency(
-            ecosystem: .python, name: name, requirement: requirement, pin: pin, line: line,
-            isFetchedInPlain: isPlain(value))
     }
 
     static func withoutComment(_ line: String) -> String {

@@ -34,8 +34,7 @@ extension Manifest {
             }
         }
         guard !url.isEmpty else { return nil }
-        var name = url.split(separator: "/").last.map(String.init) ?? url
-        if name.hasSuffix(".git") { name = String(name.dropLast(4)) }
+        let name = packageName(url)
         return Dependency(
             ecosystem: .swift, name: name, requirement: requirement.joined(separator: " – "), pin: pin,
             line: view.line(start), isFetchedInPlain: url.hasPrefix("http://") || url.hasPrefix("git://"))

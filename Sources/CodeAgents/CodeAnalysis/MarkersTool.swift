@@ -12,23 +12,27 @@ struct MarkersTool: SourceTool {
     ]
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
-        var findings: [Finding] = []
+        var findings = FindingCollector(sources)
+        let scope = ReviewScope(sources.tree)
         var counts: [String: Int] = [:]
         for file in sources.files {
             try sources.interrupt.check()
+            let bytes = file.language.isProgramming ? file.bytes : []
             for token in file.tokens where token.kind == .comment {
-                for (offset, mark) in Self.marks(in: file.bytes, range: token.start..<token.end) {
+                for (offset, mark) in Self.marks(in: bytes, range: token.start..<token.end) {
                     counts[mark.word, default: 0] += 1
                     let rule = Rule(
                         id: "marker.\(mark.word.lowercased())", severity: mark.severity, certainty: .measured,
                         title: "\(mark.word) in a comment", description: "The comment marks unfinished work.",
                         remediation: "Finish the work, or move it to the issue tracker.", cwe: "CWE-546")
-                    findings.append(file.finding(rule, at: offset, limits: sources.limits))
+                    findings.add(
+                        scope.isShipped(file) ? rule.severity : .info,
+                        file.finding(rule, at: offset, limits: sources.limits))
                 }
             }
         }
         var evidence = sources.evidence(name)
-        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
+        findings.store(in: &evidence, info: "TODO and similar comments")
         evidence.metrics = Self.marks.map {
             Metric("\($0.word.lowercased())_comments", "\($0.word) comments", Double(counts[$0.word] ?? 0))
         }

@@ -10,24 +10,61 @@ public struct SecretsTool: SourceTool {
     public let summary = "Finds credentials in source and configuration; shows them masked."
 
     public func examine(_ sources: Sources) throws(AgentError) -> Evidence {
-        var findings: [Finding] = []
+        var findings = FindingCollector(sources)
+        var credentials = 0
+        let scope = ReviewScope(sources.tree)
         for file in sources.files {
             try sources.interrupt.check()
+            let bytes = file.bytes
             let secrets = SecretScanner.secrets(
-                in: file.bytes, range: 0..<file.bytes.count, unquotedValues: file.language.isConfiguration)
+                in: bytes, range: 0..<bytes.count, unquotedValues: file.language.isConfiguration
+            ).filter { SecretScanner.isPlausible($0, in: bytes) }
+            guard !secrets.isEmpty else { continue }
+            let tests = scope.isReviewed(file) ? file.inlineTestsOffset ?? .max : 0
             for secret in secrets {
-                let isMadeUp = secret.rule.id == SecretPattern.assigned.id && file.isTest
-                let rule = isMadeUp ? SecretPattern.assignedInTest : secret.rule
-                findings.append(file.finding(rule, at: secret.range.lowerBound, limits: sources.limits))
+                let offset = secret.range.lowerBound
+                let isInTest = secret.rule.id == SecretPattern.assigned.id && file.isTest
+                let rule = isInTest ? SecretPattern.assignedInTest : secret.rule
+                let severity = severity(of: secret, rule, in: file, isSample: offset >= tests, scope)
+                if severity != .info { credentials += 1 }
+                findings.add(severity, file.finding(rule, at: offset, limits: sources.limits))
             }
         }
         var evidence = sources.evidence(name)
-        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
+        findings.store(in: &evidence, info: "keys and passwords in tests, examples and documentation")
         evidence.metrics = [Metric("secrets", "credentials in source", Double(findings.count))]
+        let samples = findings.count - credentials
+        let files = Grouped.many(sources.files.count, "file")
         evidence.headline =
-            findings.isEmpty
-            ? "no credentials in \(Grouped.many(sources.files.count, "file"))"
-            : "\(Grouped.many(findings.count, "credential")) in source"
+            credentials > 0
+            ? "\(Grouped.many(credentials, "credential")) in source"
+            : samples > 0
+                ? "no credentials in \(files), apart from \(Grouped.many(samples, "likely sample"))"
+                : "no credentials in \(files)"
         return evidence
+    }
+
+    /// - Parameter isSample: the secret is in a test, an example, documentation or code from elsewhere.
+    private func severity(
+        of secret: SecretScanner.Secret, _ rule: Rule, in file: SourceFile, isSample: Bool, _ scope: ReviewScope
+    ) -> Severity {
+        let offset = secret.range.lowerBound
+        if file.hasWaiver(at: offset) { return .info }
+        // A token in its issuer's format may be live wherever it is. Anyone can make up the other kinds.
+        if secret.isIssued { return rule.severity }
+        guard !isSample, !isInDocumentation(offset, of: file) else { return .info }
+        guard rule.id == SecretPattern.assigned.id else { return rule.severity }
+        // A short value is more often a default for local use than a leak.
+        let isShort = secret.range.count < 16
+        return !isShort ? rule.severity : scope.isShipped(file) ? max(rule.severity, .medium) : .info
+    }
+
+    /// In a doc comment or a docstring. Other comments count, because code is disabled with its credentials in it.
+    private func isInDocumentation(_ offset: Int, of file: SourceFile) -> Bool {
+        let index = file.firstToken(from: offset + 1) - 1
+        guard index >= 0, case let token = file.tokens[index], token.end > offset else { return false }
+        let start = file.bytes[token.start...]
+        let marks: [String] = token.kind == .comment ? ["///", "//!", "/**"] : file.isFirstOnLine(token) ? ["\"\"\""] : []
+        return marks.contains { start.starts(with: $0.utf8) }
     }
 }

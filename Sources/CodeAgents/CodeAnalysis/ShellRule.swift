@@ -3,12 +3,12 @@ import AnalysisKit
 /// Dangerous lines in shell scripts, where words and not calls tell.
 enum ShellRule {
     private static let piped = Rule(
-        id: "dangerous.shell.piped-download", severity: .high, certainty: .likely,
+        id: "dangerous.shell.piped-download", severity: .medium, certainty: .likely,
         title: "Unverified download executed",
         description: "Anyone who controls that URL can run code here.",
         remediation: "Download to a file, check its hash, then run it.", cwe: "CWE-494")
     private static let eval = Rule(
-        id: "dangerous.shell.eval", severity: .high, certainty: .likely, title: "Dynamic code evaluation",
+        id: "dangerous.shell.eval", severity: .info, certainty: .likely, title: "Dynamic code evaluation",
         description: "An attacker who controls the variables can run commands.",
         remediation: "Use arrays and quote their expansion.", cwe: "CWE-78")
     private static let worldWritable = Rule(
@@ -32,12 +32,25 @@ enum ShellRule {
 
     private static func rule(for view: CodeView, line: Range<Int>) -> Rule? {
         let words = line.prefix(200).map { view.text($0) }
-        if words.first == "eval", words.contains(where: { $0.contains("$") }) { return eval }
+        if words.first == "eval", words.contains(where: { $0.contains("$") }) {
+            var rule = eval
+            // Most scripts evaluate what they or their tools wrote; their arguments come from elsewhere.
+            let text = words.joined()
+            if ["$1", "$2", "$@", "$*", "${1"].contains(where: { text.contains($0) }), !text.contains("$(") {
+                rule.severity = .medium
+            }
+            return rule
+        }
         if let download = words.firstIndex(where: { $0 == "curl" || $0 == "wget" }),
             let pipe = words[download...].firstIndex(of: "|")
         {
-            let runner = words[(pipe + 1)...].first { $0 != "sudo" && $0 != "-" }
-            if let runner, ["sh", "bash", "zsh", "python", "python3", "perl"].contains(runner) { return piped }
+            let rest = words[(pipe + 1)...].drop { $0 == "sudo" || $0 == "-" || $0 == "E" }
+            // With a script, `-c` or `-m` the interpreter has its own program, and the download is only data.
+            let options = rest.dropFirst().prefix { ![")", ";", "&&", "||", ">", "|"].contains($0) }
+            let hasProgram = options.first { $0 != "-" }.map { !["s", "x", "e", "2"].contains($0) } ?? false
+            if let runner = rest.first, ["sh", "bash", "zsh", "python", "python3", "perl"].contains(runner), !hasProgram {
+                return piped
+            }
         }
         if words.first == "chmod" || words.first == "sudo", words.contains("chmod"),
             words.contains(where: { $0 == "777" || $0 == "0777" || $0 == "666" })

@@ -17,27 +17,46 @@ struct CoverageTool: SourceTool {
         description: "The comment was written for another signature, so the rest of it may be wrong as well.",
         remediation: "Bring the comments of changed functions up to date.")
 
+    /// A function of at most this many lines is read as quickly as a comment on it.
+    private static let shortLines = 5
+
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = sources.evidence(name)
-        var found: [(file: SourceFile, symbols: [PublicSymbol])] = []
-        for file in sources.files where PublicSymbolFinder.covers(file.language) {
-            try sources.interrupt.check()
-            found.append((file, PublicSymbolFinder.symbols(in: file)))
+        if let languages = sources.files.unsupportedLanguages(PublicSymbolFinder.covers) {
+            evidence.uncheckedParts = ["doc comments in \(languages)"]
         }
-        // What a type explains need not be explained again by those who take it over.
-        let heritage = Heritage(found.flatMap(\.symbols))
-        var findings: [Finding] = []
+        let scope = ReviewScope(sources.tree)
+        let files = sources.files.filter { PublicSymbolFinder.covers($0.language) && scope.isReviewed($0) }
+        // What a type explains need not be explained again by those who take it over. The symbols are read twice, so
+        // that only one file's are in memory.
+        var heritage = Heritage()
+        for file in files {
+            try sources.interrupt.check()
+            heritage.add(PublicSymbolFinder.symbols(in: file))
+        }
+        var findings = FindingCollector(sources)
+        let libraries = Set(files.filter { $0.fileName == "lib.rs" }.map { $0.ancestors[0] })
         var areas: [String: Area] = [:]
         var all = Area()
-        for (file, symbols) in found {
+        for file in files {
             try sources.interrupt.check()
+            let symbols = PublicSymbolFinder.symbols(in: file)
+            let isInterface = scope.isShipped(file) && !Self.isInternal(file, libraries: libraries)
+            let short = Set(FunctionFinder.functions(in: file).filter { $0.lines <= Self.shortLines }.map(\.name))
+            let documented = Set(symbols.filter { $0.documentation != nil }.map(\.qualifiedName))
+            let area = SourceArea.name(of: file)
+            var seen: Set<String> = []
             for var symbol in symbols {
                 if symbol.documentation == nil, heritage.explains(symbol) { symbol.traits.insert(.inherited) }
-                findings += self.findings(symbol, in: file, sources.limits)
+                // Overloads share one comment, and one finding.
+                let isOverload = !seen.insert(symbol.qualifiedName).inserted || documented.contains(symbol.qualifiedName)
+                let isShort = symbol.kind == .function && short.contains(symbol.name)
+                let needsComment = isInterface && !isOverload && !isShort && !isSelfExplanatory(symbol, in: file, heritage)
+                report(symbol, in: file, needsComment: needsComment, to: &findings, sources.limits)
                 // Nobody writes documentation twice.
                 guard symbol.kind != .initialiser, !symbol.traits.contains(.inherited) else { continue }
                 all.count(symbol)
-                areas[SourceArea.name(of: file), default: Area()].count(symbol)
+                areas[area, default: Area()].count(symbol)
             }
         }
         guard all.symbols > 0 else {
@@ -48,7 +67,7 @@ struct CoverageTool: SourceTool {
             }
             return evidence
         }
-        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
+        findings.store(in: &evidence, info: "undocumented symbols that are internal or explain themselves")
         evidence.headline = "\(all.percent) % of \(Grouped.many(all.symbols, "public symbol")) are documented"
         evidence.metrics = [
             Metric("public_symbols", "public symbols", Double(all.symbols)),
@@ -83,7 +102,36 @@ struct CoverageTool: SourceTool {
         }
     }
 
-    private func findings(_ symbol: PublicSymbol, in file: SourceFile, _ limits: Limits) -> [Finding] {
+    /// Public to the compiler, but not part of an interface that others use.
+    /// - Parameter libraries: the source directories of Rust library crates.
+    private static func isInternal(_ file: SourceFile, libraries: Set<String>) -> Bool {
+        if file.language == .rust, libraries.isDisjoint(with: file.ancestors) { return true }
+        if file.fileName == "cli.py" || file.fileName == "__main__.py" { return true }
+        return file.path.split(separator: "/").dropLast().contains { ["internal", "impl", "private", "alembic"].contains($0) }
+    }
+
+    /// Framework hooks, components, errors and option types, for which a comment would repeat the declaration.
+    private func isSelfExplanatory(_ symbol: PublicSymbol, in file: SourceFile, _ heritage: Heritage) -> Bool {
+        if !symbol.traits.isDisjoint(with: [.annotated, .deprecated]) { return true }
+        if file.path.hasSuffix("sx"), symbol.name.first?.isUppercase == true { return true }
+        if symbol.kind == .type {
+            let endings = ["Props", "Options", "Error", "Exception", "Config", "Meta", "Params", "Request", "Response"]
+            // The aliased type, the supertype or the enclosing type says what the type is.
+            let isAlias = file.language == .typescript && symbol.signature.hasPrefix("type ")
+            let isDerived = symbol.hasSupertype && [.python, .java].contains(file.language)
+            return isAlias || isDerived || !symbol.container.isEmpty
+                || endings.contains(where: { symbol.name.hasSuffix($0) })
+        }
+        // These languages do not mark a method that overrides one of a library's.
+        let mayOverride = [.python, .javascript, .typescript].contains(file.language) && heritage.isHeir(symbol.container)
+        return mayOverride || symbol.name == "main" || (file.language == .go && heritage.isCommonMethod(symbol))
+            || (symbol.parameters.isEmpty && ["new", "len", "is_empty"].contains(symbol.name))
+    }
+
+    private func report(
+        _ symbol: PublicSymbol, in file: SourceFile, needsComment: Bool, to findings: inout FindingCollector,
+        _ limits: Limits
+    ) {
         func finding(_ rule: Rule) -> Finding {
             var finding = file.finding(rule, at: symbol.offset, limits: limits)
             finding.title = "\(symbol.qualifiedName) \(rule.title)"
@@ -92,49 +140,79 @@ struct CoverageTool: SourceTool {
         guard let text = symbol.documentation else {
             // A value's name and type say most of it; what is inherited is explained where it comes from.
             let isPlain = symbol.kind == .value || symbol.kind == .initialiser || symbol.traits.contains(.inherited)
-            return isPlain ? [] : [finding(Self.missing)]
+            if !isPlain { findings.add(needsComment ? Self.missing.severity : .info, finding(Self.missing)) }
+            return
         }
-        let known = Set(symbol.parameters.flatMap { [$0.name, $0.label ?? ""] })
-        // A pattern's names are those of its parts, and open lists take any name.
-        let isOpen = symbol.parameters.contains { $0.isVariadic || $0.name.isEmpty }
-        guard symbol.kind == .function || symbol.kind == .initialiser, !isOpen else { return [] }
-        return DocComment.parameters(in: text, file.language).filter { !known.contains($0) }.map { name in
-            var finding = finding(Self.unknownParameter)
-            finding.evidence =
-                "\(name) is explained; the parameters are \(symbol.parameters.map(\.name).joined(separator: ", "))"
-                .shortened(toBytes: limits.evidenceTextBytes)
-            return finding
+        let names: [String] = symbol.parameters.flatMap { [$0.name, $0.label ?? ""] }
+        let known = Set(names + names.map { name in String(name.drop { $0 == "_" }) })
+        // A pattern's names are those of its parts, and open lists take any name. A decorator can change the signature,
+        // and a JavaScript function without parameters may read `arguments`.
+        let isOpen =
+            symbol.parameters.contains { $0.isVariadic || $0.name.isEmpty }
+            || (file.language == .python && symbol.traits.contains(.annotated))
+            || (file.language == .javascript && symbol.parameters.isEmpty)
+        guard symbol.kind == .function || symbol.kind == .initialiser, !isOpen else { return }
+        let described: [String] = DocComment.parameters(in: text, file.language).map { name in
+            name.filter { $0 != ":" && $0 != "," }
         }
+        let unknown = described.filter { !known.contains($0) && !["self", "cls", "this"].contains($0) }
+        guard !unknown.isEmpty else { return }
+        var outdated = finding(Self.unknownParameter)
+        outdated.evidence =
+            ("\(unknown.joined(separator: ", ")) is explained; the parameters are "
+            + symbol.parameters.map(\.name).joined(separator: ", ")).shortened(toBytes: limits.evidenceTextBytes)
+        findings.add(outdated)
     }
 }
 
-/// Which members are explained where they come from: by a protocol, or by a class that theirs builds on.
+/// Which members are explained where they come from: by a protocol, or by a class that theirs builds on. Names are
+/// kept as hashes.
 private struct Heritage {
-    private var requirements: Set<String> = []
-    /// The types with a documented member of a name.
-    private var documented: [String: Set<String>] = [:]
-    private var heirs: Set<String> = []
+    private var requirements: Set<UInt64> = []
+    /// Member names that are documented in some type, and those that any type declares.
+    private var documented = Owners()
+    private var declared = Owners()
+    private var heirs: Set<UInt64> = []
 
-    init(_ symbols: [PublicSymbol]) {
-        for symbol in symbols {
-            if symbol.kind == .type {
-                let text = symbol.signature
-                // `struct A: B`, `class A(B)`, `class A extends B`
-                let builds =
-                    text.contains(":") || text.contains("(") || text.contains(" extends ")
-                    || text.contains(" implements ")
-                if builds { heirs.insert(symbol.qualifiedName) }
-            } else if symbol.documentation != nil, !symbol.container.isEmpty {
-                documented[symbol.name, default: []].insert(symbol.container)
-                if symbol.traits.contains(.requirement) { requirements.insert(symbol.name) }
+    /// For each member name, the type that has it; 0 if several do.
+    private struct Owners {
+        private var owners: [UInt64: UInt64] = [:]
+        private static let mostNames = 1_000_000
+
+        mutating func add(_ symbol: PublicSymbol) {
+            let (name, owner) = (ByteHash.of(symbol.name), ByteHash.of(symbol.container))
+            if let known = owners[name] {
+                if known != owner { owners[name] = 0 }
+            } else if owners.count < Self.mostNames {
+                owners[name] = owner
             }
+        }
+
+        func hasOther(than symbol: PublicSymbol) -> Bool {
+            owners[ByteHash.of(symbol.name)].map { $0 != ByteHash.of(symbol.container) } ?? false
         }
     }
 
+    mutating func add(_ symbols: [PublicSymbol]) {
+        for symbol in symbols {
+            if symbol.hasSupertype { heirs.insert(ByteHash.of(symbol.qualifiedName)) }
+            guard symbol.kind != .type, !symbol.container.isEmpty else { continue }
+            declared.add(symbol)
+            guard symbol.documentation != nil else { continue }
+            documented.add(symbol)
+            if symbol.traits.contains(.requirement) { requirements.insert(ByteHash.of(symbol.name)) }
+        }
+    }
+
+    func isHeir(_ type: String) -> Bool { heirs.contains(ByteHash.of(type)) }
+
+    /// Several types have a method of this name, which in Go means that they implement an interface.
+    func isCommonMethod(_ symbol: PublicSymbol) -> Bool { !symbol.container.isEmpty && declared.hasOther(than: symbol) }
+
     func explains(_ symbol: PublicSymbol) -> Bool {
         guard !symbol.container.isEmpty, symbol.kind != .type else { return false }
-        if requirements.contains(symbol.name) { return true }
-        return heirs.contains(symbol.container) && documented[symbol.name]?.contains { $0 != symbol.container } == true
+        return requirements.contains(ByteHash.of(symbol.name))
+            || (isHeir(symbol.container) && documented.hasOther(than: symbol))
     }
 }
 

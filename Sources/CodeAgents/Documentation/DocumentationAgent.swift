@@ -23,7 +23,11 @@ extension AgentDeclaration {
                 name path and line. Do not describe what the code does beyond what the evidence says.
                 """,
             target: [.workspacePath],
-            parameters: [],
+            parameters: [
+                ParameterDeclaration(
+                    "follow_links", .flag, "whether to request the web pages that documents link to; true by default"),
+                FindingCollector.parameter,
+            ],
             needsOneOf: ["target"], seeks: "source code or Markdown document")
     }
 }

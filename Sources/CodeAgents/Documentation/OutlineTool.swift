@@ -9,10 +9,17 @@ struct OutlineTool: SourceTool {
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
         var parts: [String: [PublicSymbol]] = [:]
-        for file in sources.files where PublicSymbolFinder.covers(file.language) {
+        var count = 0
+        let scope = ReviewScope(sources.tree)
+        for file in sources.files where PublicSymbolFinder.covers(file.language) && scope.isReviewed(file) {
             try sources.interrupt.check()
+            guard count < sources.limits.code.outlineSymbols else {
+                evidence.notes = ["The outline was chosen from the first \(Grouped.many(count, "public symbol"))."]
+                break
+            }
             let symbols = PublicSymbolFinder.symbols(in: file).filter { !$0.traits.contains(.inherited) }
             guard !symbols.isEmpty else { continue }
+            count += symbols.count
             parts[SourceArea.name(of: file), default: []] += symbols
         }
         guard !parts.isEmpty else { return evidence }

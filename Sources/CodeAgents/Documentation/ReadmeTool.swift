@@ -33,7 +33,6 @@ struct ReadmeTool: SourceTool {
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
-        guard let path = sources.tree.path else { return evidence }
         let prefix = sources.tree.folderPrefix
         let top = sources.tree.topFiles
         let pages = sources.files.filter { file in
@@ -41,11 +40,17 @@ struct ReadmeTool: SourceTool {
             return FrontPage.isNamed(file.path) && file.path.hasPrefix(prefix)
                 && [[], [".github"], ["docs"]].contains(Array(folder))
         }
-        guard let page = pages.first(where: \.isMarkdown) else {
+        // The README at the top is the front page, in whatever format.
+        let atTop = pages.filter { !$0.path.dropFirst(prefix.count).contains("/") }
+        guard let page = (atTop.isEmpty ? pages : atTop).first(where: \.isMarkdown) else {
+            if let other = pages.first { evidence.uncheckedParts = ["the content of \(other.path) (it is not Markdown)"] }
+            // A README that is a symbolic link was not read.
+            let project = ProjectFolder(sources.tree)
+            if let project, project.presence(of: "README.md", from: project.target) == .present { return evidence }
             guard sources.tree.manifest != nil, pages.isEmpty, let first = top.first else { return evidence }
             evidence.coverage = Coverage(examined: 1, seen: 1)
             var finding = first.finding(Self.missing, line: 1, limits: sources.limits)
-            finding.location = Location(path: path.shown, line: 1)
+            finding.location = Location(path: sources.tree.name, line: 1)
             finding.evidence = "no README among \(Grouped.many(top.count, "file"))"
             evidence.setFindings([finding], limit: 1)
             evidence.headline = "the project has no README"
@@ -57,7 +62,7 @@ struct ReadmeTool: SourceTool {
             sources.tree.isFile || frontPage.namesLicence
             || top.contains { file in
                 let name = file.path.dropFirst(prefix.count).lowercased()
-                return ["license", "licence", "copying", "unlicense"].contains { name.hasPrefix($0) }
+                return ["license", "licence", "copying"].contains { name.contains($0) }
             }
         let parts: [(rule: Rule, isThere: Bool)] = [
             (Self.introduction, frontPage.hasIntroduction), (Self.start, frontPage.tellsHowToStart),

@@ -2,9 +2,9 @@ import AgentRuntime
 import AnalysisKit
 
 extension SourceTree {
-    private static let manifests: Set<Substring> = [
+    static let manifests: Set<Substring> = [
         "Package.swift", "package.json", "pyproject.toml", "setup.py", "setup.cfg", "go.mod", "Cargo.toml", "pom.xml",
-        "build.gradle", "build.gradle.kts",
+        "build.gradle", "build.gradle.kts", "composer.json", "Gemfile",
     ]
 
     /// What the paths of files begin with that lie in the target; beside it, where it is a file.
@@ -23,5 +23,5 @@ extension SourceTree {
     }
 
     /// The file that makes the target a project of its own; nil for a part of one.
-    var manifest: SourceFile? { topFiles.first { Self.manifests.contains($0.path.dropFirst(folderPrefix.count)) } }
+    var manifest: SourceFile? { topFiles.first { Self.manifests.contains($0.fileName) } }
 }

@@ -19,7 +19,7 @@ extension AgentDeclaration {
                 every statement on the evidence and name path and line. Do not invent results of tests.
                 """,
             target: [.workspacePath],
-            parameters: [],
-            needsOneOf: ["target"], seeks: "source code or report of a test run")
+            parameters: [FindingCollector.parameter],
+            needsOneOf: ["target"], seeks: "source code in a supported language, or report of a test run")
     }
 }

@@ -2,148 +2,111 @@ import AnalysisKit
 import CodeAgents
 import JSON
 
-/// A known vulnerability of packages, as the OSV format describes it (<https://ossf.github.io/osv-schema/>).
-struct Advisory: Sendable, Hashable {
-    let id: String
-    let summary: String
-    let severity: Severity
-    let affected: [Affected]
-
-    struct Affected: Sendable, Hashable {
-        let ecosystem: String
+/// A known vulnerability of one package, from a record in the OSV format (<https://ossf.github.io/osv-schema/>).
+struct Advisory: Sendable {
+    struct Package: Sendable, Hashable {
+        let ecosystem: Dependency.Ecosystem
+        /// In the spelling that the ecosystem compares.
         let name: String
-        /// Each from a version on, up to the one that is given, itself included or not; nil: to this day.
-        let ranges: [Range]
-        let versions: Set<String>
-    }
 
-    struct Range: Sendable, Hashable {
-        var introduced: PackageVersion
-        var fixed: PackageVersion?
-        var lastAffected: PackageVersion?
-
-        func contains(_ version: PackageVersion) -> Bool {
-            guard version >= introduced else { return false }
-            if let fixed { return version < fixed }
-            if let lastAffected { return version <= lastAffected }
-            return true
+        init(_ ecosystem: Dependency.Ecosystem, _ name: String) {
+            self.ecosystem = ecosystem
+            switch ecosystem {
+            case .python: self.name = name.lowercased().split { "-_.".contains($0) }.joined(separator: "-")
+            case .swift: self.name = Manifest.packageName(name).lowercased()
+            case .cargo: self.name = name.lowercased().replacing("_", with: "-")
+            case .npm, .go, .maven: self.name = name
+            }
         }
     }
 
-    /// Nil for what is no record of that format, and for one that was withdrawn.
-    init?(_ record: JSONValue) {
-        guard let id = record["id"]?.stringValue, record["withdrawn"]?.stringValue == nil,
-            let affected = record["affected"]?.arrayValue
+    private struct Event {
+        /// In the order in which events at the same version apply.
+        enum Kind: String, CaseIterable {
+            case fixed, introduced
+            case lastAffected = "last_affected"
+        }
+
+        var kind: Kind
+        var text: String
+        /// Nil for `introduced: 0`, which precedes every version.
+        var version: PackageVersion?
+    }
+
+    let id: String
+    /// The ids of the same vulnerability in other databases.
+    let aliases: [String]
+    let summary: String
+    let package: Package
+    /// The CVSS base score, if the record has a version 3 vector.
+    let score: Double?
+    /// Nil if the record has neither such a vector nor a label.
+    let severity: Severity?
+    private let ranges: [JSONValue]
+    private let versions: [String]
+
+    private static let ecosystems: [String: Dependency.Ecosystem] = [
+        "SwiftURL": .swift, "npm": .npm, "PyPI": .python, "Go": .go, "crates.io": .cargo, "Maven": .maven,
+    ]
+    private static let labels: [String: Severity] = [
+        "CRITICAL": .critical, "HIGH": .high, "MODERATE": .medium, "MEDIUM": .medium, "LOW": .low,
+    ]
+
+    /// One advisory for each affected package of a supported ecosystem; nil if the value is not an OSV record or
+    /// was withdrawn.
+    static func all(in record: JSONValue) -> [Advisory]? {
+        guard let id = record["id"]?.stringValue, record["withdrawn"]?.stringValue == nil else { return nil }
+        return record["affected"]?.arrayValue?.compactMap { Advisory(id: id, record: record, affected: $0) }
+    }
+
+    private init?(id: String, record: JSONValue, affected: JSONValue) {
+        guard let ecosystem = affected["package"]?["ecosystem"]?.stringValue.flatMap({ Self.ecosystems[$0] }),
+            let name = affected["package"]?["name"]?.stringValue
         else { return nil }
         self.id = id
+        aliases = (record["aliases"]?.arrayValue ?? []).compactMap(\.stringValue)
         summary = record["summary"]?.stringValue ?? record["details"]?.stringValue?.shortened(toBytes: 200) ?? ""
-        severity = Self.severity(of: record)
-        self.affected = affected.compactMap(Affected.init)
-    }
-
-    /// What the database says in a word; else high, for nobody has looked.
-    private static func severity(of record: JSONValue) -> Severity {
-        switch record["database_specific"]?["severity"]?.stringValue?.uppercased() {
-        case "CRITICAL": .critical
-        case "MODERATE", "MEDIUM": .medium
-        case "LOW": .low
-        default: .high
-        }
-    }
-}
-
-extension Advisory.Affected {
-    init?(_ value: JSONValue) {
-        guard let ecosystem = value["package"]?["ecosystem"]?.stringValue,
-            let name = value["package"]?["name"]?.stringValue
-        else { return nil }
-        self.ecosystem = ecosystem
-        self.name = name
-        versions = Set((value["versions"]?.arrayValue ?? []).compactMap(\.stringValue))
+        package = Package(ecosystem, name)
+        let vectors = [affected, record].flatMap { $0["severity"]?.arrayValue ?? [] }
+        score = vectors.compactMap { $0["score"]?.stringValue.flatMap(CVSS.baseScore) }.first
+        let label = record["database_specific"]?["severity"] ?? affected["ecosystem_specific"]?["severity"]
+        severity = score.map(CVSS.severity) ?? label?.stringValue.flatMap { Self.labels[$0.uppercased()] }
+        versions = (affected["versions"]?.arrayValue ?? []).compactMap(\.stringValue)
         // Ranges of commits say nothing about versions.
-        ranges = (value["ranges"]?.arrayValue ?? []).filter { $0["type"]?.stringValue != "GIT" }.flatMap(Self.ranges)
+        ranges = (affected["ranges"]?.arrayValue ?? []).filter { $0["type"]?.stringValue != "GIT" }
     }
 
-    /// Events come in any order; each introduction lasts until the next end.
-    private static func ranges(_ range: JSONValue) -> [Advisory.Range] {
-        var events: [(version: PackageVersion, kind: String)] = []
-        for event in range["events"]?.arrayValue ?? [] {
-            for kind in ["introduced", "fixed", "last_affected"] {
-                if let text = event[kind]?.stringValue { events.append((PackageVersion(text), kind)) }
+    func affects(_ version: PackageVersion) -> Bool {
+        let isInRange = ranges.contains { range in
+            var isAffected = false
+            for event in events(of: range) {
+                if let bound = event.version, event.kind == .lastAffected ? version <= bound : version < bound { break }
+                isAffected = event.kind == .introduced
+            }
+            return isAffected
+        }
+        return isInRange || versions.contains { PackageVersion($0, package.ecosystem) == version }
+    }
+
+    /// The lowest fixed version above the given one.
+    func fix(for version: PackageVersion) -> String? {
+        ranges.flatMap(events).filter { $0.kind == .fixed }
+            .compactMap { event in event.version.map { (version: $0, text: event.text) } }
+            .filter { $0.version > version }.min { $0.version < $1.version }?.text
+    }
+
+    /// In ascending order; a record may list them in any.
+    private func events(of range: JSONValue) -> [Event] {
+        let listed = range["events"]?.arrayValue ?? []
+        let events = Event.Kind.allCases.flatMap { kind in
+            listed.compactMap { $0[kind.rawValue]?.stringValue }.map { text in
+                let isStart = kind == .introduced && text == "0"
+                return Event(kind: kind, text: text, version: isStart ? nil : PackageVersion(text, package.ecosystem))
             }
         }
-        events.sort { $0.version < $1.version }
-        var ranges: [Advisory.Range] = []
-        for event in events {
-            switch event.kind {
-            case "introduced": ranges.append(Advisory.Range(introduced: event.version))
-            case "fixed": if !ranges.isEmpty { ranges[ranges.count - 1].fixed = event.version }
-            default: if !ranges.isEmpty { ranges[ranges.count - 1].lastAffected = event.version }
-            }
+        return events.sorted { left, right in
+            guard let second = right.version else { return false }
+            return left.version.map { $0 < second } ?? true
         }
-        return ranges
-    }
-
-    func concerns(_ dependency: Dependency) -> Bool {
-        dependency.ecosystem.names.contains(ecosystem)
-            && (name == dependency.name || normalised(name) == normalised(dependency.name))
-    }
-
-    func contains(_ version: String) -> Bool {
-        versions.contains(version) || ranges.contains { $0.contains(PackageVersion(version)) }
-    }
-
-    /// Swift packages are named by their repository, and Python takes `a_b` for `A-b`.
-    private func normalised(_ name: String) -> String {
-        let last = ecosystem == "SwiftURL" ? name.split(separator: "/").last.map(String.init) ?? name : name
-        return last.lowercased().replacing("_", with: "-").replacing(".git", with: "")
-    }
-}
-
-extension Dependency.Ecosystem {
-    /// What the OSV format calls it.
-    fileprivate var names: [String] {
-        switch self {
-        case .swift: ["SwiftURL"]
-        case .npm: ["npm"]
-        case .python: ["PyPI"]
-        case .go: ["Go"]
-        case .cargo: ["crates.io"]
-        case .maven: ["Maven"]
-        }
-    }
-}
-
-/// A version by its numbers; what follows a hyphen comes before the version itself (Semantic Versioning 2.0, §11), and so do Python's
-/// `1.0rc1` and its like.
-struct PackageVersion: Sendable, Hashable, Comparable {
-    private let numbers: [UInt64]
-    private let preview: [String]
-
-    private static let previews: Set<String> = ["a", "alpha", "b", "beta", "c", "rc", "dev", "pre", "preview"]
-
-    init(_ text: String) {
-        let plain = (text.hasPrefix("v") ? text.dropFirst() : text[...]).prefix { $0 != "+" }
-        let digits = plain.prefix { $0.isWholeNumber || $0 == "." }
-        var numbers = digits.split(separator: ".").map { UInt64($0) ?? 0 }
-        while numbers.last == 0 { numbers.removeLast() }
-        self.numbers = numbers
-        let rest = plain.dropFirst(digits.count)
-        let isPreview = rest.hasPrefix("-") || Self.previews.contains(rest.prefix(while: \.isLetter).lowercased())
-        preview = isPreview ? rest.split { $0 == "-" || $0 == "." }.map(String.init) : []
-    }
-
-    static func < (left: PackageVersion, right: PackageVersion) -> Bool {
-        if left.numbers != right.numbers { return left.numbers.lexicographicallyPrecedes(right.numbers) }
-        if left.preview.isEmpty || right.preview.isEmpty { return !left.preview.isEmpty && right.preview.isEmpty }
-        for (left, right) in zip(left.preview, right.preview) where left != right {
-            switch (UInt64(left), UInt64(right)) {
-            case (let left?, let right?): return left < right
-            case (_?, nil): return true
-            case (nil, _?): return false
-            case (nil, nil): return left < right
-            }
-        }
-        return left.preview.count < right.preview.count
     }
 }

@@ -39,6 +39,7 @@ extension AgentDeclaration {
                     "a file in the workspace with known vulnerabilities in the OSV format"),
                 ParameterDeclaration(
                     "scan_ports", .flag, "whether to probe the ports of internal services on the target's host"),
+                FindingCollector.parameter,
             ],
             needsOneOf: ["target", "code"])
     }

@@ -10,9 +10,13 @@ struct CommandCheck {
     let limits: Limits
     private var made: Set<String> = []
     private var hasBuilt = false
+    /// Where a reader may stand at the start of a code block: beside the document, at the project's root, or where an
+    /// earlier block went.
+    private var starts: [String]
 
-    init(project: ProjectFolder, limits: Limits) {
+    init(project: ProjectFolder, starts: [String], limits: Limits) {
         self.project = project
+        self.starts = starts
         self.limits = limits
     }
 
@@ -21,7 +25,8 @@ struct CommandCheck {
         var line: Int
         /// What is missing, in a few words.
         var missing: String
-        var command: String
+        /// The missing file, if it is one.
+        var path: String?
     }
 
     private static let scriptEndings = [
@@ -39,24 +44,37 @@ struct CommandCheck {
         "./configure", "./gradlew", "./mvnw", "ninja", "meson", "swift", "autoreconf", "docker",
     ]
 
-    /// - Parameter folder: where the reader of the document stands, absolute.
-    mutating func problems(in script: String, from start: String) -> [Problem] {
-        var folder: String? = start
+    /// The commands that work from none of the directories in which the reader may stand.
+    mutating func problems(in script: String) -> [Problem] {
+        var folders = starts
         var problems: [Problem] = []
         for command in ShellCommand.all(in: script) {
             let words = Self.withoutPreamble(command.words)
             guard let program = words.first else { continue }
             if program == "cd" || program == "pushd" {
-                folder = words.count == 2 ? folder.flatMap { move(to: words[1], from: $0) } : nil
+                folders = words.count == 2 ? folders.compactMap { move(to: words[1], from: $0) } : []
+                // After a move to an unknown place, later blocks cannot be judged either.
+                let known = made.contains("git") || !folders.isEmpty ? starts : []
+                starts = Array((known + folders.filter { !known.contains($0) }).prefix(8))
                 continue
             }
-            if let folder, let missing = missing(words, from: folder) {
-                problems.append(Problem(line: command.line, missing: missing, command: words.joined(separator: " ")))
+            // Without a makefile or a `package.json` a directory says nothing about targets and scripts.
+            let judged: [String?] = folders.filter { canJudge(program, in: $0) }.map { missing(words, from: $0) }
+            if let first = judged.first ?? nil, !judged.contains(nil) {
+                let path = words.first { first == "no file \($0)" }
+                problems.append(Problem(line: command.line, missing: first, path: path))
             }
             noteMade(words)
             if Self.builders.contains(program) { hasBuilt = true }
         }
         return problems
+    }
+
+    private func canJudge(_ program: String, in folder: String) -> Bool {
+        let files: [String] =
+            program == "make"
+            ? ["GNUmakefile", "makefile", "Makefile"] : ["npm", "pnpm", "yarn"].contains(program) ? ["package.json"] : ["."]
+        return files.contains { project.presence(of: $0, from: folder) == .present }
     }
 
     /// Without settings of variables and programs that run another.
@@ -99,7 +117,8 @@ struct CommandCheck {
         func absent(_ path: String) -> String? {
             let name = Self.plainName(path)
             guard isPlain(path), !made.contains(name), !Self.isMadeByTools(name) else { return nil }
-            return project.presence(of: path, from: folder) == .absent ? "no file \(path)" : nil
+            let isAbsent = project.presence(of: path, from: folder) == .absent
+            return isAbsent && !project.mayBeFilledLater(path, from: folder) ? "no file \(path)" : nil
         }
         func isScript(_ path: String) -> Bool { Self.scriptEndings.contains { path.lowercased().hasSuffix($0) } }
         if program.contains("/"), isScript(program) || (program.hasPrefix("./") && !hasBuilt) { return absent(program) }
@@ -119,7 +138,8 @@ struct CommandCheck {
             return absent(arguments[mark + 1])
         case "make": return ProjectScripts(project: project, folder: folder, limits: limits).missingTarget(arguments)
         case "npm", "pnpm", "yarn":
-            guard arguments.count >= 2, arguments[0] == "run", isPlain(arguments[1]) else { return nil }
+            // Further arguments may select another package.
+            guard arguments.count == 2, arguments[0] == "run", isPlain(arguments[1]) else { return nil }
             return ProjectScripts(project: project, folder: folder, limits: limits).missingScript(arguments[1])
         default: return nil
         }

@@ -31,15 +31,24 @@ struct FrontPage {
     /// Text stands before the first heading below the title.
     var hasIntroduction: Bool {
         guard let first = document.paragraphs.first else { return false }
-        let sections = document.headings.dropFirst()
+        // A subtitle, or an opening section such as "Overview", belongs to the introduction.
+        let sections = document.headings.dropFirst().filter { heading in
+            let name = heading.text.lowercased()
+            return (Self.start + Self.usage + ["licen", "contribut"]).contains { name.hasPrefix($0) }
+        }
         return sections.first.map { first < $0.line } ?? true
     }
 
     var tellsHowToStart: Bool {
-        hasHeading(Self.start) || document.codeBlocks.contains { CodeText.isShell($0) }
+        hasHeading(Self.start) || document.codeBlocks.contains { CodeText.isShell($0) } || linksToManual
+            || ["install", "nuget", "maven", "crates.io", "<dependency>"].contains(where: { text.contains($0) })
     }
 
-    var showsUsage: Bool { hasHeading(Self.usage) || document.codeBlocks.count > 1 }
+    var showsUsage: Bool { hasHeading(Self.usage) || document.codeBlocks.count > 1 || linksToManual }
+
+    private var linksToManual: Bool {
+        document.links.contains { link in ["docs", "wiki", "documentation", "guide"].contains(where: { link.destination.contains($0) }) }
+    }
 
     var namesLicence: Bool { text.contains("licence") || text.contains("license") || text.contains("copyright") }
 

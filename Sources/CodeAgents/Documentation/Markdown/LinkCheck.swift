@@ -8,6 +8,9 @@ struct LinkCheck {
     /// The anchors of documents that others link to, each read once; nil for what is no document.
     private var anchors: [String: Set<String>?] = [:]
 
+    private var sites: [String: Bool] = [:]
+    private static let cachedDocuments = 2_000
+
     init(project: ProjectFolder, limits: Limits) {
         self.project = project
         self.limits = limits
@@ -33,24 +36,60 @@ struct LinkCheck {
         let folder = ProjectFolder.folder(of: file)
         if target.isEmpty {
             guard destination.isEmpty || !fragment.isEmpty else { return nil }
-            if destination.isEmpty { return Self.deadFile }
-            return hasAnchor(fragment, in: document.anchors) ? nil : Self.deadHeading
+            // An empty destination is a common way to show a badge without a link.
+            if destination.isEmpty { return Self.informational(Self.deadFile) }
+            return hasAnchor(fragment, in: document.anchors) || document.hasGeneratedParts ? nil : Self.deadHeading
         }
         // DocC finds symbols and images by their names, wherever they lie.
         guard !path.contains(".docc/") else { return nil }
         var place = (path: target, folder: folder)
         if target.hasPrefix("/") {
             // Only where a hoster shows the file does a path begin at the top of the project.
-            guard FrontPage.isNamed(path) else { return nil }
-            place = (String(target.drop { $0 == "/" }), project.top)
+            guard FrontPage.isNamed(path), !isInSite(folder) else { return nil }
+            let relative = String(target.drop { $0 == "/" })
+            let roots = ProjectFolder.directories(from: folder, to: project.top)
+            place = (relative, roots.last { project.presence(of: relative, from: $0) == .present } ?? project.top)
         }
         switch project.presence(of: place.path, from: place.folder) {
         case .unknown: return nil
-        case .absent: return isMadeBySite(place.path, from: place.folder, linkedIn: path) ? nil : Self.deadFile
+        case .absent:
+            if isMadeBySite(place.path, from: place.folder, linkedIn: path) { return nil }
+            // Pages that are included elsewhere, and templates, link relative to the project's root.
+            if [project.top, project.target].contains(where: { project.presence(of: place.path, from: $0) == .present }) {
+                return Self.informational(Self.deadFile)
+            }
+            // A site generator has its own routes; only a link to a document can be judged.
+            let isRoute = !target.hasSuffix(".md") && isInSite(folder)
+            let isUncertain = isRoute || project.mayBeFilledLater(place.path, from: place.folder)
+            return isUncertain ? Self.informational(Self.deadFile) : Self.deadFile
         case .present:
             guard !fragment.isEmpty, let known = anchors(of: place.path, from: place.folder) else { return nil }
             return hasAnchor(fragment, in: known) ? nil : Self.deadHeading
         }
+    }
+
+    private static func informational(_ rule: Rule) -> Rule {
+        var rule = rule
+        (rule.severity, rule.certainty) = (.info, .possible)
+        return rule
+    }
+
+    private static let siteMarkers = [
+        "mkdocs.yml", "mkdocs.yaml", "docusaurus.config.js", "docusaurus.config.ts", ".vitepress", ".vuepress",
+        "_config.yml", "hugo.toml", "hugo.yaml", "config.toml", "book.toml", "conf.py", "docfx.json", "_sidebar.md",
+        "astro.config.mjs", "next.config.js", "next.config.mjs", ".eleventy.js", "eleventy.config.js",
+    ]
+
+    /// Whether the documents of a directory are the source of a generated site.
+    private mutating func isInSite(_ folder: String) -> Bool {
+        if let known = sites[folder] { return known }
+        let isSite =
+            folder != project.top
+            && ProjectFolder.directories(from: folder, to: project.top).contains { directory in
+                Self.siteMarkers.contains { project.presence(of: $0, from: directory) == .present }
+            }
+        sites[folder] = isSite
+        return isSite
     }
 
     /// Another site, a mail address, a template's variable, or a page of the hoster.
@@ -70,7 +109,9 @@ struct LinkCheck {
 
     /// Site generators make pages without an ending, or with another one, from documents.
     private func isMadeBySite(_ path: String, from folder: String, linkedIn document: String) -> Bool {
-        guard !FrontPage.isNamed(document) else { return false }
+        guard !FrontPage.isNamed(document) || ProjectFolder.folder(of: project.absolute(document)) != project.top else {
+            return false
+        }
         var stem = path.hasSuffix("/") ? String(path.dropLast()) : path
         if stem.hasSuffix(".html") { stem = String(stem.dropLast(5)) }
         return [".md", ".mdx", ".rst", "/index.md", "/README.md"].contains {
@@ -81,10 +122,12 @@ struct LinkCheck {
     private func hasAnchor(_ fragment: String, in anchors: Set<String>) -> Bool {
         let name = Self.decoded(fragment)
         // `#L12` names a line, `#:~:text=` a passage; `#top` always exists.
-        if name.hasPrefix(":~:") || name.lowercased() == "top" { return true }
+        if name.hasPrefix(":~:") || ["top", "readme"].contains(name.lowercased()) { return true }
         if name.hasPrefix("L"), name.dropFirst().first?.isNumber == true { return true }
         let plain = name.hasPrefix("user-content-") ? String(name.dropFirst("user-content-".count)) : name
-        return anchors.contains(MarkdownAnchor.key(plain))
+        // Renderers differ in whether punctuation becomes a hyphen.
+        let key = MarkdownAnchor.key(plain)
+        return anchors.contains(key) || anchors.contains { $0.filter { $0 != "-" } == key.filter { $0 != "-" } }
     }
 
     private mutating func anchors(of path: String, from folder: String) -> Set<String>? {
@@ -93,7 +136,8 @@ struct LinkCheck {
         }
         if let known = anchors[full] { return known }
         let bytes = project.bytes(of: path, from: folder, limit: limits.code.markdownBytes)
-        let found = bytes.map { MarkdownDocument($0).anchors }
+        let found = bytes.map(MarkdownDocument.init).flatMap { $0.hasGeneratedParts ? nil : $0.anchors }
+        if anchors.count >= Self.cachedDocuments { anchors.removeAll() }
         anchors[full] = .some(found)
         return found
     }

@@ -34,6 +34,8 @@ struct MarkdownDocument: Sendable {
     var paragraphs: [Int] = []
     /// The names that links to a part of the document can use, as `MarkdownAnchor` compares them.
     var anchors: Set<String> = []
+    /// A site generator inserts other files or API references, which bring anchors of their own.
+    var hasGeneratedParts = false
 
     /// - Parameter bytes: at most `Limits.markdownBytes`, for the parser cannot be interrupted.
     init(_ bytes: [UInt8]) {
@@ -56,6 +58,8 @@ struct MarkdownDocument: Sendable {
             reader.take(node, isEntered: event == CMARK_EVENT_ENTER)
         }
         self = reader.document
+        hasGeneratedParts = ["\n::: ", "--8<--", "{% include", "{{#include", "{include}", "{eval-rst}", "{{<", "{: #", "{:#"]
+            .contains { ByteSearch.contains($0, in: bytes) }
     }
 
     init() {}

@@ -72,11 +72,13 @@ struct MarkdownReader {
             let content = inner.drop { $0 == " " }
             return content.hasPrefix(fence) && content.dropFirst(fence.count).first?.isLetter == true
         }
+        // The end of a block quote closes the fences in it.
+        let isQuoted = lineText(line).hasPrefix(">")
         document.codeBlocks.append(
             MarkdownDocument.CodeBlock(
                 language: information.split(whereSeparator: { " ,{\t:".contains($0) }).first.map { $0.lowercased() }
                     ?? "",
-                code: code, line: line, isFenced: isFenced, isClosed: !isFenced || (isEnded && !isSwallowing)))
+                code: code, line: line, isFenced: isFenced, isClosed: !isFenced || isQuoted || (isEnded && !isSwallowing)))
     }
 
     private func lineText(_ line: Int) -> Substring { line >= 1 && line <= lines.count ? lines[line - 1] : "" }
@@ -111,7 +113,9 @@ struct MarkdownReader {
     /// The quoted values of an attribute.
     private static func values(of attribute: String, in text: Substring) -> [String] {
         text.split(separator: attribute, omittingEmptySubsequences: false).dropFirst().compactMap { rest in
-            guard let quote = rest.first, quote == "\"" || quote == "'" else { return nil }
+            guard let quote = rest.first, quote == "\"" || quote == "'" else {
+                return attribute == "id=" || attribute == "name=" ? String(rest.prefix { !" >".contains($0) }) : nil
+            }
             let value = rest.dropFirst()
             return value.firstIndex(of: quote).map { String(value[..<$0]) }
         }

@@ -12,7 +12,7 @@ struct MarkdownTool: SourceTool {
         description: "The text after it is rendered as code, up to the next fence or the end of the document.",
         remediation: "Close every code fence with a line of the same marks.")
     private static let plainFence = Rule(
-        id: "markdown.fence-language", severity: .low, certainty: .likely, title: "Code without a language",
+        id: "markdown.fence-language", severity: .info, certainty: .likely, title: "Code without a language",
         description: "Code without a language tag gets no syntax highlighting, and tools skip it.",
         remediation: "Add the language after the opening fence, such as sh or json.")
     private static let command = Rule(
@@ -24,13 +24,20 @@ struct MarkdownTool: SourceTool {
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         let limits = sources.limits
         var evidence = sources.evidence(name)
-        var findings: [Finding] = []
-        let documents = sources.files.filter { $0.isMarkdown && !$0.isTest }
-        let read = documents.filter { $0.bytes.count <= limits.code.markdownBytes }
-        let sizes = (read.reduce(0) { $0 + $1.bytes.count }, documents.reduce(0) { $0 + $1.bytes.count })
+        var findings = FindingCollector(sources)
+        let documents = sources.files.filter(\.isDocument)
+        let read = documents.filter { $0.size <= limits.code.markdownBytes }
+        let sizes = (read.reduce(0) { $0 + $1.size }, documents.reduce(0) { $0 + $1.size })
         evidence.coverage = Coverage(examined: sizes.0, seen: sizes.1)
+        let others = sources.files.count { file in
+            file.role == .documentation && [".rst", ".mdx", ".adoc"].contains(where: { file.path.hasSuffix($0) })
+        }
+        if others > 0 {
+            evidence.uncheckedParts = ["\(Grouped.many(others, "document")) in reStructuredText, MDX or AsciiDoc"]
+        }
         guard !documents.isEmpty else { return evidence }
         let project = ProjectFolder(sources.tree)
+        if project == nil { evidence.uncheckedParts.append("links to files, and commands (the target is an archive)") }
         var links = project.map { LinkCheck(project: $0, limits: limits) }
         var counts = (links: 0, blocks: 0)
         for file in read {
@@ -42,18 +49,21 @@ struct MarkdownTool: SourceTool {
                 var finding = file.finding(rule, line: link.line, limits: limits)
                 finding.evidence = "\(SecretScanner.masked(link.destination)) in: \(finding.evidence)".shortened(
                     toBytes: limits.evidenceTextBytes)
-                findings.append(finding)
+                findings.add(file.isHistory ? .info : finding.severity, finding)
             }
-            findings += document.codeBlocks.compactMap { block in
-                guard block.isClosed else { return file.finding(Self.openFence, line: block.line, limits: limits) }
-                guard block.isFenced, block.language.isEmpty, CodeText.isCode(block.code) else { return nil }
-                var finding = file.finding(Self.plainFence, line: block.line + 1, limits: limits)
-                finding.location.line = block.line
-                return finding
+            for block in document.codeBlocks {
+                if !block.isClosed {
+                    findings.add(file.finding(Self.openFence, line: block.line, limits: limits))
+                } else if block.isFenced, block.language.isEmpty, CodeText.isCode(block.code) {
+                    var finding = file.finding(Self.plainFence, line: block.line + 1, limits: limits)
+                    finding.location.line = block.line
+                    findings.add(finding)
+                }
             }
-            if let project { findings += commands(of: document, in: file, project, limits) }
+            guard let project, !file.isHistory else { continue }
+            for finding in commands(of: document, in: file, project, limits) { findings.add(finding) }
         }
-        evidence.setFindings(findings, limit: limits.findingsPerTool)
+        findings.store(in: &evidence, info: "code without a language, and links and commands that may work elsewhere")
         evidence.metrics = [
             Metric("documents", "Markdown documents", Double(read.count)),
             Metric("links", "links", Double(counts.links)),
@@ -63,29 +73,55 @@ struct MarkdownTool: SourceTool {
             "\(Grouped.many(read.count, "Markdown document")) with \(Grouped.many(counts.links, "link")) and "
             + Grouped.many(counts.blocks, "code block")
         let left = documents.count - read.count
-        if left > 0 { evidence.notes = ["\(Grouped.many(left, "Markdown document")) above the size limit."] }
+        if left > 0 { evidence.uncheckedParts.append("\(Grouped.many(left, "Markdown document")) above the size limit") }
         return evidence
     }
 
     private func commands(
         of document: MarkdownDocument, in file: SourceFile, _ project: ProjectFolder, _ limits: Limits
     ) -> [Finding] {
-        var check = CommandCheck(project: project, limits: limits)
-        // The front page speaks from its own folder, other documents from the top.
-        let folder =
-            FrontPage.isNamed(file.path) ? ProjectFolder.folder(of: project.absolute(file.path)) : project.target
+        let folder = ProjectFolder.folder(of: project.absolute(file.path))
+        var check = CommandCheck(
+            project: project, starts: ProjectFolder.directories(from: folder, to: project.top), limits: limits)
         return document.codeBlocks.filter { $0.isClosed && CodeText.isShell($0) }.flatMap { block in
-            check.problems(in: block.code, from: folder).map { problem in
+            check.problems(in: block.code).map { problem in
                 var finding = file.finding(
                     Self.command, line: block.line + problem.line - (block.isFenced ? 0 : 1), limits: limits)
                 finding.title = "\(Self.command.title): \(problem.missing)"
+                if !isAboutProject(problem, in: file, document, project) { finding.severity = .info }
                 return finding
             }
         }
     }
+
+    /// False where a command more likely runs in the reader's own project, as in a tutorial.
+    private func isAboutProject(
+        _ problem: CommandCheck.Problem, in file: SourceFile, _ document: MarkdownDocument, _ project: ProjectFolder
+    ) -> Bool {
+        let name = file.fileName.lowercased()
+        let isForContributors = ["readme", "contribut", "develop", "build", "hacking", "releas"].contains(where: { name.hasPrefix($0) })
+        guard let path = problem.path else { return isForContributors }
+        let parts = path.split(separator: "/").filter { $0 != "." }
+        let isPlaceholder = parts.contains { part in
+            ["my", "your", "path", "example", "foo", "some"].contains(where: { part.lowercased().hasPrefix($0) })
+        }
+        guard !isPlaceholder else { return false }
+        guard parts.count > 1 else { return document.codeBlocks.contains { $0.code.contains("git clone") } }
+        let directory = parts.dropLast().joined(separator: "/")
+        return isForContributors || (parts[0] != "src" && project.presence(of: directory, from: project.top) == .present)
+    }
 }
 
 extension SourceFile {
+    /// A Markdown document of the project itself.
+    var isDocument: Bool { isMarkdown && !isTest && role != .vendored && role != .generated }
+
+    /// A record of past releases, whose links and commands were right at the time.
+    var isHistory: Bool {
+        ["changelog", "changes", "history", "news", "release-notes", "release_notes", "releasenotes"]
+            .contains(where: { fileName.lowercased().hasPrefix($0) })
+    }
+
     /// Written in Markdown, by its ending.
     var isMarkdown: Bool {
         let name = path.lowercased()

@@ -9,11 +9,12 @@ struct ShellCommand: Sendable, Equatable {
     /// The commands of a script or of a session. Of a session, where some lines begin with a prompt, only those count.
     static func all(in script: String) -> [ShellCommand] {
         let lines = script.split(separator: "\n", omittingEmptySubsequences: false)
-        let isSession = lines.contains { $0.hasPrefix("$ ") }
+        let prompt = ["$ ", "% ", "❯ ", "> "].first { prompt in lines.contains { $0.hasPrefix(prompt) } }
+        let isSession = prompt != nil
         var reader = Reader()
         for (place, line) in lines.enumerated() {
             let isContinued = reader.isOpen
-            if isSession, !isContinued, !line.hasPrefix("$ ") { continue }
+            if let prompt, !isContinued, !line.hasPrefix(prompt) { continue }
             reader.take(isSession && !isContinued ? line.dropFirst(2) : line, number: place + 1)
         }
         reader.endCommand()

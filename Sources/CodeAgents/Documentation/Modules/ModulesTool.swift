@@ -12,6 +12,11 @@ struct ModulesTool: SourceTool {
         for language in ModuleReader.languages {
             try sources.interrupt.check()
             let reader = ModuleReader(language: language, tree: sources.files)
+            guard reader.files.count <= sources.limits.code.diagramFiles else {
+                evidence.uncheckedParts.append(
+                    "imports between \(Grouped.count(reader.files.count)) \(language.rawValue) files (too many for a diagram)")
+                continue
+            }
             var modules: [SourceModule] = []
             for file in reader.files {
                 try sources.interrupt.check()

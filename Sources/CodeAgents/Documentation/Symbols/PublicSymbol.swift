@@ -20,6 +20,9 @@ struct PublicSymbol: Sendable {
         static let mutating = Traits(rawValue: 64)
         /// Listed by a protocol, trait or interface, for others to carry out.
         static let requirement = Traits(rawValue: 128)
+        /// Has a decorator or annotation by which a framework may call it.
+        static let annotated = Traits(rawValue: 256)
+        static let deprecated = Traits(rawValue: 512)
     }
 
     var kind: Kind
@@ -39,6 +42,11 @@ struct PublicSymbol: Sendable {
 
     /// As people name it: `Parser.parse`.
     var qualifiedName: String { container.isEmpty ? name : "\(container).\(name)" }
+
+    /// `struct A: B`, `class A(B)`, `class A extends B`
+    var hasSupertype: Bool {
+        kind == .type && [":", "(", " extends ", " implements "].contains(where: { signature.contains($0) })
+    }
 
     struct Parameter: Sendable, Hashable {
         /// What the caller writes before the value, where the language has that.

@@ -10,6 +10,12 @@ struct PublicSymbolFinder {
     /// Types inside types; deeper ones are not looked into.
     static let deepestScope = 16
 
+    /// Annotations that do not hand a declaration to a framework.
+    private static let plainAnnotations: Set<String> = [
+        "staticmethod", "classmethod", "dataclass", "dataclasses", "contextmanager", "abstractmethod", "SuppressWarnings",
+        "SafeVarargs", "Nullable", "NonNull", "NotNull",
+    ]
+
     /// The modifiers and attributes before a declaration, gathered on the way to its keyword.
     struct Modifiers {
         enum Access { case unstated, open, hidden }
@@ -81,9 +87,18 @@ struct PublicSymbolFinder {
     ) -> PublicSymbol {
         var traits: PublicSymbol.Traits = scope.isInherited ? .inherited : []
         if scope.isProtocol { traits.insert(.requirement) }
+        let modifiers = (first..<max(first, signature.lowerBound)).prefix(200)
+        let annotations = modifiers.filter { view.symbol($0) == .at }.map { view.text($0 + 1) }
+        if view.file.language != .swift, !Self.plainAnnotations.isSuperset(of: annotations) { traits.insert(.annotated) }
+        let documentation = documentation(before: first)
+        if modifiers.contains(where: { view.text($0).lowercased() == "deprecated" })
+            || ["@deprecated", "Deprecated:"].contains(where: { documentation?.contains($0) == true })
+        {
+            traits.insert(.deprecated)
+        }
         return PublicSymbol(
             kind: kind, name: view.text(name), container: scope.container, offset: view.tokens[name].start,
             signature: view.text(signature), traits: traits,
-            documentation: documentation(before: first))
+            documentation: documentation)
     }
 }

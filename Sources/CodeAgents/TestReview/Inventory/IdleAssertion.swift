@@ -2,12 +2,14 @@ import AnalysisKit
 
 /// Tells assertions that can never fail their test.
 enum IdleAssertion {
-    /// `assert True`, `expect(1).toBe(1)`, `#expect(2 == 2)`: holds whatever the program does.
-    static func isAlwaysTrue(_ position: Int, in view: CodeView) -> Bool {
+    /// The position after an assertion that holds whatever the program does, such as `assert True` or
+    /// `expect(1).toBe(1)`; nil for any other.
+    static func endIfAlwaysTrue(_ position: Int, in view: CodeView) -> Int? {
         let word = view.text(position).lowercased()
-        guard ["assert", "expect", "xctassert", "require"].contains(where: word.hasPrefix) else { return false }
+        guard ["assert", "expect", "xctassert", "require"].contains(where: word.hasPrefix) else { return nil }
         var literals: [String] = []
-        for operand in operands(behind: position, in: view) {
+        let operands = operands(behind: position, in: view)
+        for operand in operands {
             let text = view.text(operand)
             switch view.kind(operand) {
             case .string, .number: literals.append(text)
@@ -15,10 +17,11 @@ enum IdleAssertion {
             // Go hands over the test itself.
             case .name where text == "t" && view.file.language == .go: break
             case .sign where [.comma, .equals, .equalEqual].contains(view.symbol(operand)): break
-            default: return false
+            default: return nil
             }
         }
-        return literals.contains("true") || Set(literals).count < literals.count
+        guard literals.contains("true") || Set(literals).count < literals.count else { return nil }
+        return operands.last.map { $0 + 1 }
     }
 
     /// What stands in the brackets of a call and of those that are chained to it, or behind the keyword `assert`.

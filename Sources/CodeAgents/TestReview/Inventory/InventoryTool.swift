@@ -24,43 +24,81 @@ struct InventoryTool: SourceTool {
         description: "Regressions cannot be detected.",
         remediation: "Begin with one test for the most used function; the generated drafts show the form.")
 
+    private struct Tally {
+        var language: Language
+        var tests = 0
+        var files = 0
+        var skipped = 0
+    }
+
+    /// Words in the name or the comments of a test that is meant to pass as long as nothing goes wrong.
+    private static let smokeWords: [String] = [
+        "notthrow", "notraise", "notcrash", "notpanic", "notfail", "noterror", "ntthrow", "ntraise", "ntcrash", "ntpanic",
+        "ntfail", "noerror", "noexception", "nopanic", "nocrash", "without", "smoke", "compile", "race", "leak", "hang",
+        "deadlock", "concurren", "import", "load", "bench", "perf", "stress", "regression", "issue", "noop",
+        "succe", "valid", "allow", "accept", "ignore", "fuzz", "safe", "empty", "twice", "null", "nil", "none",
+    ]
+
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = sources.evidence(name)
-        var cases: [(test: TestCase, view: CodeView)] = []
-        var views: [CodeView] = []
-        for file in sources.files where PublicSymbolFinder.covers(file.language) {
+        if let languages = sources.files.unsupportedLanguages(PublicSymbolFinder.covers) {
+            evidence.uncheckedParts = ["tests and untested functions in \(languages)"]
+        }
+        let frameworks = ScriptFrameworks(sources.files)
+        var findings = FindingCollector(sources)
+        var tallies: [TestCase.Framework: Tally] = [:]
+        var assertions = Assertions()
+        var suspects: [(finding: Finding, calls: [UInt64])] = []
+        for file in sources.files where PublicSymbolFinder.covers(file.language) && file.role != .vendored {
             try sources.interrupt.check()
+            // Rust keeps unit tests beside the code.
             guard file.isTest || file.language == .rust else { continue }
             let view = CodeView(file)
-            views.append(view)
-            cases += TestFinder.tests(in: file, view).map { (test: $0, view: view) }
-        }
-        guard !cases.isEmpty else { return try withoutTests(evidence, sources) }
-        let assertions = try Assertions(views, tests: cases.map(\.test.name), interrupt: sources.interrupt)
-        var findings: [Finding] = []
-        for (test, view) in cases {
-            var rules: [Rule] = []
-            if test.isSkipped { rules.append(Self.skipped) }
-            if test.isFocused { rules.append(Self.focused) }
-            if !test.isSkipped, !test.isGroup, !test.hasExpectation, !assertions.contains(in: test.body, of: view),
-                !isSmokeTest(test, view)
-            {
-                rules.append(Self.empty)
+            let tests = TestFinder.tests(in: view, framework: frameworks.framework(of: file))
+            if file.isTest || !tests.isEmpty { assertions.addHelpers(in: view, tests: tests) }
+            if case let cases = tests.filter({ !$0.isGroup }), let framework = cases.first?.framework {
+                for test in cases {
+                    tallies[test.framework, default: Tally(language: file.language)].tests += 1
+                    if test.isSkipped { tallies[test.framework]?.skipped += 1 }
+                }
+                tallies[framework]?.files += 1
             }
-            for rule in rules {
-                var finding = view.file.finding(rule, at: test.offset, limits: sources.limits)
-                finding.title = "\(test.name.shortened(toBytes: 120)) \(rule.title)"
-                findings.append(finding)
+            for test in tests {
+                func finding(_ rule: Rule) -> Finding {
+                    var finding = file.finding(rule, at: test.offset, limits: sources.limits)
+                    finding.title = "\(test.name.shortened(toBytes: 120)) \(rule.title)"
+                    return finding
+                }
+                // Cargo's `#[ignore]` marks tests that are run on request.
+                if test.isSkipped { findings.add(test.framework == .cargo ? .info : .low, finding(Self.skipped)) }
+                if test.isFocused { findings.add(finding(Self.focused)) }
+                guard !test.isSkipped, !test.isGroup, !test.hasExpectation, suspects.count < sources.limits.findingsPerTool,
+                    case .calls(let calls) = Assertions.summary(of: test.body, in: view)
+                else { continue }
+                var suspect = finding(Self.empty)
+                if isSmokeTest(test, view) { suspect.severity = .info }
+                suspects.append((suspect, calls))
             }
         }
-        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
-        describe(cases.filter { !$0.test.isGroup }, in: &evidence, sources.limits)
+        guard !tallies.isEmpty else { return try withoutTests(evidence, sources) }
+        assertions.resolve()
+        for suspect in suspects where !assertions.isAsserting(suspect.calls) { findings.add(suspect.finding) }
+        findings.store(in: &evidence, info: "smoke tests, and tests that run on request")
+        describe(tallies, in: &evidence, sources.limits)
         return evidence
     }
 
-    /// In Swift `try` says that the test fails where something throws.
     private func isSmokeTest(_ test: TestCase, _ view: CodeView) -> Bool {
-        view.file.language == .swift && test.body.contains { view.symbol($0) == .try }
+        guard !test.body.isEmpty else { return false }
+        let file = view.file
+        let end = view.tokens[test.body.upperBound - 1].end
+        let comments = file.tokens[file.firstToken(from: test.offset)...].prefix { $0.start < end }
+            .filter { $0.kind == .comment }.map(file.text)
+        let docstring = view.kind(test.body.lowerBound) == .string ? [view.text(test.body.lowerBound)] : []
+        let text = ([test.name] + comments + docstring).joined().lowercased().filter(\.isLetter)
+        // A Rust test without an assertion mostly checks that its code compiles.
+        return Self.smokeWords.contains(where: { text.contains($0) })
+            || (file.language == .rust && !test.body.contains { view.text($0).hasPrefix("assert") })
     }
 
     private func withoutTests(_ evidence: Evidence, _ sources: Sources) throws(AgentError) -> Evidence {
@@ -76,9 +114,16 @@ struct InventoryTool: SourceTool {
         }
         // Tests of a part may stand elsewhere; a whole project must have its own.
         var isPart = manifest == nil && sources.tree.isFile
-        if manifest == nil, !isPart { isPart = try TestMentions(around: sources).files > 0 }
+        if manifest == nil, !isPart { isPart = try !TestMentions.testsOutside(sources).isEmpty }
         guard !isPart else {
             evidence.headline = "no tests in these sources"
+            return evidence
+        }
+        // Tests may be written in a language or a style that is not recognised.
+        let testFiles = sources.files.count { $0.role == .test && $0.language.isProgramming }
+        guard testFiles == 0 else {
+            evidence.headline = "no test recognised in \(Grouped.many(testFiles, "test file"))"
+            if evidence.uncheckedParts.isEmpty { evidence.uncheckedParts = ["tests of an unsupported framework"] }
             return evidence
         }
         var finding = (manifest ?? code).finding(Self.none, line: 1, limits: sources.limits)
@@ -89,22 +134,18 @@ struct InventoryTool: SourceTool {
         return evidence
     }
 
-    private func describe(_ cases: [(test: TestCase, view: CodeView)], in evidence: inout Evidence, _ limits: Limits) {
-        var rows: [[String]] = []
-        for framework in TestCase.Framework.allCases {
-            let own = cases.filter { $0.test.framework == framework }
-            guard !own.isEmpty else { continue }
-            let files = Set(own.map(\.view.file.path)).count
-            rows.append([
-                framework.rawValue, own[0].view.file.language.rawValue, Grouped.count(own.count), Grouped.count(files),
-                Grouped.count(own.count { $0.test.isSkipped }),
-            ])
+    private func describe(_ tallies: [TestCase.Framework: Tally], in evidence: inout Evidence, _ limits: Limits) {
+        let rows = TestCase.Framework.allCases.compactMap { framework in
+            tallies[framework].map { tally in
+                [framework.rawValue, tally.language.rawValue] + [tally.tests, tally.files, tally.skipped].map(Grouped.count)
+            }
         }
+        let tests = tallies.values.reduce(0) { $0 + $1.tests }
         evidence.metrics = [
-            Metric("tests", "tests", Double(cases.count)),
-            Metric("skipped_tests", "skipped tests", Double(cases.count { $0.test.isSkipped })),
+            Metric("tests", "tests", Double(tests)),
+            Metric("skipped_tests", "skipped tests", Double(tallies.values.reduce(0) { $0 + $1.skipped })),
         ]
-        evidence.headline = "\(Grouped.many(cases.count, "test")) in \(rows.map { $0[0] }.joined(separator: ", "))"
+        evidence.headline = "\(Grouped.many(tests, "test")) in \(rows.map { $0[0] }.joined(separator: ", "))"
         evidence.tables = [
             EvidenceTable(
                 title: "Tests",

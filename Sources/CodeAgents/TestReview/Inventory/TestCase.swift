@@ -12,6 +12,13 @@ struct TestCase: Sendable {
         case mocha = "Mocha"
         case nodeTest = "node:test"
         case playwright = "Playwright"
+        case jasmine = "Jasmine"
+        case ava = "AVA"
+        case tap = "tap"
+        case bun = "bun test"
+        case cypress = "Cypress"
+        /// Neither the file nor a `package.json` names the framework.
+        case script = "an unidentified JavaScript framework"
         case go = "go test"
         case junit = "JUnit"
         case cargo = "cargo test"
@@ -39,14 +46,13 @@ struct TestFinder {
     var found: [TestCase] = []
 
     /// In the order of the file.
-    static func tests(in file: SourceFile, _ view: CodeView) -> [TestCase] {
-        // Rust keeps unit tests beside the code.
-        guard file.isTest || file.language == .rust else { return [] }
+    /// - Parameter framework: the one that the file's `package.json` names.
+    static func tests(in view: CodeView, framework: TestCase.Framework?) -> [TestCase] {
         var finder = TestFinder(view: view)
-        switch file.language {
+        switch view.file.language {
         case .swift: finder.findSwift()
         case .python: finder.findPython()
-        case .javascript, .typescript: finder.findScript()
+        case .javascript, .typescript: finder.findScript(declared: framework)
         case .go: finder.findGo()
         case .java: finder.findJava()
         case .rust: finder.findRust()

@@ -28,7 +28,8 @@ extension TestFinder {
                 continue
             }
             if hasXCTest, view.symbol(position) == .func, view.text(position + 1).hasPrefix("test"),
-                view.symbol(position + 3) == .closeParenthesis, let body = braces(after: position + 4)
+                view.symbol(position + 3) == .closeParenthesis, ![.private, .static].contains(view.symbol(position - 1)),
+                let body = braces(after: position + 4)
             {
                 found.append(
                     TestCase(
@@ -52,35 +53,45 @@ extension TestFinder {
         return all.contains { file.tokens[$0].kind == .directive }
     }
 
-    /// Functions `test…`, in classes as well, with a decorator that skips them.
+    /// The functions that pytest or unittest would collect: `test…` at the top of a test module or in a test class.
     mutating func findPython() {
         let isUnittest = (0..<view.count).contains { view.isName($0) && view.text($0) == "TestCase" }
-        var skips = false
-        var expects = false
-        for position in 0..<view.count where view.newlineBefore(position) {
+        let fileName = view.file.fileName
+        let isTestModule = fileName.hasPrefix("test") || fileName.hasSuffix("_test.py") || fileName.hasSuffix("_tests.py")
+        var scopes: [(column: Int, collects: Bool, isSkipped: Bool)] = []
+        var decorators: Set<String> = []
+        var position = 0
+        while position < view.count {
+            defer { position = view.skip(position, before: view.count) }
+            guard view.newlineBefore(position) else { continue }
+            let column = view.indentation(position)
+            while let last = scopes.last, column <= last.column { scopes.removeLast() }
             if view.symbol(position) == .at {
-                let words = ((position + 1)..<view.lineEnd(position)).filter(view.isName).map(view.text)
-                skips = skips || words.contains("skip")
-                expects = expects || words.contains("xfail") || words.contains("expectedFailure")
+                var name = position + 1
+                while view.symbol(name + 1) == .dot { name += 2 }
+                decorators.insert(view.text(name))
                 continue
             }
             let keyword = view.symbol(position) == .async ? position + 1 : position
-            guard view.symbol(keyword) == .def || view.symbol(keyword) == .class else {
-                // The arguments of a decorator may stand on lines of their own.
-                if view.indentation(position) == 0, ![.closeParenthesis, .closeBracket].contains(view.symbol(position))
+            let name = view.text(keyword + 1)
+            let isSkipped = decorators.contains("skip") || scopes.last?.isSkipped == true
+            if view.symbol(keyword) == .class {
+                let head = view.text((keyword + 1)..<view.skip(keyword + 2, before: view.count))
+                scopes.append((column, scopes.last?.collects != false && head.contains("Test"), isSkipped))
+            } else if view.symbol(keyword) == .def {
+                if name.hasPrefix("test"), scopes.last?.collects ?? isTestModule,
+                    decorators.isDisjoint(with: ["fixture", "property", "route"])
                 {
-                    (skips, expects) = (false, false)
+                    found.append(
+                        TestCase(
+                            framework: isUnittest ? .unittest : .pytest, name: name,
+                            offset: view.tokens[keyword + 1].start, body: pythonBody(of: keyword), isSkipped: isSkipped,
+                            // Other decorators may check something themselves.
+                            hasExpectation: !decorators.isSubset(of: ["parametrize", "asyncio", "skipif", "patch"])))
                 }
-                continue
+                scopes.append((column, false, isSkipped))
             }
-            if view.symbol(keyword) == .def, view.text(keyword + 1).hasPrefix("test") {
-                found.append(
-                    TestCase(
-                        framework: isUnittest ? .unittest : .pytest, name: view.text(keyword + 1),
-                        offset: view.tokens[keyword + 1].start, body: pythonBody(of: keyword), isSkipped: skips,
-                        hasExpectation: expects))
-            }
-            (skips, expects) = (false, false)
+            decorators = []
         }
     }
 
@@ -98,16 +109,18 @@ extension TestFinder {
 
     /// `func TestName(t *testing.T)`.
     mutating func findGo() {
+        guard view.file.path.hasSuffix("_test.go") else { return }
         for position in 0..<view.count where view.symbol(position) == .func {
             let name = view.text(position + 1)
             guard name.hasPrefix("Test"), name != "TestMain", name.dropFirst(4).first?.isLowercase != true,
-                view.symbol(position + 2) == .openParenthesis, let body = braces(after: position + 2)
+                view.symbol(position + 2) == .openParenthesis,
+                view.partner(position + 2).map({ view.text($0 - 1) }) == "T", let body = braces(after: position + 2)
             else { continue }
             let first = body.lowerBound
             found.append(
                 TestCase(
                     framework: .go, name: name, offset: view.tokens[position + 1].start, body: body,
-                    isSkipped: view.symbol(first + 1) == .dot && view.text(first + 2).hasPrefix("Skip")))
+                    isSkipped: view.symbol(first + 1) == .dot && ["Skip", "Skipf", "SkipNow"].contains(view.text(first + 2))))
         }
     }
 

@@ -5,39 +5,64 @@ import AnalysisKit
 struct ReportFiles {
     struct File {
         var path: String
-        var bytes: [UInt8]
+        /// Loads the report; reports are read one at a time.
+        var bytes: () -> [UInt8]
+        /// Found above the target, so it also covers files outside it.
+        var isOutside = false
     }
 
     private(set) var tests: [File] = []
-    private(set) var lcov: [File] = []
-    private(set) var cobertura: [File] = []
+    private(set) var coverage: [File] = []
     /// Of large reports.
     private var bytesRead = 0
     private var entriesSeen = 0
 
+    /// Where tools write coverage reports, relative to a project's root.
+    private static let usualPlaces = [
+        "lcov.info", "coverage.info", "coverage.lcov", "coverage.xml", "cobertura.xml", "clover.xml", "coverage.out",
+        "cover.out", "coverage.txt", "coverage/lcov.info", "coverage/cobertura-coverage.xml", "coverage/cobertura.xml",
+        "coverage/coverage.xml", "coverage/clover.xml", "reports/coverage.xml", "build/logs/clover.xml",
+        "target/site/jacoco/jacoco.xml", "build/reports/jacoco/test/jacocoTestReport.xml",
+    ]
+
     /// Blocks. Reports are often longer than source files may be: those that were skipped for it are read now.
     init(_ sources: Sources) throws(AgentError) {
         for file in sources.files where Self.isNamedLikeOne(file.path) {
-            take(File(path: file.path, bytes: file.bytes))
+            try sources.interrupt.check()
+            take(File(path: file.path, bytes: { file.bytes }))
         }
-        guard sources.tree.skipped.tooLarge > 0, let path = sources.tree.path,
-            let workspace = try? Workspace(roots: [path.root])
-        else { return }
-        try takeLarge(path.real, shown: path.shown == "." ? "" : path.shown, in: workspace, sources, depth: 0)
+        guard let path = sources.tree.path, let workspace = try? Workspace(roots: [path.root]) else { return }
+        if sources.tree.skipped.tooLarge > 0 {
+            try takeLarge(path.real, shown: path.shown == "." ? "" : path.shown, in: workspace, sources, depth: 0)
+        }
+        if coverage.isEmpty, let project = ProjectFolder(sources.tree) { takeBeside(project, path, sources.limits) }
     }
 
     private static func isNamedLikeOne(_ path: String) -> Bool {
         let name = path.lowercased()
-        return name.hasSuffix(".xml") || name.hasSuffix(".info") || name.hasSuffix(".lcov")
+        return [".xml", ".info", ".lcov", ".out", ".coverprofile", "coverage.txt", "lcov.dat"].contains(where: { name.hasSuffix($0) })
     }
 
     private mutating func take(_ file: File) {
-        if TestReport.isOne(file.bytes) {
+        let bytes = file.bytes()
+        if TestReport.isOne(bytes) {
             tests.append(file)
-        } else if CoverageReport.isCobertura(file.bytes) {
-            cobertura.append(file)
-        } else if CoverageReport.isLcov(file.bytes) {
-            lcov.append(file)
+        } else if CoverageReport.format(of: bytes) != nil {
+            coverage.append(file)
+        }
+    }
+
+    /// A target such as `src` has its reports beside it. The nearest directory that has any is taken.
+    private mutating func takeBeside(_ project: ProjectFolder, _ target: WorkspacePath, _ limits: Limits) {
+        for directory in project.directories where coverage.isEmpty {
+            let shown = WorkspacePath(root: target.root, real: directory, isInFirstRoot: target.isInFirstRoot)
+            for place in Self.usualPlaces {
+                guard let bytes = project.bytes(of: place, from: directory, limit: limits.code.testReportBytes),
+                    CoverageReport.format(of: bytes) != nil
+                else { continue }
+                coverage.append(
+                    File(path: shown.shown(below: place), bytes: { bytes }, isOutside: directory != target.real))
+            }
         }
     }
 
@@ -51,11 +76,11 @@ struct ReportFiles {
         switch opened.kind {
         case .file:
             let isLarge = opened.size > limits.fileBytes && opened.size <= limits.code.testReportBytes
-            guard isLarge, Self.isNamedLikeOne(shown), bytesRead + opened.size <= limits.totalBytes,
+            guard isLarge, Self.isNamedLikeOne(shown), bytesRead + opened.size <= 4 * limits.code.testReportBytes,
                 let bytes = opened.descriptor.read(limit: opened.size)
             else { return }
             bytesRead += bytes.count
-            take(File(path: shown, bytes: bytes))
+            take(File(path: shown, bytes: { bytes }))
         case .folder:
             guard depth < limits.depth,
                 let listing = FolderListing(of: opened.descriptor, limit: limits.entries - entriesSeen)

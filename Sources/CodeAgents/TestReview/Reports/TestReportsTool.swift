@@ -24,16 +24,20 @@ struct TestReportsTool: SourceTool {
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
         var reports: [TestReport] = []
         for file in try ReportFiles(sources).tests {
+            let bytes = file.bytes()
             do throws(AgentError) {
-                reports.append(try TestReport.read(file.bytes, path: file.path, interrupt: sources.interrupt))
-                evidence.coverage.examined += file.bytes.count
+                reports.append(try TestReport.read(bytes, path: file.path, interrupt: sources.interrupt))
+                evidence.coverage.examined += bytes.count
             } catch {
                 guard case .unreadable = error else { throw error }
                 evidence.notes.append(error.description)
             }
-            evidence.coverage.seen += file.bytes.count
+            evidence.coverage.seen += bytes.count
         }
-        guard !reports.isEmpty else { return evidence }
+        guard !reports.isEmpty else {
+            evidence.uncheckedParts = ["failing and flaky tests (no readable JUnit XML report was found)"]
+            return evidence
+        }
         // The newest last; reports without a time by their name.
         reports.sort { ($0.time, $0.path) < ($1.time, $1.path) }
         var runs: [String: [Run]] = [:]

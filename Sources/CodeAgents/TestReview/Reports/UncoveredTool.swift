@@ -4,7 +4,7 @@ import AnalysisKit
 /// Which files and functions no test runs, from coverage reports.
 struct UncoveredTool: SourceTool {
     let name: ToolName = "test_coverage"
-    let summary = "Reads lcov and Cobertura reports: covered lines, files and functions that no test runs."
+    let summary = "Reads coverage reports: covered lines, files and functions that no test runs."
 
     private static let file = Rule(
         id: "coverage.file", severity: .medium, certainty: .measured, title: "No test runs any line of this file",
@@ -17,36 +17,42 @@ struct UncoveredTool: SourceTool {
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
-        let reports = try ReportFiles(sources)
-        var read: [CoveredFile] = []
-        for report in reports.lcov + reports.cobertura {
-            evidence.coverage.seen += report.bytes.count
+        let reports = try ReportFiles(sources).coverage
+        let places = SourcePlaces(reports.isEmpty ? [] : sources.files)
+        var merged: [String: CoveredFile] = [:]
+        for report in reports {
+            let bytes = report.bytes()
+            evidence.coverage.seen += bytes.count
             do throws(AgentError) {
-                read +=
-                    report.path.lowercased().hasSuffix(".xml")
-                    ? try CoverageReport.cobertura(report.bytes, path: report.path, interrupt: sources.interrupt)
-                    : try CoverageReport.lcov(report.bytes, interrupt: sources.interrupt)
-                evidence.coverage.examined += report.bytes.count
+                for file in try CoverageReport.read(bytes, path: report.path, interrupt: sources.interrupt) {
+                    let source = places.file(named: file.path)
+                    if report.isOutside, source.map({ SourcePlaces.agree(file.path, $0.path) }) != true { continue }
+                    merged[source?.path ?? file.path, default: CoveredFile(path: file.path)].merge(file)
+                }
+                evidence.coverage.examined += bytes.count
+                if report.isOutside { evidence.notes.append("Coverage was read from \(report.path), outside the target.") }
             } catch {
                 guard case .unreadable = error else { throw error }
                 evidence.notes.append(error.description)
             }
         }
-        var merged: [String: CoveredFile] = [:]
-        for file in read { merged[file.path, default: CoveredFile(path: file.path)].merge(file) }
         let files = merged.values.filter { !$0.runs.isEmpty }.sorted { ($0.share, $0.path) < ($1.share, $1.path) }
-        guard !files.isEmpty else { return evidence }
+        guard !files.isEmpty else {
+            evidence.uncheckedParts = ["line coverage (no lcov, Cobertura, JaCoCo, Clover or Go report was found)"]
+            return evidence
+        }
 
-        let places = SourcePlaces(sources.files)
-        let fallback = (reports.lcov + reports.cobertura).first?.path ?? ""
-        var findings: [Finding] = []
+        let scope = ReviewScope(sources.tree)
+        var findings = FindingCollector(sources)
         for covered in files {
             try sources.interrupt.check()
             let source = places.file(named: covered.path)
             guard source?.isTest != true else { continue }
-            findings += self.findings(covered, source, fallback, sources.limits)
+            for finding in self.findings(covered, source, reports[0].path, sources.limits) {
+                findings.add(source.map(scope.isShipped) == false ? .info : finding.severity, finding)
+            }
         }
-        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
+        findings.store(in: &evidence, info: "uncovered build scripts and generated code")
         let lines = files.reduce((covered: 0, all: 0)) { ($0.covered + $1.coveredLines, $0.all + $1.runs.count) }
         let share = 100 * Double(lines.covered) / Double(max(1, lines.all))
         evidence.metrics = [
@@ -115,25 +121,34 @@ struct UncoveredTool: SourceTool {
 
 /// Finds the source file that a report means: it was mostly written on another machine, below another folder.
 struct SourcePlaces {
-    private var byName: [Substring: [SourceFile]] = [:]
+    /// By the hash of each ending of a path, in whole components; nil where several files end alike.
+    private var byEnding: [UInt64: Int?] = [:]
+    private let files: [SourceFile]
 
     init(_ files: [SourceFile]) {
-        for file in files where file.language.isProgramming {
-            byName[file.path.split(separator: "/").last ?? "", default: []].append(file)
+        self.files = files
+        for (index, file) in files.enumerated() where file.language.isProgramming {
+            for ending in Self.endings(file.path) { byEnding[ending] = .some(byEnding[ending] == nil ? index : nil) }
         }
     }
 
     /// The file that shares most of its path's end; nil where two share equally much.
     func file(named path: String) -> SourceFile? {
-        let parts = path.split(separator: "/").reversed()
-        guard let name = parts.first, let candidates = byName[name] else { return nil }
-        let shared = candidates.map { file in
-            zip(parts, file.path.split(separator: "/").reversed()).prefix { $0 == $1 }.count
+        guard let longest = Self.endings(path).last(where: { byEnding[$0] != nil }) else { return nil }
+        return byEnding[longest]?.map { files[$0] }
+    }
+
+    /// Whether two paths end in the same name and, if both have one, the same directory.
+    static func agree(_ first: String, _ second: String) -> Bool {
+        zip(endings(first), endings(second)).prefix(2).allSatisfy { $0 == $1 }
+    }
+
+    /// The shortest first.
+    private static func endings(_ path: String) -> [UInt64] {
+        var hash = ByteHash.start
+        return path.utf8.split { $0 == Ascii.slash || $0 == Ascii.backslash }.reversed().map { component in
+            hash = component.reduce(ByteHash.add(Ascii.slash, to: hash)) { ByteHash.add($1, to: $0) }
+            return hash
         }
-        guard let most = shared.max(), shared.count(where: { $0 == most }) == 1, let place = shared.firstIndex(of: most)
-        else {
-            return nil
-        }
-        return candidates[place]
     }
 }

@@ -3,8 +3,7 @@ import AnalysisKit
 extension TestDraft {
     /// A table without rows makes pytest skip the test and say so.
     func python(_ symbols: [PublicSymbol], _ file: SourceFile) -> String? {
-        let reader = ModuleReader(language: .python, tree: tree)
-        guard var module = reader.module(file)?.name, !module.isEmpty else { return nil }
+        guard var module = pythonModules.module(file)?.name, !module.isEmpty else { return nil }
         if module.count == 1 {
             // Without packages modules are found from the top of the project, or from `src`.
             let folders = ModuleReader.folder(file)

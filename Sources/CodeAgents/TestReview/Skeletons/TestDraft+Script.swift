@@ -1,12 +1,14 @@
 import AnalysisKit
 
 extension TestDraft {
-    /// For Jest, to be saved beside the module. In TypeScript the tables take their types from the functions
+    /// For the project's framework, else Jest, to be saved beside the module. In TypeScript the tables take their types from the functions
     /// themselves.
     func script(_ symbols: [PublicSymbol], _ file: SourceFile, module: String) -> String? {
         let isTyped = file.language == .typescript
         let view = CodeView(file)
         let isModule = isTyped || (0..<view.count).contains { view.symbol($0) == .export }
+        let framework = scriptFrameworks.framework(of: file)
+        let usesAssert = framework == .mocha || framework == .nodeTest
         var named: Set<String> = []
         var standard: String?
         let tests = symbols.prefix(functions).map { symbol -> String in
@@ -23,11 +25,12 @@ extension TestDraft {
                 ]
             let variables = (hasSubject ? ["subject"] : []) + ["args", "expected"]
             let table = isTyped ? "const cases: [\(columns.joined(separator: ", "))][] = [];" : "const cases = [];"
+            let call = "await \(callee)(...args)"
             return """
-                  test.skip('\(symbol.qualifiedName) has no cases yet', async () => {
+                  \(usesAssert ? "it" : "test").skip('\(symbol.qualifiedName) has no cases yet', async () => {
                     \(table)
                     for (const [\(variables.joined(separator: ", "))] of cases) {
-                      expect(await \(callee)(...args)).toEqual(expected);
+                      \(usesAssert ? "assert.deepStrictEqual(\(call), expected)" : "expect(\(call)).toEqual(expected)");
                     }
                   });
                 """
@@ -43,9 +46,15 @@ extension TestDraft {
             imports = [standard, list].compactMap { $0 }.map { "const \($0) = require('./\(module)');" }.joined(
                 separator: "\n")
         }
+        var libraries: [(names: String, module: String)] = usesAssert ? [("assert", "node:assert")] : []
+        if framework == .nodeTest { libraries.append(("{ describe, it }", "node:test")) }
+        if framework == .vitest { libraries.append(("{ describe, expect, test }", "vitest")) }
+        let preamble = libraries.map {
+            isModule ? "import \($0.names) from '\($0.module)';\n" : "const \($0.names) = require('\($0.module)');\n"
+        }
         return """
             // Drafts for the exported functions of \(module) that no test names. Each waits for its cases.
-            \(imports)
+            \(preamble.joined())\(imports)
 
             describe('\(module)', () => {
             \(tests.joined(separator: "\n\n"))

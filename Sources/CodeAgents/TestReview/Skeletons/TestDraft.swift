@@ -4,14 +4,15 @@ import AnalysisKit
 /// Writes drafts of tests: the calls, with names and types from the signatures, and a table for the cases that only a
 /// person can know. A draft is valid code, and is skipped, not passed, as long as its table is empty.
 struct TestDraft {
-    /// All files that were read: module names depend on them.
-    let tree: [SourceFile]
+    let pythonModules: ModuleReader
+    let scriptFrameworks: ScriptFrameworks
     /// In one file.
     let functions: Int
     private let swiftModules: SwiftModules
 
     init(tree: [SourceFile], functions: Int) {
-        self.tree = tree
+        pythonModules = ModuleReader(language: .python, tree: tree)
+        scriptFrameworks = ScriptFrameworks(tree)
         self.functions = functions
         swiftModules = SwiftModules(tree: tree)
     }

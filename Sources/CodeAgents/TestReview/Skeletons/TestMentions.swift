@@ -1,49 +1,86 @@
 import AgentRuntime
 import AnalysisKit
 
-/// The names that the tests of a project use: in code, and in strings, where a test may patch or call by name.
+/// The names that the tests of a project use, and those that the rest of its code uses: in code, and in strings,
+/// where something may be patched or called by name.
 struct TestMentions {
-    private var names: Set<UInt64> = []
-    /// Files that were looked at.
-    private(set) var files = 0
+    private var inTests: NameCounts
+    private var inProduct: NameCounts
+    /// The languages in which there are tests; TypeScript counts as JavaScript.
+    private var languages: Set<Language> = []
 
-    /// Those of the target; where it has no tests, those of the rest of its work tree: the tests of a part often stand elsewhere.
+    /// Those of the target; where it has no tests, also those of its work tree: the tests of a part are often elsewhere.
     init(around sources: Sources) throws(AgentError) {
-        take(sources.files)
-        guard files == 0, let path = sources.tree.path, let top = GitLog.workTree(of: path), top != path.real,
-            let workspace = try? Workspace(roots: [path.root])
-        else { return }
-        take(try SourceReader.read(top, in: workspace, limits: sources.limits, interrupt: sources.interrupt).files)
-    }
-
-    private mutating func take(_ files: [SourceFile]) {
-        for file in files {
-            let hasInlineTests = file.language == .rust && ByteSearch.contains("#[cfg(test)]", in: file.bytes)
-            if file.language.isProgramming, file.isTest || hasInlineTests { take(file) }
+        let outside: [SourceFile] = try sources.files.contains(where: Self.holdsTests) ? [] : Self.testsOutside(sources)
+        inTests = NameCounts(files: sources.files.count + outside.count)
+        inProduct = NameCounts(files: sources.files.count)
+        for file in sources.files + outside where file.language.isProgramming {
+            try sources.interrupt.check()
+            let tests = file.isTest ? 0 : file.inlineTestsOffset ?? .max
+            if tests < .max { languages.insert(Self.family(file.language)) }
+            take(file, testsFrom: tests)
         }
     }
 
-    private mutating func take(_ file: SourceFile) {
-        files += 1
-        for token in file.tokens {
-            switch token.kind {
-            case .name, .string, .interpolation: break
-            case .number, .pattern, .comment, .sign, .directive: continue
-            }
+    /// The test files in the rest of the target's work tree.
+    static func testsOutside(_ sources: Sources) throws(AgentError) -> [SourceFile] {
+        guard let path = sources.tree.path, let top = GitLog.workTree(of: path), top != path.real,
+            let workspace = try? Workspace(roots: [path.root])
+        else { return [] }
+        return try SourceReader.read(top, in: workspace, limits: sources.limits, interrupt: sources.interrupt).files
+            .filter(holdsTests)
+    }
+
+    private static func holdsTests(_ file: SourceFile) -> Bool {
+        file.language.isProgramming && (file.isTest || file.inlineTestsOffset != nil)
+    }
+
+    private static func family(_ language: Language) -> Language { language == .typescript ? .javascript : language }
+
+    var isEmpty: Bool { languages.isEmpty }
+
+    func hasTests(in language: Language) -> Bool { languages.contains(Self.family(language)) }
+
+    func contains(_ name: String) -> Bool { inTests.count(ByteHash.of(name)) > 0 }
+
+    /// Whether other code refers to a declared name, so that tests may reach it indirectly.
+    func isUsedByProduct(_ name: String) -> Bool { inProduct.count(ByteHash.of(name)) > 1 }
+
+    private mutating func take(_ file: SourceFile, testsFrom tests: Int) {
+        let bytes = file.bytes
+        for token in file.tokens where token.kind == .name || token.isString {
             var hash = ByteHash.start
-            var isEmpty = true
-            for byte in file.bytes[token.start..<token.end] {
-                if Ascii.isName(byte) {
-                    hash = ByteHash.add(byte, to: hash)
-                    isEmpty = false
-                } else if !isEmpty {
-                    names.insert(hash)
-                    (hash, isEmpty) = (ByteHash.start, true)
+            for position in token.start...token.end {
+                if position < token.end, Ascii.isName(bytes[position]) {
+                    hash = ByteHash.add(bytes[position], to: hash)
+                } else if hash != ByteHash.start {
+                    if token.start >= tests { inTests.add(hash) } else { inProduct.add(hash) }
+                    hash = ByteHash.start
                 }
             }
-            if !isEmpty { names.insert(hash) }
         }
     }
+}
 
-    func contains(_ name: String) -> Bool { names.contains(ByteHash.of(name)) }
+/// Counts names up to two, in a table of fixed size. A collision can only make a count too high.
+private struct NameCounts {
+    private var counters: [UInt8]
+
+    init(files: Int) { counters = [UInt8](repeating: 0, count: min(32 << 20, max(16, files) << 14)) }
+
+    private func slots(_ hash: UInt64) -> (Int, Int) {
+        (Int(hash % UInt64(counters.count - 1)), Int((hash >> 29) % UInt64(counters.count - 1)))
+    }
+
+    mutating func add(_ hash: UInt64) {
+        let (first, second) = slots(hash)
+        let count = min(2, min(counters[first], counters[second]) + 1)
+        counters[first] = max(counters[first], count)
+        counters[second] = max(counters[second], count)
+    }
+
+    func count(_ hash: UInt64) -> UInt8 {
+        let (first, second) = slots(hash)
+        return min(counters[first], counters[second])
+    }
 }

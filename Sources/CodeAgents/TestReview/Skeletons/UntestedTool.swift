@@ -21,42 +21,56 @@ struct UntestedTool: SourceTool {
         var symbols: [PublicSymbol]
     }
 
+    /// Files that are kept as candidates for drafts; far more than a result has room for.
+    private static let draftedFiles = 200
+
+    private static func hasMoreToTest(_ left: Untested, _ right: Untested) -> Bool {
+        (right.symbols.count, left.file.path) < (left.symbols.count, right.file.path)
+    }
+
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = sources.evidence(name)
         let mentions = try TestMentions(around: sources)
         var counts = (functions: 0, untested: 0)
-        var findings: [Finding] = []
+        var findings = FindingCollector(sources)
         var untested: [Untested] = []
-        for file in sources.files where PublicSymbolFinder.covers(file.language) {
+        var undrafted: [TestDraft.Obstacle: [String]] = [:]
+        let scope = ReviewScope(sources.tree)
+        for file in sources.files where PublicSymbolFinder.covers(file.language) && scope.isReviewed(file) {
             try sources.interrupt.check()
-            let functions = PublicSymbolFinder.symbols(in: file).filter {
-                $0.kind == .function && !$0.traits.contains(.inherited)
-            }
+            let symbols = PublicSymbolFinder.symbols(in: file)
+            let functions = symbols.filter { $0.kind == .function && !$0.traits.contains(.inherited) }
             let unnamed = functions.filter { !mentions.contains($0.name) }
             counts = (counts.functions + functions.count, counts.untested + unnamed.count)
             guard !unnamed.isEmpty else { continue }
             untested.append(Untested(file: file, symbols: unnamed))
-            // Where no test was seen at all one sentence says more than a list.
-            if mentions.files > 0 {
-                findings += self.findings(unnamed, of: functions, in: file, mentions, sources.limits)
+            if untested.count >= 2 * Self.draftedFiles {
+                untested.sort(by: Self.hasMoreToTest)
+                undrafted[.room, default: []] += untested.dropFirst(Self.draftedFiles).map(\.file.path)
+                untested.removeLast(untested.count - Self.draftedFiles)
             }
+            // Where no test was seen at all one sentence says more than a list.
+            guard !mentions.isEmpty else { continue }
+            let matters = scope.isShipped(file) && mentions.hasTests(in: file.language)
+            report(unnamed, among: symbols, in: file, mentions, matters: matters, to: &findings, sources.limits)
         }
         guard counts.functions > 0 else {
             evidence.coverage = Coverage(examined: 0, seen: 0)
             return evidence
         }
-        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
+        findings.store(in: &evidence, info: "functions that no test names but other code may call")
         evidence.metrics = [
             Metric("public_functions", "public functions", Double(counts.functions)),
             Metric("unnamed_functions", "public functions that no test names", Double(counts.untested)),
         ]
-        let drafts = drafts(untested, sources)
+        var drafts = drafts(untested, sources)
+        drafts.missing.merge(undrafted, uniquingKeysWith: +)
         evidence.artifacts = drafts.written
         evidence.headline =
             "tests name \(Grouped.count(counts.functions - counts.untested)) of "
             + Grouped.many(counts.functions, "public function")
-        if mentions.files == 0 {
-            evidence.notes = ["No tests were found, neither here nor in the rest of the work tree."]
+        if mentions.isEmpty {
+            evidence.notes.append("No tests were found, neither here nor in the rest of the work tree.")
         }
         evidence.notes += TestDraft.Obstacle.allCases.compactMap { obstacle -> String? in
             guard let files = drafts.missing[obstacle] else { return nil }
@@ -67,21 +81,26 @@ struct UntestedTool: SourceTool {
     }
 
     /// A type that no test knows is one finding, not one for each of its functions.
-    private func findings(
-        _ unnamed: [PublicSymbol], of all: [PublicSymbol], in file: SourceFile, _ mentions: TestMentions,
-        _ limits: Limits
-    ) -> [Finding] {
+    private func report(
+        _ unnamed: [PublicSymbol], among all: [PublicSymbol], in file: SourceFile, _ mentions: TestMentions,
+        matters: Bool, to findings: inout FindingCollector, _ limits: Limits
+    ) {
+        let named = Set(all.filter { $0.kind == .function && mentions.contains($0.name) }.map(\.container))
+        let subclasses = Set(all.filter(\.hasSupertype).map(\.qualifiedName))
         var told: Set<String> = []
-        return unnamed.compactMap { symbol in
-            let isUnknownType =
-                !symbol.container.isEmpty
-                && !symbol.container.split(separator: ".").contains { mentions.contains(String($0)) }
-                && all.allSatisfy { $0.container != symbol.container || !mentions.contains($0.name) }
-            if isUnknownType, !told.insert(symbol.container).inserted { return nil }
-            let rule = isUnknownType ? Self.type : Self.function
-            var finding = file.finding(rule, at: symbol.offset, limits: limits)
-            finding.title = "\(isUnknownType ? symbol.container : symbol.qualifiedName) \(rule.title)"
-            return finding
+        for symbol in unnamed {
+            let types = symbol.container.split(separator: ".").map(String.init)
+            let isUnknownType = !types.isEmpty && !types.contains(where: mentions.contains) && !named.contains(symbol.container)
+            if isUnknownType, !told.insert(symbol.container).inserted { continue }
+            // Tests can reach a function without naming it: through other code, a framework, a base class or a doctest.
+            let mayBeReached =
+                mentions.isUsedByProduct(symbol.name) || subclasses.contains(symbol.container)
+                || !symbol.traits.isDisjoint(with: [.annotated, .defaultExport, .requirement, .deprecated])
+                || ["```", ">>>"].contains { symbol.documentation?.contains($0) == true }
+            var rule = isUnknownType ? Self.type : Self.function
+            rule.title = "\(isUnknownType ? symbol.container : symbol.qualifiedName) \(rule.title)"
+            findings.add(
+                matters && !mayBeReached ? rule.severity : .info, file.finding(rule, at: symbol.offset, limits: limits))
         }
     }
 
@@ -93,7 +112,7 @@ struct UntestedTool: SourceTool {
         var room = sources.limits.code.draftBytes
         var drafts: [Artifact] = []
         var missing: [TestDraft.Obstacle: [String]] = [:]
-        let ordered = untested.sorted { ($1.symbols.count, $0.file.path) < ($0.symbols.count, $1.file.path) }
+        let ordered = untested.sorted(by: Self.hasMoreToTest)
         let writer = TestDraft(tree: sources.files, functions: sources.limits.code.draftsPerFile)
         for part in ordered {
             do throws(TestDraft.Obstacle) {
