@@ -16,8 +16,7 @@ public struct FindingCollector {
     /// The agent parameter that lists informational findings.
     public static let parameter = ParameterDeclaration(
         "include_info", .flag,
-        "whether to list informational findings, such as TODO comments; by default only for small targets",
-        isOpenToModels: true)
+        "whether to list informational findings, such as TODO comments; by default only for small targets")
 
     public init(_ sources: Sources) {
         includesInfo =

@@ -8,10 +8,11 @@ struct ReviewScope {
     private let hasProductCode: Bool
 
     private static let toolDirectories: Set<Substring> = [
-        "scripts", "script", "bin", "build", "ci", "hack", "dev", "misc", "xtask", "buildSrc", "release",
+        "scripts", "script", "bin", "build", "ci", "hack", "dev", "misc", "xtask", "extras", "buildSrc", "release",
     ]
     private static let nestedToolDirectories: Set<String> = [
-        "bench", "benches", "benchmark", "benchmarks", "perf", "fuzz", "fuzzing", "sandbox", "playground", "migrations",
+        "bench", "benches", "benchmark", "benchmarks", "perf", "fuzz", "fuzzing", "packaging", "profiling", "sandbox",
+        "playground", "migrations",
         "testing", "testutil", "testutils", "mocks",
     ]
     private static let toolFiles: Set<Substring> = [

@@ -66,7 +66,7 @@ struct AgentTests {
         try folder.write("web/app.js", "export const double = (x) => { return 2 * x; };\n")
         let result = try await agent.run(AgentInput(target: "."), in: context(folder))
         #expect(result.findings.map(\.title) == [])
-        #expect(result.summary.hasSuffix("no findings."))
+        #expect(result.summary.contains("; no findings."))
         #expect(result.recommendations.isEmpty && result.success)
     }
 

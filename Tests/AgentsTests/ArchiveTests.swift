@@ -71,7 +71,7 @@ struct ArchiveTests {
     @Test("tools find in an archive what they find in a folder")
     func examined() async throws {
         let folder = try TemporaryFolder()
-        try write("a.tar.gz", [Entry("a/b.py", "x = 1\neval(x)\n")], in: folder)
+        try write("a.tar.gz", [Entry("a/b.py", "x = f()\neval(x)\n")], in: folder)
         let findings = try await run(DangerousCallsTool(), in: folder, target: "a.tar.gz").findings
         #expect(findings.map(\.location) == [Location(path: "a/b.py", line: 2)])
     }

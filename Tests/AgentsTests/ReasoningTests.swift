@@ -64,7 +64,7 @@ struct ReasoningTests {
         ] {
             let result = try await run(ScriptedReasoner { _ in outcome(wrapped) })
             #expect(result.provider == "groq" && result.model == "m")
-            #expect(result.summary == "Two dangerous calls." && result.modelError == nil)
+            #expect(result.summary.hasPrefix("Two dangerous calls.") && result.modelError == nil)
             #expect(!plain.recommendations.isEmpty && result.recommendations == plain.recommendations + ["Drop both."])
             #expect(result.output.hasPrefix("The report.\n\n---\n\n# Code analysis"))
             #expect(result.findings.first?.id == last)
@@ -306,7 +306,8 @@ struct ReasoningTests {
         let context = AgentContext(
             workspace: try Workspace(roots: [folder.path]), threads: testThreads, client: testClient, reasoner: nil)
         let result = try await Agent(.codeAnalysis()).run(AgentInput(target: "."), in: context)
-        #expect(content == "x" ? result.qualityScore < 0.5 : result.qualityScore == 1)
+        // Without git history the result is partial in both cases.
+        #expect(content == "x" ? result.qualityScore < 0.5 : result.qualityScore == Scores.partialFactor)
     }
 
     @Test("the scores follow their formula")

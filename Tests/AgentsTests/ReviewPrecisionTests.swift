@@ -17,6 +17,8 @@ struct TestingPrecisionTests {
             ("a.test.js", "it('a', () => { if (f()) throw new Bad(); });"),
             ("a_test.go", "package a\nfunc TestA(t *testing.T) { run(ctx, t, 1) }"),
             ("a_test.go", "package a\nfunc TestA(t *testing.T) { db.SkipIfDown(t) }"),
+            ("a.test.js", "it('a', () => { that(f()).is.a('string'); });"),
+            ("src/test/java/ATest.java", "class ATest {\n@Test void a() { a(1); }\nvoid a(int n) { assertOdd(n); }\n}"),
             ("tests/test_a.py", "def test_a():\n    mock.f.assert_called_once()"),
         ])
     func assertions(path: String, text: String) async throws {

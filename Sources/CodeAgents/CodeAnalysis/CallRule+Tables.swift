@@ -174,7 +174,7 @@ extension CallRule {
             "rust.unchecked-index", [.rust], ". get_unchecked (", .info, cwe: 125, "Index not checked",
             "Reading outside of the slice is undefined.", fix: "Use get or indexing."),
         CallRule(
-            "rust.no-verify", [.rust], "danger_accept_invalid_certs ( true", .high, cwe: 295,
+            "rust.no-verify", [.rust], ". danger_accept_invalid_certs ( true", .high, cwe: 295,
             "Certificate verification disabled", "An on-path attacker can read and modify the traffic.",
             fix: "Leave verification on; add a root certificate."),
         CallRule(

@@ -5,7 +5,7 @@ import JSON
 /// Reads the manifests and lock files of a target one at a time, and records those that it could not read.
 public struct ProjectDependencies {
     private let sources: Sources
-    private let project: ProjectFolder?
+    private let workspace: Workspace?
     /// Manifests and lock files that others refer to, by path.
     private var related: [String: SourceFile] = [:]
     private var mavenProperties: [String: [String: String]] = [:]
@@ -19,7 +19,7 @@ public struct ProjectDependencies {
 
     public init(_ sources: Sources) {
         self.sources = sources
-        project = ProjectFolder(sources.tree)
+        workspace = sources.tree.path.flatMap { try? Workspace(roots: [$0.root]) }
         let names = Set(Dependency.Ecosystem.allCases.flatMap(LockFile.names) + ["pom.xml"])
         for file in sources.files where names.contains(String(file.fileName)) { related[file.path] = file }
     }
@@ -58,7 +58,7 @@ public struct ProjectDependencies {
             LockFile.names(for: ecosystem).map { directory + $0 }
         }
         return candidates.first { path in
-            related[path] != nil || project.map { $0.presence(of: $0.absolute(path), from: "/") } == .present
+            related[path] != nil || (try? workspace?.resolve(path)) != nil
         }
     }
 

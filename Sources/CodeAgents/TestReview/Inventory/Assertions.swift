@@ -14,7 +14,7 @@ struct Assertions {
     private static let stems: [[UInt8]] = [
         "assert", "expect", "xctassert", "xctfail", "xctunwrap", "verif", "should", "fail", "confirm", "check", "ensure",
         "raise", "warns", "panic", "fatal", "unwrap", "match", "measure", "must", "snapshot", "throw", "reject",
-        "equal", "validate", "approv", "compare", "unreachable", "deprecated",
+        "equal", "validate", "approv", "compare", "unreachable", "deprecated", "assum",
     ].map { Array($0.utf8) }
     /// These count only as the first word.
     private static let firstStems: [[UInt8]] = ["require", "issue", "error", "benchmark", "wait", "exec"].map { Array($0.utf8) }
@@ -29,9 +29,10 @@ struct Assertions {
     /// Records the functions of a test file.
     /// - Parameter tests: these are no helpers, and are often named after what they test.
     mutating func addHelpers(in view: CodeView, tests: [TestCase]) {
-        let tests = Set(tests.map(\.name))
+        let tests = Set(tests.map { view.file.line(at: $0.offset) })
         let lineStarts = view.file.lineStarts
-        for function in FunctionFinder.functions(in: view.file) where !tests.contains(function.name) {
+        for function in FunctionFinder.functions(in: view.file) {
+            guard !(function.firstLine...function.lastLine).contains(where: { tests.contains($0) }) else { continue }
             let first = view.firstToken(from: Int(lineStarts[function.firstLine - 1]))
             let end =
                 function.lastLine < lineStarts.count
@@ -101,6 +102,9 @@ struct Assertions {
             // AVA, tape and node:test assert through `t`. `done` receives errors, and a test fails unless it is called.
             // Testing Library's queries throw if nothing matches.
             let name = view.text(position)
+            // A fluent chain such as `that(a).is.true()`.
+            let isChained = view.symbol(position - 1) == .dot && view.symbol(position - 2) == .closeParenthesis
+            if isChained, ["is", "to", "has", "have", "does"].contains(name) { return true }
             return (name == "t" && (view.symbol(position + 1) == .dot || (isArgument && view.symbol(position + 1) == .comma)))
                 || name == "done" || name == "cy" || ["getBy", "findBy", "getAllBy"].contains(where: { name.hasPrefix($0) })
         case .rust:
