@@ -197,7 +197,8 @@ extension CallRule {
             when: .built),
         CallRule(
             "java.read-object", [.java], ". readObject (", .medium, cwe: 502, "Deserialised object",
-            "Untrusted data can run code during deserialisation.", fix: "Use a plain format, or an object input filter.",
+            "Untrusted data can run code during deserialisation.",
+            fix: "Use a plain format, or an object input filter.",
             when: .fileMentions(["ObjectInputStream", "XMLDecoder"])),
         CallRule(
             "java.weak-hash", [.java], "MessageDigest . getInstance (", .low, cwe: 327, "Broken hash function",

@@ -77,6 +77,8 @@ struct DependenciesTool: SourceTool {
     /// False where open ranges are the convention: in the metadata of a Python package, and for development tools.
     private func needsPins(_ manifest: SourceFile) -> Bool {
         guard Manifest.isRequirements(manifest) else { return manifest.fileName != "pyproject.toml" }
-        return !["dev", "test", "doc", "lint", "ci.", "build", "typing"].contains(where: { manifest.fileName.contains($0) })
+        return !["dev", "test", "doc", "lint", "ci.", "build", "typing"].contains(where: {
+            manifest.fileName.contains($0)
+        })
     }
 }

@@ -27,7 +27,8 @@ struct DuplicationTool: SourceTool {
                         + "\(original.path):\(original.lines.lowerBound)",
                     description: "\(duplicate.tokens) tokens match lines \(original.lines.lowerBound) to "
                         + "\(original.lines.upperBound) of that file, ignoring literals.",
-                    remediation: "Extract duplicated code into a function and call it from each place.", cwe: "CWE-1041")
+                    remediation: "Extract duplicated code into a function and call it from each place.", cwe: "CWE-1041"
+                )
                 findings.add(rule.severity, file.finding(rule, line: duplicate.copy.lines.lowerBound, limits: limits))
             }
         }
@@ -58,7 +59,9 @@ struct DuplicationTool: SourceTool {
         let branches = file.tokens[first...].lazy.filter { $0.kind != .comment }.prefix(duplicate.tokens).count {
             [.if, .for, .while, .guard, .switch, .match, .try, .catch].contains($0.symbol)
         }
-        guard duplicate.copy.codeLines >= 15, branches >= 2, duplicate.literals * 6 < duplicate.tokens else { return .info }
+        guard duplicate.copy.codeLines >= 15, branches >= 2, duplicate.literals * 6 < duplicate.tokens else {
+            return .info
+        }
         return duplicate.copy.codeLines >= 50 ? .medium : .low
     }
 }

@@ -26,7 +26,9 @@ extension Manifest {
         if requirement.isEmpty || ["*", "x", "latest", "next"].contains(requirement) { return .none }
         if requirement.hasPrefix(">"), !requirement.contains("<") { return .none }
         // A place on disk or in the same workspace is no version to be surprised by.
-        if ["file:", "link:", "workspace:", "catalog:", "portal:"].contains(where: requirement.hasPrefix) { return .exact }
+        if ["file:", "link:", "workspace:", "catalog:", "portal:"].contains(where: requirement.hasPrefix) {
+            return .exact
+        }
         if requirement.contains("://") || requirement.hasPrefix("git") {
             return requirement.contains("#") ? .exact : .none
         }

@@ -20,11 +20,15 @@ extension Manifest {
         guard let first = name.first, first.isLetter || first.isNumber else { return nil }
         var requirement = plain.dropFirst(name.count).trimmed
         if requirement.hasPrefix("["), let (_, behind) = requirement.halves(at: "]") { requirement = behind.trimmed }
-        if requirement.hasPrefix("("), requirement.hasSuffix(")") { requirement = requirement.dropFirst().dropLast().trimmed }
+        if requirement.hasPrefix("("), requirement.hasSuffix(")") {
+            requirement = requirement.dropFirst().dropLast().trimmed
+        }
         let pin: Dependency.Pin
         // A URL names a revision behind a further `@`, or one archive.
         if let (_, location) = requirement.halves(at: "/") {
-            pin = location.contains("@") || [".whl", ".zip", ".tar.gz"].contains(where: { location.contains($0) }) ? .exact : .none
+            pin =
+                location.contains("@") || [".whl", ".zip", ".tar.gz"].contains(where: { location.contains($0) })
+                ? .exact : .none
         } else if requirement.hasPrefix("==") && !requirement.contains("*") {
             pin = .exact
         } else if requirement.contains("<") || requirement.contains("~=") || requirement.contains("==") {

@@ -155,7 +155,9 @@ enum QueryRule {
             if isWrapped { next += 1 }
             if view.symbol(next) == .percent, [.python, .ruby, .unrecognised].contains(language) {
                 let list = view.parts(of: next + 1, hasAngles: false)
-                return (.percent, list.isEmpty ? [(next + 1)..<max(next + 1, view.expressionEnd(from: next + 1))] : list)
+                return (
+                    .percent, list.isEmpty ? [(next + 1)..<max(next + 1, view.expressionEnd(from: next + 1))] : list
+                )
             }
             if view.symbol(next) == .dot, ["format", "formatted"].contains(view.text(next + 1)) {
                 return (usesBraces ? .braces : .percent, view.parts(of: next + 2, hasAngles: false))

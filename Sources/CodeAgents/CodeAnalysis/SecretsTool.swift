@@ -64,7 +64,8 @@ public struct SecretsTool: SourceTool {
         let index = file.firstToken(from: offset + 1) - 1
         guard index >= 0, case let token = file.tokens[index], token.end > offset else { return false }
         let start = file.bytes[token.start...]
-        let marks: [String] = token.kind == .comment ? ["///", "//!", "/**"] : file.isFirstOnLine(token) ? ["\"\"\""] : []
+        let marks: [String] =
+            token.kind == .comment ? ["///", "//!", "/**"] : file.isFirstOnLine(token) ? ["\"\"\""] : []
         return marks.contains { start.starts(with: $0.utf8) }
     }
 }

@@ -48,7 +48,8 @@ enum ShellRule {
             // With a script, `-c` or `-m` the interpreter has its own program, and the download is only data.
             let options = rest.dropFirst().prefix { ![")", ";", "&&", "||", ">", "|"].contains($0) }
             let hasProgram = options.first { $0 != "-" }.map { !["s", "x", "e", "2"].contains($0) } ?? false
-            if let runner = rest.first, ["sh", "bash", "zsh", "python", "python3", "perl"].contains(runner), !hasProgram {
+            if let runner = rest.first, ["sh", "bash", "zsh", "python", "python3", "perl"].contains(runner), !hasProgram
+            {
                 return piped
             }
         }

@@ -14,7 +14,9 @@ struct ChangelogTool: SourceTool {
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
         guard let path = sources.tree.path, let top = GitLog.workTree(of: path), let program = GitLog.program else {
-            evidence.uncheckedParts = ["the changelog (there is no git history to compare it with or to write one from)"]
+            evidence.uncheckedParts = [
+                "the changelog (there is no git history to compare it with or to write one from)"
+            ]
             return evidence
         }
         let limits = sources.limits

@@ -49,9 +49,11 @@ struct CoverageTool: SourceTool {
             for var symbol in symbols {
                 if symbol.documentation == nil, heritage.explains(symbol) { symbol.traits.insert(.inherited) }
                 // Overloads share one comment, and one finding.
-                let isOverload = !seen.insert(symbol.qualifiedName).inserted || documented.contains(symbol.qualifiedName)
+                let isOverload =
+                    !seen.insert(symbol.qualifiedName).inserted || documented.contains(symbol.qualifiedName)
                 let isShort = symbol.kind == .function && short.contains(symbol.name)
-                let needsComment = isInterface && !isOverload && !isShort && !isSelfExplanatory(symbol, in: file, heritage)
+                let needsComment =
+                    isInterface && !isOverload && !isShort && !isSelfExplanatory(symbol, in: file, heritage)
                 report(symbol, in: file, needsComment: needsComment, to: &findings, sources.limits)
                 // Nobody writes documentation twice.
                 guard symbol.kind != .initialiser, !symbol.traits.contains(.inherited) else { continue }
@@ -107,7 +109,9 @@ struct CoverageTool: SourceTool {
     private static func isInternal(_ file: SourceFile, libraries: Set<String>) -> Bool {
         if file.language == .rust, libraries.isDisjoint(with: file.ancestors) { return true }
         if file.fileName == "cli.py" || file.fileName == "__main__.py" { return true }
-        return file.path.split(separator: "/").dropLast().contains { ["internal", "impl", "private", "alembic"].contains($0) }
+        return file.path.split(separator: "/").dropLast().contains {
+            ["internal", "impl", "private", "alembic"].contains($0)
+        }
     }
 
     /// Framework hooks, components, errors and option types, for which a comment would repeat the declaration.
@@ -123,7 +127,8 @@ struct CoverageTool: SourceTool {
                 || endings.contains(where: { symbol.name.hasSuffix($0) })
         }
         // These languages do not mark a method that overrides one of a library's.
-        let mayOverride = [.python, .javascript, .typescript].contains(file.language) && heritage.isHeir(symbol.container)
+        let mayOverride =
+            [.python, .javascript, .typescript].contains(file.language) && heritage.isHeir(symbol.container)
         return mayOverride || symbol.name == "main" || (file.language == .go && heritage.isCommonMethod(symbol))
             || (symbol.parameters.isEmpty && ["new", "len", "is_empty"].contains(symbol.name))
     }

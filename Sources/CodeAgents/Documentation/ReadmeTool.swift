@@ -43,7 +43,9 @@ struct ReadmeTool: SourceTool {
         // The README at the top is the front page, in whatever format.
         let atTop = pages.filter { !$0.path.dropFirst(prefix.count).contains("/") }
         guard let page = (atTop.isEmpty ? pages : atTop).first(where: \.isMarkdown) else {
-            if let other = pages.first { evidence.uncheckedParts = ["the content of \(other.path) (it is not Markdown)"] }
+            if let other = pages.first {
+                evidence.uncheckedParts = ["the content of \(other.path) (it is not Markdown)"]
+            }
             // A README that is a symbolic link was not read.
             let project = ProjectFolder(sources.tree)
             if let project, project.presence(of: "README.md", from: project.target) == .present { return evidence }

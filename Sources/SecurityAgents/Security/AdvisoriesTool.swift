@@ -146,7 +146,9 @@ struct AdvisoriesTool: Tool {
             rule.severity = advisory.severity ?? rule.severity
             if !advisory.summary.isEmpty { rule.description = advisory.summary }
             if let score = advisory.score { rule.description += " (CVSS \(Grouped.tenths(score)))" }
-            if let fix = advisory.fix(for: version) { rule.remediation = "Upgrade \(dependency.name) to \(fix) or later." }
+            if let fix = advisory.fix(for: version) {
+                rule.remediation = "Upgrade \(dependency.name) to \(fix) or later."
+            }
             if dependency.pin != .exact {
                 // The installed version may well be a fixed one.
                 (rule.certainty, rule.severity) = (.possible, max(rule.severity, .medium))

@@ -73,7 +73,8 @@ struct CommandCheck {
     private func canJudge(_ program: String, in folder: String) -> Bool {
         let files: [String] =
             program == "make"
-            ? ["GNUmakefile", "makefile", "Makefile"] : ["npm", "pnpm", "yarn"].contains(program) ? ["package.json"] : ["."]
+            ? ["GNUmakefile", "makefile", "Makefile"]
+            : ["npm", "pnpm", "yarn"].contains(program) ? ["package.json"] : ["."]
         return files.contains { project.presence(of: $0, from: folder) == .present }
     }
 

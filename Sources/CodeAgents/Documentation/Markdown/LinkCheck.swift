@@ -55,7 +55,8 @@ struct LinkCheck {
         case .absent:
             if isMadeBySite(place.path, from: place.folder, linkedIn: path) { return nil }
             // Pages that are included elsewhere, and templates, link relative to the project's root.
-            if [project.top, project.target].contains(where: { project.presence(of: place.path, from: $0) == .present }) {
+            if [project.top, project.target].contains(where: { project.presence(of: place.path, from: $0) == .present })
+            {
                 return Self.informational(Self.deadFile)
             }
             // A site generator has its own routes; only a link to a document can be judged.

@@ -58,7 +58,9 @@ struct MarkdownDocument: Sendable {
             reader.take(node, isEntered: event == CMARK_EVENT_ENTER)
         }
         self = reader.document
-        hasGeneratedParts = ["\n::: ", "--8<--", "{% include", "{{#include", "{include}", "{eval-rst}", "{{<", "{: #", "{:#"]
+        hasGeneratedParts = [
+            "\n::: ", "--8<--", "{% include", "{{#include", "{include}", "{eval-rst}", "{{<", "{: #", "{:#",
+        ]
             .contains { ByteSearch.contains($0, in: bytes) }
     }
 

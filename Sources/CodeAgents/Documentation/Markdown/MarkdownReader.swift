@@ -78,7 +78,8 @@ struct MarkdownReader {
             MarkdownDocument.CodeBlock(
                 language: information.split(whereSeparator: { " ,{\t:".contains($0) }).first.map { $0.lowercased() }
                     ?? "",
-                code: code, line: line, isFenced: isFenced, isClosed: !isFenced || isQuoted || (isEnded && !isSwallowing)))
+                code: code, line: line, isFenced: isFenced,
+                isClosed: !isFenced || isQuoted || (isEnded && !isSwallowing)))
     }
 
     private func lineText(_ line: Int) -> Substring { line >= 1 && line <= lines.count ? lines[line - 1] : "" }

@@ -73,7 +73,9 @@ struct MarkdownTool: SourceTool {
             "\(Grouped.many(read.count, "Markdown document")) with \(Grouped.many(counts.links, "link")) and "
             + Grouped.many(counts.blocks, "code block")
         let left = documents.count - read.count
-        if left > 0 { evidence.uncheckedParts.append("\(Grouped.many(left, "Markdown document")) above the size limit") }
+        if left > 0 {
+            evidence.uncheckedParts.append("\(Grouped.many(left, "Markdown document")) above the size limit")
+        }
         return evidence
     }
 
@@ -99,7 +101,9 @@ struct MarkdownTool: SourceTool {
         _ problem: CommandCheck.Problem, in file: SourceFile, _ document: MarkdownDocument, _ project: ProjectFolder
     ) -> Bool {
         let name = file.fileName.lowercased()
-        let isForContributors = ["readme", "contribut", "develop", "build", "hacking", "releas"].contains(where: { name.hasPrefix($0) })
+        let isForContributors = ["readme", "contribut", "develop", "build", "hacking", "releas"].contains(where: {
+            name.hasPrefix($0)
+        })
         guard let path = problem.path else { return isForContributors }
         let parts = path.split(separator: "/").filter { $0 != "." }
         let isPlaceholder = parts.contains { part in
@@ -108,7 +112,8 @@ struct MarkdownTool: SourceTool {
         guard !isPlaceholder else { return false }
         guard parts.count > 1 else { return document.codeBlocks.contains { $0.code.contains("git clone") } }
         let directory = parts.dropLast().joined(separator: "/")
-        return isForContributors || (parts[0] != "src" && project.presence(of: directory, from: project.top) == .present)
+        return isForContributors
+            || (parts[0] != "src" && project.presence(of: directory, from: project.top) == .present)
     }
 }
 

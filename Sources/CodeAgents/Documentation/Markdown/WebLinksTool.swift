@@ -69,7 +69,9 @@ struct WebLinksTool: Tool {
                 }, limit: limits.tableRows)
         ]
         if judged < count {
-            evidence.uncheckedParts = ["\(Grouped.many(count - judged, "link")) to web pages (no response, or beyond the limit)"]
+            evidence.uncheckedParts = [
+                "\(Grouped.many(count - judged, "link")) to web pages (no response, or beyond the limit)"
+            ]
         }
         return evidence
     }
@@ -81,7 +83,8 @@ struct WebLinksTool: Tool {
         var links: [Link] = []
         var known: Set<UInt64> = []
         let documents = files.filter { $0.isDocument && !$0.isHistory && $0.size <= limits.code.markdownBytes }
-        for file in documents.filter({ FrontPage.isNamed($0.path) }) + documents.filter({ !FrontPage.isNamed($0.path) }) {
+        for file in documents.filter({ FrontPage.isNamed($0.path) }) + documents.filter({ !FrontPage.isNamed($0.path) })
+        {
             try interrupt.check()
             for link in MarkdownDocument(file.bytes).links {
                 let address = link.destination.trimmed

@@ -14,7 +14,8 @@ struct ModulesTool: SourceTool {
             let reader = ModuleReader(language: language, tree: sources.files)
             guard reader.files.count <= sources.limits.code.diagramFiles else {
                 evidence.uncheckedParts.append(
-                    "imports between \(Grouped.count(reader.files.count)) \(language.rawValue) files (too many for a diagram)")
+                    "imports between \(Grouped.count(reader.files.count)) \(language.rawValue) files (too many for a diagram)"
+                )
                 continue
             }
             var modules: [SourceModule] = []

@@ -12,7 +12,8 @@ struct PublicSymbolFinder {
 
     /// Annotations that do not hand a declaration to a framework.
     private static let plainAnnotations: Set<String> = [
-        "staticmethod", "classmethod", "dataclass", "dataclasses", "contextmanager", "abstractmethod", "SuppressWarnings",
+        "staticmethod", "classmethod", "dataclass", "dataclasses", "contextmanager", "abstractmethod",
+        "SuppressWarnings",
         "SafeVarargs", "Nullable", "NonNull", "NotNull",
     ]
 
@@ -89,7 +90,9 @@ struct PublicSymbolFinder {
         if scope.isProtocol { traits.insert(.requirement) }
         let modifiers = (first..<max(first, signature.lowerBound)).prefix(200)
         let annotations = modifiers.filter { view.symbol($0) == .at }.map { view.text($0 + 1) }
-        if view.file.language != .swift, !Self.plainAnnotations.isSuperset(of: annotations) { traits.insert(.annotated) }
+        if view.file.language != .swift, !Self.plainAnnotations.isSuperset(of: annotations) {
+            traits.insert(.annotated)
+        }
         let documentation = documentation(before: first)
         if modifiers.contains(where: { view.text($0).lowercased() == "deprecated" })
             || ["@deprecated", "Deprecated:"].contains(where: { documentation?.contains($0) == true })

@@ -12,12 +12,15 @@ struct Assertions {
 
     /// Any word of a name may begin with one of these: `assertEqual`, `andExpect`, `to_match_snapshot`.
     private static let stems: [[UInt8]] = [
-        "assert", "expect", "xctassert", "xctfail", "xctunwrap", "verif", "should", "fail", "confirm", "check", "ensure",
+        "assert", "expect", "xctassert", "xctfail", "xctunwrap", "verif", "should", "fail", "confirm", "check",
+        "ensure",
         "raise", "warns", "panic", "fatal", "unwrap", "match", "measure", "must", "snapshot", "throw", "reject",
         "equal", "validate", "approv", "compare", "unreachable", "deprecated", "assum",
     ].map { Array($0.utf8) }
     /// These count only as the first word.
-    private static let firstStems: [[UInt8]] = ["require", "issue", "error", "benchmark", "wait", "exec"].map { Array($0.utf8) }
+    private static let firstStems: [[UInt8]] = ["require", "issue", "error", "benchmark", "wait", "exec"].map {
+        Array($0.utf8)
+    }
     /// Bounds on what is kept of helpers.
     private static let rounds = 3
     private static let callsPerFunction = 48
@@ -96,7 +99,9 @@ struct Assertions {
         case .go:
             guard view.text(position) == "t" else { return false }
             // `t.Run(name, test)` with a named function.
-            let runsOther = view.text(position + 2) == "Run" && view.partner(position + 3).map { view.symbol($0 - 1) != .closeBrace } == true
+            let runsOther =
+                view.text(position + 2) == "Run"
+                && view.partner(position + 3).map { view.symbol($0 - 1) != .closeBrace } == true
             return (isArgument && isLast) || runsOther
         case .javascript, .typescript:
             // AVA, tape and node:test assert through `t`. `done` receives errors, and a test fails unless it is called.
@@ -105,8 +110,11 @@ struct Assertions {
             // A fluent chain such as `that(a).is.true()`.
             let isChained = view.symbol(position - 1) == .dot && view.symbol(position - 2) == .closeParenthesis
             if isChained, ["is", "to", "has", "have", "does"].contains(name) { return true }
-            return (name == "t" && (view.symbol(position + 1) == .dot || (isArgument && view.symbol(position + 1) == .comma)))
-                || name == "done" || name == "cy" || ["getBy", "findBy", "getAllBy"].contains(where: { name.hasPrefix($0) })
+            return
+                (name == "t"
+                && (view.symbol(position + 1) == .dot || (isArgument && view.symbol(position + 1) == .comma)))
+                || name == "done" || name == "cy"
+                || ["getBy", "findBy", "getAllBy"].contains(where: { name.hasPrefix($0) })
         case .rust:
             return view.symbol(position + 1) == .bang && view.partner(position + 2) != nil
                 && !["println", "eprintln", "print", "dbg", "vec", "format"].contains(view.text(position))

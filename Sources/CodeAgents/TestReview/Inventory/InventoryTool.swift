@@ -33,7 +33,8 @@ struct InventoryTool: SourceTool {
 
     /// Words in the name or the comments of a test that is meant to pass as long as nothing goes wrong.
     private static let smokeWords: [String] = [
-        "notthrow", "notraise", "notcrash", "notpanic", "notfail", "noterror", "ntthrow", "ntraise", "ntcrash", "ntpanic",
+        "notthrow", "notraise", "notcrash", "notpanic", "notfail", "noterror", "ntthrow", "ntraise", "ntcrash",
+        "ntpanic",
         "ntfail", "noerror", "noexception", "nopanic", "nocrash", "without", "smoke", "compile", "race", "leak", "hang",
         "deadlock", "concurren", "import", "load", "bench", "perf", "stress", "regression", "issue", "noop",
         "succe", "valid", "allow", "accept", "ignore", "fuzz", "safe", "empty", "twice", "null", "nil", "none",
@@ -72,7 +73,8 @@ struct InventoryTool: SourceTool {
                 // Cargo's `#[ignore]` marks tests that are run on request.
                 if test.isSkipped { findings.add(test.framework == .cargo ? .info : .low, finding(Self.skipped)) }
                 if test.isFocused { findings.add(finding(Self.focused)) }
-                guard !test.isSkipped, !test.isGroup, !test.hasExpectation, suspects.count < sources.limits.findingsPerTool,
+                guard !test.isSkipped, !test.isGroup, !test.hasExpectation,
+                    suspects.count < sources.limits.findingsPerTool,
                     case .calls(let calls) = Assertions.summary(of: test.body, in: view)
                 else { continue }
                 var suspect = finding(Self.empty)
@@ -137,7 +139,8 @@ struct InventoryTool: SourceTool {
     private func describe(_ tallies: [TestCase.Framework: Tally], in evidence: inout Evidence, _ limits: Limits) {
         let rows = TestCase.Framework.allCases.compactMap { framework in
             tallies[framework].map { tally in
-                [framework.rawValue, tally.language.rawValue] + [tally.tests, tally.files, tally.skipped].map(Grouped.count)
+                [framework.rawValue, tally.language.rawValue]
+                    + [tally.tests, tally.files, tally.skipped].map(Grouped.count)
             }
         }
         let tests = tallies.values.reduce(0) { $0 + $1.tests }

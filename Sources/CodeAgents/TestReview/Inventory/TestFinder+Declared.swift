@@ -28,7 +28,8 @@ extension TestFinder {
                 continue
             }
             if hasXCTest, view.symbol(position) == .func, view.text(position + 1).hasPrefix("test"),
-                view.symbol(position + 3) == .closeParenthesis, ![.private, .static].contains(view.symbol(position - 1)),
+                view.symbol(position + 3) == .closeParenthesis,
+                ![.private, .static].contains(view.symbol(position - 1)),
                 let body = braces(after: position + 4)
             {
                 found.append(
@@ -57,7 +58,8 @@ extension TestFinder {
     mutating func findPython() {
         let isUnittest = (0..<view.count).contains { view.isName($0) && view.text($0) == "TestCase" }
         let fileName = view.file.fileName
-        let isTestModule = fileName.hasPrefix("test") || fileName.hasSuffix("_test.py") || fileName.hasSuffix("_tests.py")
+        let isTestModule =
+            fileName.hasPrefix("test") || fileName.hasSuffix("_test.py") || fileName.hasSuffix("_tests.py")
         var scopes: [(column: Int, collects: Bool, isSkipped: Bool)] = []
         var decorators: Set<String> = []
         var position = 0
@@ -120,7 +122,8 @@ extension TestFinder {
             found.append(
                 TestCase(
                     framework: .go, name: name, offset: view.tokens[position + 1].start, body: body,
-                    isSkipped: view.symbol(first + 1) == .dot && ["Skip", "Skipf", "SkipNow"].contains(view.text(first + 2))))
+                    isSkipped: view.symbol(first + 1) == .dot
+                        && ["Skip", "Skipf", "SkipNow"].contains(view.text(first + 2))))
         }
     }
 

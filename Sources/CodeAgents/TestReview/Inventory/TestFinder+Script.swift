@@ -4,7 +4,8 @@ extension TestFinder {
     private static let groups: Set<String> = ["describe", "fdescribe", "xdescribe", "context", "suite"]
     private static let tests: Set<String> = ["test", "it", "fit", "xit", "xtest", "specify"]
     private static let modifiers: Set<String> = [
-        "skip", "only", "each", "todo", "concurrent", "serial", "sequential", "parallel", "failing", "fails", "describe",
+        "skip", "only", "each", "todo", "concurrent", "serial", "sequential", "parallel", "failing", "fails",
+        "describe",
     ]
 
     /// Calls such as `test('name', () => { … })`, with `.skip`, `.only` and `.each`.

@@ -40,7 +40,9 @@ struct ReportFiles {
 
     private static func isNamedLikeOne(_ path: String) -> Bool {
         let name = path.lowercased()
-        return [".xml", ".info", ".lcov", ".out", ".coverprofile", "coverage.txt", "lcov.dat"].contains(where: { name.hasSuffix($0) })
+        return [".xml", ".info", ".lcov", ".out", ".coverprofile", "coverage.txt", "lcov.dat"].contains(where: {
+            name.hasSuffix($0)
+        })
     }
 
     private mutating func take(_ file: File) {

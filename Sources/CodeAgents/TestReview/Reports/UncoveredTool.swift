@@ -30,7 +30,9 @@ struct UncoveredTool: SourceTool {
                     merged[source?.path ?? file.path, default: CoveredFile(path: file.path)].merge(file)
                 }
                 evidence.coverage.examined += bytes.count
-                if report.isOutside { evidence.notes.append("Coverage was read from \(report.path), outside the target.") }
+                if report.isOutside {
+                    evidence.notes.append("Coverage was read from \(report.path), outside the target.")
+                }
             } catch {
                 guard case .unreadable = error else { throw error }
                 evidence.notes.append(error.description)

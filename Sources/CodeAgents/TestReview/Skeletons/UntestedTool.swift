@@ -90,7 +90,8 @@ struct UntestedTool: SourceTool {
         var told: Set<String> = []
         for symbol in unnamed {
             let types = symbol.container.split(separator: ".").map(String.init)
-            let isUnknownType = !types.isEmpty && !types.contains(where: mentions.contains) && !named.contains(symbol.container)
+            let isUnknownType =
+                !types.isEmpty && !types.contains(where: mentions.contains) && !named.contains(symbol.container)
             if isUnknownType, !told.insert(symbol.container).inserted { continue }
             // Tests can reach a function without naming it: through other code, a framework, a base class or a doctest.
             let mayBeReached =
