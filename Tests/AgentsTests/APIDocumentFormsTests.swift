@@ -155,4 +155,10 @@ struct APIDocumentFormsTests {
             """
         #expect(try await lint(["api.yaml": text]).findings.count { $0.rule == "api.limit.pagination" } == count)
     }
+
+    @Test("a pattern may repeat any number of times")
+    func largeCount() async throws {
+        let text: String = Self.swagger.replacing("x-nullable: true, example: null", with: "pattern: '^a{0,262144}$'")
+        #expect(try await lint(["api.yaml": text]).findings.isEmpty)
+    }
 }

@@ -52,9 +52,10 @@ struct AlertRuleReadingTests {
         #expect(evidence.metric("alerts") == 1 && evidence.uncheckedParts.isEmpty)
     }
 
-    @Test("templates of Helm and Jinja are named as unchecked")
+    @Test("templates of Helm, Jinja and ERB are named as unchecked")
     func templates() async throws {
-        for text in [rules("up < {{ .Values.least }}"), "{% if alerts %}\n\(rules("up == 0")){% endif %}\n"] {
+        let placeholders: [String] = ["up < {{ .Values.least }}", "up < <%= least %>", "up < ${LEAST}"]
+        for text in placeholders.map({ rules($0) }) + ["{% if alerts %}\n\(rules("up == 0")){% endif %}\n"] {
             let evidence: Evidence = try await evidence(text)
             #expect(evidence.findings.isEmpty && evidence.uncheckedParts == ["rules in 1 unrendered template"])
         }

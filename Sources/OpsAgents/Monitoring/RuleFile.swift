@@ -9,6 +9,12 @@ struct RuleFile: Sendable {
     /// What Prometheus refuses, the expressions apart. One is enough, and it takes nothing of the file.
     var faults: [Fault] = []
 
+    /// Whether what Prometheus would refuse is a placeholder of a template engine.
+    var hasPlaceholders: Bool {
+        let refused = rules.filter { (try? $0.query.get()) == nil }.map(\.expression.text) + faults.map(\.reason)
+        return refused.contains { text in ["<%", "{{", "${"].contains { text.contains($0) } }
+    }
+
     struct Fault: Sendable {
         var line: Int
         var reason: String

@@ -24,7 +24,8 @@ struct RuleFiles: Sendable {
         }
         do throws(AgentError) {
             let documents = try DocumentNode.read(bytes, named: file.path, limits: limits).map(\.merged)
-            if let rules = RuleFileReader.read(documents, path: file.path, limits: limits) { files.append(rules) }
+            guard let rules = RuleFileReader.read(documents, path: file.path, limits: limits) else { return }
+            if rules.hasPlaceholders { templates.append(file.path) } else { files.append(rules) }
         } catch {
             guard case .unreadable(_, let reason) = error else { throw error }
             // Other files have these words, too.

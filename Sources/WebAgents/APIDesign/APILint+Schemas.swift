@@ -46,12 +46,17 @@ extension APILint {
             checkDialect(of: schema)
             checkRequired(of: schema)
             checkValues(of: schema)
-            if let pattern = schema.node["pattern"], let text = pattern.string,
+            if let pattern = schema.node["pattern"], let text = pattern.string, !Self.hasLargeCount(text),
                 RegularExpression(text, steps: limits.web.patternSteps) == nil
             {
                 report(Self.pattern, line: pattern.line, "\(schema.label): \(text)")
             }
         }
+    }
+
+    /// ECMAScript allows any count in braces; the engine used here stops at 65,535.
+    private static func hasLargeCount(_ pattern: String) -> Bool {
+        pattern.split { "{,}".contains($0) }.contains { Int($0).map { $0 > 65_535 } == true }
     }
 
     private mutating func checkTypes(of schema: APIDocument.Place) {
