@@ -76,7 +76,6 @@ let package = Package(
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),
         .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
         .package(url: "https://github.com/LebJe/TOMLKit", exact: "0.6.0"),
-        .package(url: "https://github.com/swiftcsv/SwiftCSV", exact: "0.10.0"),
     ],
     targets: [
         // System libraries and C shims
@@ -142,7 +141,10 @@ let package = Package(
             "Providers", imports: ["Egress", "JSON", "Telemetry", "COpenSSL", logging, tracing],
             resources: [.embedInCode("Catalogue/providers.yaml")]
         ),
-        room("Storage", imports: ["Postgres", "ClusterState", "Raft", "Telemetry", logging, protobuf]),
+        room("Secrets", imports: ["COpenSSL", "ClusterState", "Egress", "TextEncoding", "Threads", protobuf]),
+        room(
+            "Storage",
+            imports: ["Postgres", "ClusterState", "Raft", "Telemetry", "TextEncoding", "Threads", logging, protobuf]),
         // One thread, millions of events: the tests check exclusive access, the long runs need not.
         room(
             "RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState"],
@@ -150,6 +152,7 @@ let package = Package(
         // Features
         room("Learning"),
         room("CodeAgents", imports: agentBase + ["CCmark", "TOMLKit"], also: optimizedForSize),
+        room("Inputs", imports: agentBase + ["ClusterState", "Storage", "Telemetry", "Threads"]),
         room("OpsAgents", imports: agentBase + ["CExpat", yams], also: optimizedForSize),
         room(
             "WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", yams], also: optimizedForSize),
@@ -162,7 +165,7 @@ let package = Package(
             "Orchestration",
             imports: [
                 "Raft", "RaftServer", "ClusterState", "Telemetry", "Providers", "Storage", "AgentRuntime",
-                "AnalysisKit", "JSON", "Egress", "Learning", "Threads",
+                "AnalysisKit", "JSON", "Egress", "Inputs", "Learning", "Secrets", "Threads",
                 "TextEncoding", "WriteAheadLog", logging, protobuf, tracing,
             ]),
         // Interface
@@ -170,7 +173,7 @@ let package = Package(
             "API",
             imports: [
                 "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON", "Access",
-                "Egress", "Learning", "Providers",
+                "Egress", "Inputs", "Learning", "Providers", "Secrets",
                 "Storage", "Telemetry", "TextEncoding", logging, protobuf, tracing,
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
@@ -192,8 +195,8 @@ let package = Package(
             "Node",
             imports: [
                 "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
-                "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft", "RaftServer",
-                "SecurityAgents",
+                "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
+                "RaftServer", "Secrets", "SecurityAgents",
                 "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
             ] + nio, also: optimizedForSize),
         room(
@@ -317,7 +320,7 @@ let package = Package(
             with: [
                 "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "LoopbackClient",
                 "LoopbackServer", "Orchestration", "Postgres",
-                "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TestSupport", "TextEncoding",
+                "Providers", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TestSupport", "TextEncoding",
                 "WriteAheadLog", logging, protobuf, .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
             ] + nio),
@@ -327,7 +330,7 @@ let package = Package(
             dependencies: [
                 "amas", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "ClusterState", "LoopbackClient",
                 "LoopbackServer", "Raft", "RaftServer",
-                "Programs", "RaftSimulation", "ThreadStop", "WriteAheadLog", "provider-sim",
+                "Programs", "RaftSimulation", "TestSupport", "ThreadStop", "WriteAheadLog", "provider-sim",
             ],
             exclude: ["Clients"], swiftSettings: settings),
         tests(

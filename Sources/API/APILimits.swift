@@ -39,9 +39,9 @@ public struct APILimits: Sendable {
     /// Of a question to a model: a million tokens and more.
     public var promptBytes = 4 << 20
     /// `parameters` of a task or a step, as JSON text.
-    public var parametersBytes = 256 << 10
+    public var parametersBytes = 1 << 20
     public var jsonDepth = 64
-    public var jsonStringBytes = 64 << 10
+    public var jsonStringBytes = 1 << 20
     public var jsonValues = 65_536
     public var queryItems = 32
     /// The most that `Prefer: wait` can ask for.
@@ -124,6 +124,7 @@ public struct APILimits: Sendable {
     public var emailBytes = 256
     public var passwordBytes = 1_024
     public var tokenBytes = 4_096
+    public var secretBytes = 16 << 10
     public var keyTitleBytes = 128
     /// Ten years; a key without a lifetime has no end.
     public var keyLifetimeSeconds: Int64 = 10 * 365 * 86_400

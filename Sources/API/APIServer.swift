@@ -9,6 +9,7 @@ import NIOPosix
 public import Orchestration
 public import Providers
 public import RaftServer
+public import Secrets
 import ServiceLifecycle
 public import Storage
 import Synchronization
@@ -30,6 +31,9 @@ public struct APIServices: Sendable {
     public var auditStore: (any AuditStore)?
     /// Nil: the roles alone decide.
     public var policy: PolicyAgent?
+    /// Uploads and full lists of findings.
+    public var files: FileStore?
+    public var vault: SecretVault?
     public var catalog: AgentCatalog
     /// The node keeps it current.
     public var learner = Learner()
@@ -118,7 +122,7 @@ public final class APIServer: Sendable {
             logger: logger)
         let handlers = Handlers(
             cluster: services.cluster, accounts: services.accounts, trail: services.trail, policy: policy,
-            auditStore: services.auditStore, store: services.store, history: services.history,
+            auditStore: services.auditStore, store: services.store, history: services.history, files: services.files,
             catalog: services.catalog, learner: services.learner, sizes: TargetSizes(services.workspace),
             workspace: services.workspace,
             egress: services.egress, router: services.router, catalogue: services.catalogue,
@@ -143,6 +147,7 @@ public final class APIServer: Sendable {
             files: Dictionary(uniqueKeysWithValues: configuration.dashboard.map { ($0.path, $0.bytes) }))
         let routes =
             handlers.routes() + sessions.routes + dashboard.routes
+            + UploadRoutes(services, limits: limits).routes + SecretRoutes(services, limits: limits).routes
             + ModelRoutes(services, sizes: handlers.sizes, limits: limits).routes + [
                 serviceLevels.route, ProviderChecks(router: services.router, limits: limits).route,
             ]

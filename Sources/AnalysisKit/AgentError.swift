@@ -26,6 +26,10 @@ public enum AgentError: Error, Sendable, Equatable, Codable {
     case childProcess(program: String, reason: String)
     /// An earlier attempt may have done something that must not happen twice: a person has to decide.
     case uncertain(effect: String)
+    /// The store of uploads and findings cannot be read now.
+    case storeUnavailable(reason: String)
+    /// This node cannot write fetched input to its disk.
+    case scratchUnusable(reason: String)
 }
 
 extension AgentError: CustomStringConvertible {
@@ -44,6 +48,8 @@ extension AgentError: CustomStringConvertible {
         case .shutDown: "the tool threads are shut down"
         case .childProcess(let program, let reason): "\(program): \(reason)"
         case .uncertain(let effect): "the outcome of this side effect is unknown: \(effect)"
+        case .storeUnavailable(let reason): "the file store is unavailable: \(reason)"
+        case .scratchUnusable(let reason): "cannot write to inputs.scratch_directory: \(reason)"
         }
     }
 
@@ -51,7 +57,7 @@ extension AgentError: CustomStringConvertible {
     public var mayPass: Bool {
         switch self {
         case .unreachable(_, _, let mayPass): mayPass
-        case .overloaded: true
+        case .overloaded, .storeUnavailable, .scratchUnusable: true
         default: false
         }
     }
@@ -69,7 +75,9 @@ extension AgentError: CustomStringConvertible {
         switch self {
         case .invalidInput, .outsideWorkspace, .targetNotFound, .cancelled, .deadlineExceeded, .shutDown, .uncertain:
             true
-        case .unreadable, .refusedTarget, .unreachable, .badRoot, .overloaded, .childProcess: false
+        case .unreadable, .refusedTarget, .unreachable, .badRoot, .overloaded, .childProcess, .storeUnavailable,
+            .scratchUnusable:
+            false
         }
     }
 }

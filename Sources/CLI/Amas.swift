@@ -19,6 +19,7 @@ struct Amas: AsyncParsableCommand {
         subcommands: [
             RunCommand.self, DevCommand.self, DashboardCommand.self, InitCommand.self, ServeCommand.self,
             TaskCommand.self,
+            UploadsCommand.self, SecretsCommand.self,
             DeadLettersCommand.self, AgentsCommand.self, PredictCommand.self, ModelsCommand.self,
             ClusterCommand.self, ProvidersCommand.self,
             BreakersCommand.self, LoginCommand.self, LogoutCommand.self, UsersCommand.self, KeysCommand.self,

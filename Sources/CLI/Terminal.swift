@@ -56,6 +56,11 @@ enum Terminal {
         return Int(exactly: rounded)?.description ?? rounded.description
     }
 
+    static func size(_ bytes: Int) -> String {
+        let (unit, shift) = bytes >= 1 << 30 ? ("GiB", 30) : bytes >= 1 << 20 ? ("MiB", 20) : ("KiB", 10)
+        return bytes < 1 << 10 ? "\(bytes) B" : "\(figure(Double(bytes) / Double(1 << shift))) \(unit)"
+    }
+
     /// Columns wide enough for their longest cell, two spaces apart. A cell is one line.
     static func table(_ rows: [[String]]) -> String {
         let rows = rows.map { $0.map { String($0.map { $0.isNewline || $0 == "\t" ? " " : $0 }) } }

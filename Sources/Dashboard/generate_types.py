@@ -12,6 +12,8 @@ SCALARS: dict[str, str] = {
     "number": "number",
     "boolean": "boolean",
     "null": "null",
+    "blob": "Blob",
+    "progress": "(share: number) => void",
 }
 
 
@@ -73,6 +75,10 @@ def operation_schema(operation: Schema) -> Schema:
         options["body"] = body
         if operation["requestBody"].get("required"):
             required.append("body")
+    elif "requestBody" in operation:
+        options["file"] = {"type": "blob"}
+        options["onProgress"] = {"type": "progress"}
+        required.append("file")
     responses: list[Schema] = []
     for status, response in operation["responses"].items():
         schema = json_schema(response) or {"type": "null"}

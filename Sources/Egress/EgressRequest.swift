@@ -7,6 +7,8 @@ public struct EgressRequest: Sendable, Hashable {
     /// refused. The caller passes `traceparent` here.
     public var headers: [HTTPHeader]
     public var body: [UInt8]
+    /// Replaces `body` in a POST that follows no redirect.
+    public var file: FileBody?
     public var deadlines: EgressDeadlines
     /// The longest body taken, nil for the client's default (``EgressLimits/responseBodyBytes``).
     public var maximumResponseBytes: Int?

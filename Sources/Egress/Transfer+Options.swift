@@ -60,7 +60,7 @@ extension Transfer {
             try easy.set(CURLOPT_NOBODY, 1)
         case .post, .put, .patch:
             try easy.set(CURLOPT_POST, 1)
-            try easy.setBody(request.body)
+            if let file = request.file { try configureBody(file, easy) } else { try easy.setBody(request.body) }
         case .delete, .options:
             if !request.body.isEmpty {
                 try easy.set(CURLOPT_POST, 1)
@@ -71,6 +71,14 @@ extension Transfer {
         case .get, .head, .post: break
         case .put, .patch, .delete, .options: try easy.set(CURLOPT_CUSTOMREQUEST, request.method.rawValue)
         }
+    }
+
+    private func configureBody(_ file: FileBody, _ easy: EasyHandle) throws(EgressError) {
+        try easy.check(amas_curl_set_offset(easy.raw, CURLOPT_POSTFIELDSIZE_LARGE, curl_off_t(file.bytes)))
+        try easy.set(CURLOPT_READDATA, pointer: Unmanaged.passUnretained(self).toOpaque())
+        try easy.set(CURLOPT_READFUNCTION, callback: TransferCallbacks.requestBody)
+        // If a kept connection turned out to be dead, libcurl would need the body again.
+        try easy.set(CURLOPT_FRESH_CONNECT, 1)
     }
 
     private func configureHeaders(_ easy: EasyHandle) throws(EgressError) {

@@ -13,6 +13,7 @@ final class Transfer {
     private let clock = ContinuousClock()
     private var head: HeadParser
     private var receivedBytes = 0
+    private var sentBytes = 0
     private var isConnected = false
     /// Why a callback told libcurl to stop; says more than libcurl's own code.
     private var verdict: EgressError?
@@ -63,6 +64,17 @@ extension Transfer {
         isConnected = true
         deadlines.connected(at: clock.now)
         return true
+    }
+
+    /// The next bytes of a `FileBody`; nil stops the transfer. The wait for the response starts again with each piece.
+    func send(into buffer: UnsafeMutableRawBufferPointer) -> Int? {
+        guard let count = plan.request.file?.read(into: buffer, at: sentBytes) else {
+            verdict = .invalidRequest("the file cannot be read, or changed while it was sent")
+            return nil
+        }
+        sentBytes += count
+        if deadlines.phase == .awaitingHead { deadlines.connected(at: clock.now) }
+        return count
     }
 
     /// False stops the transfer.

@@ -13,6 +13,11 @@ enum TransferCallbacks {
         }
     }
 
+    static let requestBody: amas_curl_data_callback = { pointer, size, count, context in
+        let buffer = UnsafeMutableRawBufferPointer(start: pointer, count: size * count)
+        return context.flatMap { transfer($0).send(into: buffer) } ?? Int(CURL_READFUNC_ABORT)
+    }
+
     static let headerLine: amas_curl_data_callback = { pointer, size, count, context in
         guard let context else { return 0 }
         let line = UnsafeRawBufferPointer(start: pointer, count: size * count)

@@ -22,19 +22,20 @@ struct AccessTests {
         case .user, .analyst:
             [
                 .readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract,
-                .createTasks, .executeTasks, .cancelTasks, .useProviders,
+                .createTasks, .executeTasks, .cancelTasks, .useProviders, .useSecrets, .writeSecrets,
             ]
         case .manager:
             [
                 .readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract,
                 .createTasks, .executeTasks, .cancelTasks, .useProviders, .changeAgents, .approveSteps,
+                .useSecrets, .writeSecrets,
             ]
         case .admin:
             [
                 .readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract,
                 .createTasks, .executeTasks, .cancelTasks, .useProviders, .changeAgents, .approveSteps,
                 .changeProviders, .readUsers, .changeUsers, .readAudit, .monitorSystem, .readCluster, .changeCluster,
-                .backUp,
+                .backUp, .useSecrets, .writeSecrets, .changeSecrets,
             ]
         case .clusterAdmin: [.readCluster, .changeCluster, .monitorSystem, .useAccount, .readContract]
         }

@@ -22,16 +22,17 @@ struct RequestTests {
             let nested = try await node.post("/api/v1/tasks", #"{"parameters":\#(deep)}"#)
             #expect(nested.status == 400 && nested.json["detail"]?.stringValue?.contains("64") == true)
             let long = try await node.post("/api/v1/tasks", #"{"title":"\#(filler.prefix(65_537))"}"#)
-            #expect(long.status == 400 && long.json["detail"]?.stringValue?.contains("65536") == true)
+            #expect(long.status == 422 && long.fields.contains("title"))
             let many = try await node.post("/api/v1/tasks", "[0\(String(repeating: ",0", count: 65_536))]")
             #expect(many.status == 400 && many.json["detail"]?.stringValue?.contains("65536") == true)
             let fields = Dictionary(uniqueKeysWithValues: (0..<101).map { ("X-Field-\($0)", "a") })
             #expect(try await node.get("/livez", fields).problem == "headers_too_large")
-            let parts = (0..<5).map { "\"p\($0)\":\"\(filler.prefix(60_000))\"" }.joined(separator: ",")
+            // JSON given for a text parameter grows when its quotes are escaped.
+            let quoted = "[" + String(repeating: #""\"\"\"\"\"\"\"\"","#, count: 40_000) + "0]"
             let wide = try await node.post(
-                "/api/v1/tasks", #"{"title":"t","task_type":"code_analysis","parameters":{\#(parts)}}"#)
+                "/api/v1/tasks", #"{"title":"t","task_type":"code_analysis","parameters":{"code":\#(quoted)}}"#)
             #expect(wide.status == 413 && wide.fields.contains("parameters"))
-            #expect(wide.text.contains("262144"))
+            #expect(wide.text.contains("1048576"))
             #expect(node.cluster.state.counts.total == 0)
         }
     }

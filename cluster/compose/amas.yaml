@@ -24,5 +24,8 @@ postgres:
   owner_url: service=amas-owner
 workspace:
   roots: [/workspace]
+# Not /tmp, which is in memory.
+inputs:
+  scratch_directory: /var/lib/amas
 traces:
   collector: http://jaeger:4318

@@ -14,8 +14,8 @@ COPY cluster/dashboard cluster/
 COPY cluster/lib/common.sh cluster/lib/
 RUN cluster/dashboard && swift build -c release --product amas
 COPY cluster/image/make-root cluster/image/
-# /usr/bin/git lets agents read the history of a workspace.
-ARG DEBIAN_PROGRAMS=""
+# For git targets and the history of a workspace. Set it to "" for a smaller image without them.
+ARG DEBIAN_PROGRAMS="/usr/bin/git /usr/lib/git-core/git-remote-http /usr/lib/git-core/git-remote-https"
 RUN cluster/image/make-root /rootfs .build/release/amas $DEBIAN_PROGRAMS
 
 FROM build AS build-tools

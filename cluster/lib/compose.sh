@@ -25,6 +25,7 @@ make_secrets() {
     printf '%s' "$(openssl rand -hex 24)" >"secrets/$name"
   done
   printf 'amas_%s' "$(openssl rand -hex 32)" >secrets/api-key
+  [ -s secrets/keyring ] || openssl rand -hex 32 >secrets/keyring
   printf 'neo4j/%s' "$(openssl rand -hex 24)" >secrets/neo4j-auth
   printf 'requirepass %s\n' "$(<secrets/redis-password)" >secrets/redis.conf
   printf '{"redis://redis:6379": "%s"}\n' "$(<secrets/redis-password)" >secrets/redis.json
@@ -40,7 +41,7 @@ make_secrets() {
   for id in 1 2 3; do
     "$@" certs node --force --directory "$certificates" --id $id --name "node$id" --name "172.29.71.1$id" >/dev/null
     install -d -m 755 "secrets/node$id"
-    install -m 644 secrets/{api-key,admin-password,pg-services,certs/ca.crt} "secrets/node$id"
+    install -m 644 secrets/{api-key,keyring,admin-password,pg-services,certs/ca.crt} "secrets/node$id"
     for name in crt key; do install -m 644 "secrets/certs/node-$id.$name" "secrets/node$id/node.$name"; done
   done
   find secrets -maxdepth 1 -type f -exec chmod 644 {} +

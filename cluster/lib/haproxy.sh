@@ -78,6 +78,7 @@ backend nodes
   stick-table type integer size 1 store conn_cur
   http-request track-sc0 int(1) if METH_POST { path /api/v1/tasks } !waits
   http-request return status 503 content-type application/problem+json string '$shed' hdr Retry-After 1 if { sc0_conn_cur gt $submissions }
+  http-request set-timeout server 70s if { path_beg /api/v1/uploads } or { path_end /findings /sarif }
   http-request set-timeout server 130s if { path_beg /v1/ }
   http-request set-timeout server req.hdr(X-Amas-Timeout),mul(1000),add(10000) if { path_beg /v1/ } { req.hdr(X-Amas-Timeout) -m int 121:600 }
   http-request disable-l7-retry unless { method GET HEAD OPTIONS } or { req.hdr(Idempotency-Key) -m found }$servers

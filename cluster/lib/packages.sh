@@ -1,9 +1,9 @@
 # What the project needs of the system; sourced by `up` and `test`.
 
 swift_packages="libpq-dev libcurl4-openssl-dev libssl-dev liblz4-dev libpcre2-dev libcmark-dev libexpat1-dev libxml2-dev libarchive-dev pkg-config"
-server_packages="postgresql haproxy curl openssl"
+server_packages="postgresql haproxy curl openssl git"
 dashboard_packages="esbuild node-react node-react-dom node-chart.js node-marked"
-image_packages="binutils ca-certificates tzdata python3"
+image_packages="git binutils ca-certificates tzdata python3"
 
 require_swift() {
   command -v swift >/dev/null 2>&1 || fail "Swift is not installed: get 6.3 or later from https://www.swift.org/install and put it on PATH"

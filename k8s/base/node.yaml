@@ -75,8 +75,9 @@ spec:
             - {name: peer, mountPath: /run/secrets/peer, readOnly: true}
             - {name: workspace, mountPath: /workspace, readOnly: true}
       volumes:
+        # Holds the uploads and repositories of running steps, unpacked: up to 5 GiB each.
         - name: tmp
-          emptyDir: {sizeLimit: 512Mi}
+          emptyDir: {sizeLimit: 32Gi}
         - name: config
           configMap: {name: amas-config}
         - name: secrets

@@ -57,6 +57,7 @@ extension Command.OneOf_Body {
         case .breakerOpened(let command): "provider/\(command.providerID)"
         case .providerSwitched(let command): "provider/\(command.providerID)"
         case .feedbackGiven(let command): "task/\(command.taskID)"
+        case .secretChanged(let command): "secret/\(command.name)"
         case .settingsChanged: "cluster/settings"
         case .memberAdded(let command): "member/\(command.nodeID)"
         case .membersRemoved(let command): "member/\(command.nodeIds.map { "\($0)" }.joined(separator: ","))"
@@ -67,7 +68,7 @@ extension Command.OneOf_Body {
             .generationRaised, .timersDue, .taskStarted, .taskParked, .stepStarted, .stepCompleted, .resultChunk,
             .taskFinished, .cancelAcknowledged, .usageReported, .effectIntended, .effectDone, .persisted,
             .projectionRewound, .probeEnded, .keyLimited, .keyDisabled, .spendingReported, .membersFounded, .userPut,
-            .userRemoved, .credentialPut, .credentialsRemoved, .audited, .modelCheckpoint:
+            .userRemoved, .credentialPut, .credentialsRemoved, .audited, .modelCheckpoint, .commitPinned:
             ""
         }
     }

@@ -31,6 +31,8 @@ struct Call: Sendable {
     var requestClass = RequestClass.immediate
     /// Nil unless the request is sampled.
     var span: NodeSpan?
+    /// Set for a route whose body is a stream.
+    var stream: StreamedBody?
 
     /// Whoever calls a route that is not open is somebody.
     var caller: Principal {

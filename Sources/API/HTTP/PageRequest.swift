@@ -40,6 +40,9 @@ struct PageRequest {
         last = String(parts[1])
     }
 
+    /// For a list that never changes.
+    var places: Range<Int> { offset..<offset + limit }
+
     /// - Parameter id: differs for each element.
     func page<Element>(of elements: [Element], id: (Element) -> String) -> Page<Element> {
         var start = min(offset, elements.count)

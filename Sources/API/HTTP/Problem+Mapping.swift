@@ -48,6 +48,22 @@ extension Problem {
         }
     }
 
+    init(_ error: FileStoreError) {
+        switch error {
+        case .unavailable: self.init(.storeUnavailable, "the file store is unavailable")
+        case .noSharedStore:
+            self.init(.wrongState, "uploads to a cluster of several nodes need PostgreSQL: set postgres.url")
+        case .tooLarge(let limit):
+            self.init(.tooLarge, "an upload can have at most \(limit >> 20) MiB (inputs.upload_megabytes)")
+        case .overQuota(let limit):
+            self.init(
+                .tooLarge,
+                "your uploads would exceed the quota of \(limit >> 20) MiB (inputs.quota_megabytes); delete some first")
+        case .tooManyUploads(let limit): self.init(.wrongState, "you have \(limit) uploads; delete some first")
+        case .damaged: self.init(.internal, "the stored file is damaged")
+        }
+    }
+
     /// The live state names bytes that cannot be had.
     init(_ error: PayloadError) {
         self.init(.internal, "this node cannot read a payload of the task; try another node")

@@ -23,6 +23,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     /// Requests read, or being read, and not answered.
     private var outstanding = 0
     private var isReading = false
+    private var isBodyStreamed = false
     private var hasBegunAnswer = false
     /// The answer that has begun is the connection's last.
     private var isLastAnswer = false
@@ -60,6 +61,11 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
 
     func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?) {
         if let refusal = event as? Problem { return finish(context, refusal) }
+        if let event = event as? StreamedBody.Event {
+            isBodyStreamed = event == .began && isReading
+            if event == .ended, isReading || hasEnded { promise?.fail(ChannelError.eof) } else { promise?.succeed() }
+            return
+        }
         guard let watch = event as? ClientWatch else {
             return context.triggerUserOutboundEvent(event, promise: promise)
         }
@@ -96,7 +102,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
             outstanding += 1
             isReading = true
             if timer == nil, !isStream { setTimer(context, in: shortestLimit) }
-        case .body: break
+        case .body: if isBodyStreamed { since = .now() }
         case .end: isReading = false
         }
         context.fireChannelRead(data)
@@ -118,6 +124,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
         case .head(let head):
             guard head.status.kind != .informational else { break }
             hasBegunAnswer = true
+            isBodyStreamed = false
             isLastAnswer = !isStream && head.headerFields[.connection] == "close"
             since = .now()
             answerBegan = since

@@ -42,7 +42,7 @@ struct Responder: Sendable {
             case .answered(let early): answer = early
             case .route(let route):
                 startSpan(&call, since: start)
-                try await readBody(route, request, &call, writer)
+                try await readBody(route, request, &call, writer, channel)
                 let complete = call
                 let handle = {
                     try await LogContext.with(requestID: complete.requestID, trace: complete.trace) {
@@ -54,6 +54,8 @@ struct Responder: Sendable {
         } catch let problem as Problem {
             if [.forbidden, .loginTooOld].contains(problem.code) { noteRefusal(problem, call) }
             answer = problem.answer(instance: call.path, requestID: call.requestID.rawValue)
+            // The rest of the body may be gigabytes.
+            if call.stream != nil { answer.closesConnection = true }
             // A balancer can tell by nothing but the status whether to ask another node.
             if problem.code.isOfNode, call.header(.retryOn) == "504" { answer.status = 504 }
         }
@@ -187,16 +189,17 @@ struct Responder: Sendable {
     // MARK: The body
 
     private func readBody(
-        _ route: Route, _ request: Request, _ call: inout Call, _ writer: borrowing ResponseWriter
+        _ route: Route, _ request: Request, _ call: inout Call, _ writer: borrowing ResponseWriter, _ channel: any Channel
     ) async throws {
+        if case .stream = route.body {
+            (call.stream, call.requestClass) = (StreamedBody(request.body, on: channel), .waiting)
+            return try await invite(bodyOf: call, writer)
+        }
         guard case .json(_, let isOptional) = route.body else { return }
         let length = call.header(.contentLength).flatMap { Int($0) }
         let limit = route.asksModels ? limits.promptBytes : limits.bodyBytes
         guard length ?? 0 <= limit else { throw bodyTooLarge(limit) }
-        if let expectation = call.header(.expect) {
-            guard expectation.lowercased() == "100-continue" else { throw Problem(.expectationFailed) }
-            try await writer.writeInformationalHead(HTTPResponse(status: .continue))
-        }
+        try await invite(bodyOf: call, writer)
         var body: [UInt8] = []
         body.reserveCapacity(length ?? 0)
         for try await buffer in request.body {
@@ -214,8 +217,14 @@ struct Responder: Sendable {
         }
     }
 
+    private func invite(bodyOf call: Call, _ writer: borrowing ResponseWriter) async throws {
+        guard let expectation = call.header(.expect) else { return }
+        guard expectation.lowercased() == "100-continue" else { throw Problem(.expectationFailed) }
+        try await writer.writeInformationalHead(HTTPResponse(status: .continue))
+    }
+
     private func bodyTooLarge(_ limit: Int) -> Problem {
-        var problem = Problem(.tooLarge, "the limit is \(limit) bytes")
+        var problem = Problem(.tooLarge, "the limit is \(limit) bytes; send files to POST /api/v1/uploads")
         problem.closesConnection = true
         return problem
     }

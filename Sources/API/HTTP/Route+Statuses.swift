@@ -24,5 +24,5 @@ extension Route {
     /// All that it answers with, as the OpenAPI document says.
     var statuses: [Int] { responses.map(\.status) + commonStatuses }
 
-    private var takesBody: Bool { if case .json = body { true } else { false } }
+    private var takesBody: Bool { if case .none = body { false } else { true } }
 }

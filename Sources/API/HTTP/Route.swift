@@ -31,6 +31,8 @@ struct Route: Sendable {
         case none
         /// A JSON object of that schema; it may be missing if `isOptional`.
         case json(schema: String, isOptional: Bool)
+        /// Any bytes, which the handler reads from `Call.stream`.
+        case stream
     }
 
     struct Response: Sendable {
@@ -94,4 +96,5 @@ struct QueryParameter: Sendable {
     var name: String
     var description: String
     var schema: JSONValue
+    var isRequired = false
 }

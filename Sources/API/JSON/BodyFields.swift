@@ -30,6 +30,16 @@ struct BodyFields {
         return text(field, bytes) ?? ""
     }
 
+    mutating func texts(_ field: String, _ bytes: ClosedRange<Int>, atMost count: Int) -> [String]? {
+        guard let value = body[field] else { return nil }
+        if case .array(let elements) = value.value, elements.count <= count {
+            let texts = elements.compactMap(\.stringValue).filter { bytes.contains($0.utf8.count) }
+            if texts.count == elements.count { return texts }
+        }
+        refuse(field, "must be an array of at most \(count) strings of \(bytes.lowerBound) to \(bytes.upperBound) bytes")
+        return nil
+    }
+
     mutating func require(_ field: String) { if body[field] == nil { refuse(field, "is required") } }
 
     mutating func flag(_ field: String) -> Bool? {

@@ -103,12 +103,7 @@ final class ModelRoutes: Sendable {
     }
 
     private func retraining() async throws(Problem) -> Retraining {
-        let state: ClusterState
-        do throws(RequestError) {
-            state = try await cluster.read(.strong)
-        } catch {
-            throw Problem(read: error)
-        }
+        let state = try await cluster.newest()
         try state.requireLearning()
         // A task of its own leaves the event loop.
         return try await Task { [learner, store, sizes] () -> Result<Retraining, Problem> in

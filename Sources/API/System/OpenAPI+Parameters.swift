@@ -9,7 +9,7 @@ extension OpenAPI {
             parameter(name, "path", isRequired: true, nil, schema, &json)
         }
         for item in route.query {
-            parameter(item.name, "query", isRequired: false, item.description, item.schema, &json)
+            parameter(item.name, "query", isRequired: item.isRequired, item.description, item.schema, &json)
         }
         for name in route.headers {
             let (description, schema) = header(name)

@@ -123,6 +123,13 @@ enum OpenAPI {
                     content(schema, type: "application/json", &json)
                 })
         }
+        if case .stream = route.body {
+            json.name("requestBody")
+            json.value([
+                "required": true,
+                "content": ["application/octet-stream": ["schema": ["type": "string", "format": "binary", "minLength": 1]]],
+            ])
+        }
         json.field(
             "responses",
             object: { json in

@@ -5,7 +5,7 @@ extension Handlers {
     /// Every route there is: the router, the OpenAPI document and the tests read these lines.
     func routes() -> [Route] {
         let all = probes + tasks + decisions + deadLetters + models + providers + agents + system + members + events
-        return all + logins + users + audit + analytics + notifications + traces + backup + learning
+        return all + logins + users + audit + analytics + notifications + traces + backup + learning + findings
     }
 
     private var probes: [Route] {

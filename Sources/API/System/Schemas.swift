@@ -7,7 +7,7 @@ import Orchestration
 enum Schemas {
     static let all: [(name: String, schema: JSONValue)] = [
         general, models, providers, agents, deadLetters, accounts, audit, events, analytics, notifications,
-        sessions, serviceLevels, providerChecks, learning,
+        sessions, serviceLevels, providerChecks, learning, inputs,
     ].flatMap { $0 }
 
     private static let general: [(name: String, schema: JSONValue)] = [
@@ -135,6 +135,7 @@ enum Schemas {
             ],
             "description": text(0...limits.descriptionCharacters),
             "task_type": taskType, "target": nullable(text(1...limits.targetBytes)),
+            "secret": text(1...64), "baseline_task_id": text(1...64),
             "parameters": [
                 "type": "object",
                 "description":

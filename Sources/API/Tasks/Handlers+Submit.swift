@@ -14,7 +14,8 @@ extension Handlers {
         let idempotency = try idempotency(call)
         var spec = try await draft(call, seed: .random(in: 1 ... .max)).spec
         if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
-        try await requireReading(of: spec.dependsOn, call)
+        try await requireReading(of: spec.dependsOn, in: "depends_on", call)
+        try await keepUploads(of: spec)
         spec.trace = TraceContext(call.trace)
         var submission = SubmitTask()
         var random = SystemRandomNumberGenerator()
@@ -41,9 +42,9 @@ extension Handlers {
 
 extension Handlers {
     /// A task's agents are given what those before it have found.
-    private func requireReading(of tasks: [String], _ call: Call) async throws(Problem) {
+    func requireReading(of tasks: [String], in field: String, _ call: Call) async throws(Problem) {
         guard tasks.isEmpty || call.caller.may(.readTasks) else {
-            throw Problem(.forbidden, "depends_on: permission \(Permission.readTasks.rawValue) is required")
+            throw Problem(.forbidden, "\(field): permission \(Permission.readTasks.rawValue) is required")
         }
         guard let policy else { return }
         for task in tasks {
@@ -61,18 +62,25 @@ extension Handlers {
                 [.readTasks], leftTo: call.caller, on: task, of: owner,
                 in: .init(address: call.origin.address, method: "GET", path: "/api/v1/tasks/\(task)"))
             if left.isEmpty {
-                throw Problem(.forbidden, "depends_on: the cluster's policy denies reading \(task)")
+                throw Problem(.forbidden, "\(field): the cluster's policy denies reading \(task)")
             }
         }
     }
 
+    private func draft(_ call: Call, seed: UInt64?) async throws(Problem) -> TaskDraft.Accepted {
+        let first = try await draft(call, seed: seed, uploadBytes: 0)
+        let bytes = try await checkInputs(of: first, call)
+        // The prediction depends on the size of the uploads, which are known only now.
+        return bytes == 0 ? first : try await draft(call, seed: seed, uploadBytes: bytes)
+    }
+
     /// What is wrong with a task may be right already: an agent that was made on another node a moment ago.
-    private func draft(_ call: Call, seed: UInt64?) async throws(Problem) -> (spec: TaskSpec, prediction: Prediction) {
-        func read(in state: ClusterState) async throws(Problem) -> (TaskSpec, Prediction) {
+    private func draft(_ call: Call, seed: UInt64?, uploadBytes: UInt64) async throws(Problem) -> TaskDraft.Accepted {
+        func read(in state: ClusterState) async throws(Problem) -> TaskDraft.Accepted {
             let context = SelectionContext(
                 user: call.caller.name, learned: learner.current, sizes: sizes,
                 conditions: TaskConditions(state, providers: router.providers),
-                learnsBuiltInTypes: state.settings.learnedSelection > 0, seed: seed)
+                learnsBuiltInTypes: state.settings.learnedSelection > 0, seed: seed, uploadBytes: uploadBytes)
             return try await TaskDraft.read(
                 call.body, agents: KnownAgents(catalog, in: state, tenant: call.caller.tenant), selecting: context,
                 workspace: workspace, egress: egress(), limits: limits)

@@ -24,6 +24,7 @@ struct Handlers: Sendable {
     let store: (any TaskStore)?
     /// Nil: the node has no PostgreSQL.
     let history: StoredHistory?
+    let files: FileStore?
     let catalog: AgentCatalog
     let learner: Learner
     let sizes: TargetSizes
@@ -141,13 +142,7 @@ struct Handlers: Sendable {
     }
 
     /// All that was acknowledged, by anybody, before the call.
-    func newest() async throws(Problem) -> ClusterState {
-        do throws(RequestError) {
-            return try await cluster.read(.strong)
-        } catch {
-            throw Problem(read: error)
-        }
-    }
+    func newest() async throws(Problem) -> ClusterState { try await cluster.newest() }
 
     func answer(_ document: StoredTask, _ state: ClusterState, status: Int = 200) -> Answer {
         var answer = Answer.json(document.encoded(), status: status)

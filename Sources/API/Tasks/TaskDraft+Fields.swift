@@ -18,6 +18,8 @@ extension TaskDraft {
         case "selection":
             policy = value.stringValue.flatMap(Selection.Policy.init)
             if policy == nil { refuse(field, "must be learned or table") }
+        case "secret": spec.secret = identifier(field, value)
+        case "baseline_task_id": spec.baselineTaskID = identifier(field, value)
         case "plan": plan = value
         case "depends_on": dependencies(value)
         case "auto_execute": autoExecute(value)
@@ -35,6 +37,12 @@ extension TaskDraft {
             refuse(field, "must be a string, not \(value.typeName)")
             return nil
         }
+        return text
+    }
+
+    private mutating func identifier(_ field: String, _ value: JSONNode) -> String {
+        guard let text = string(field, value) else { return "" }
+        if !(1...64).contains(text.utf8.count) { refuse(field, "must be 1 to 64 bytes long") }
         return text
     }
 

@@ -16,6 +16,7 @@ struct SelectionContext: Sendable {
     var learnsBuiltInTypes: Bool
     /// Nil where nothing is submitted: then the best agent is taken without sampling.
     var seed: UInt64?
+    var uploadBytes: UInt64 = 0
 }
 
 extension TaskDraft {

@@ -22,19 +22,28 @@ struct TaskDraft {
     var policy: Selection.Policy?
     var selection: Selection?
     var ranking: Ranking?
+    var servers: Set<Endpoint> = []
     var parameters: [String: JSONValue] = [:]
 
     static let fields = [
         "title", "description", "task_type", "target", "parameters", "priority", "agents", "strategy", "plan",
-        "depends_on", "auto_execute", "deadline_seconds", "max_attempts", "budget_usd", "selection",
+        "depends_on", "auto_execute", "deadline_seconds", "max_attempts", "budget_usd", "selection", "secret",
+        "baseline_task_id",
     ]
+
+    struct Accepted {
+        var spec: TaskSpec
+        var prediction: Prediction
+        /// Of its git and file URLs.
+        var servers: Set<Endpoint>
+    }
 
     /// Reads and checks a body. Asks the file system about the target: not for event loops.
     static func read(
         _ text: [UInt8], agents: KnownAgents, selecting context: SelectionContext, workspace: Workspace,
         egress: EgressPolicy,
         limits: APILimits
-    ) async throws(Problem) -> (spec: TaskSpec, prediction: Prediction) {
+    ) async throws(Problem) -> Accepted {
         let members = try JSONNode.body(text, limits).members
         var draft = TaskDraft(limits: limits, catalog: agents.builtIn, text: text)
         draft.spec.autoExecute = true
@@ -43,7 +52,8 @@ struct TaskDraft {
         for member in members { draft.take(member.name, member.value) }
         draft.requireFields(members)
         var conditions = context.conditions
-        conditions.inputBytes = draft.spec.parameters.length &+ (await context.sizes.bytes(of: draft.spec.target))
+        conditions.inputBytes =
+            draft.spec.parameters.length &+ context.uploadBytes &+ (await context.sizes.bytes(of: draft.spec.target))
         draft.spec.conditions = conditions
         draft.select(agents, workspace, egress, context)
         draft.choosePlan(agents)
@@ -53,7 +63,7 @@ struct TaskDraft {
         }
         let prediction = Prediction(draft.spec, ranking: ranking, learned: context.learned)
         draft.spec.prediction = Payload(bytes: prediction.document(with: draft.selection))
-        return (draft.spec, prediction)
+        return Accepted(spec: draft.spec, prediction: prediction, servers: draft.servers)
     }
 
     private var summary: String? {
@@ -90,7 +100,16 @@ struct TaskDraft {
             let input = input(with: inputs)
             for error in agent.validate(input, in: workspace) { refuse(error.field, error.message) }
             if let error = agent.refusal(of: input, by: egress) { refuse(error.field, error.message) }
+            noteRemoteInputs(input, of: agent)
         }
+    }
+
+    private mutating func noteRemoteInputs(_ input: AgentInput, of agent: AgentDeclaration) {
+        let remote = input.target.flatMap { try? RemoteInput.named(by: $0, for: agent.target) }
+        var uploads = input.uploadParameters.values.sorted()
+        if case .upload(let id)? = remote { uploads.append(id) }
+        for id in uploads where !spec.uploads.contains(id) { spec.uploads.append(id) }
+        if let url = remote?.url { servers.insert(url.endpoint) }
     }
 
     func input(with parameters: [String: JSONValue]) -> AgentInput {

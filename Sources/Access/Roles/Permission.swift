@@ -8,6 +8,12 @@ public enum Permission: String, CaseIterable, Sendable {
     case approveSteps = "task:approve"
     case readAgents = "agent:read"
     case changeAgents = "agent:admin"
+    /// List the secrets that one owns or that are shared with one, and name them in tasks.
+    case useSecrets = "secret:use"
+    /// Create secrets, and replace and delete one's own.
+    case writeSecrets = "secret:write"
+    /// List, replace and delete all secrets. Using one still needs its owner's consent.
+    case changeSecrets = "secret:admin"
     case readAnalytics = "analytics:read"
     /// Ask models, at the cluster's expense.
     case useProviders = "provider:use"

@@ -16,7 +16,9 @@ public enum Role: String, CaseIterable, Sendable {
         switch self {
         case .viewer: [.readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract]
         case .user:
-            Role.viewer.permissions.union([.createTasks, .executeTasks, .cancelTasks, .useProviders])
+            Role.viewer.permissions.union([
+                .createTasks, .executeTasks, .cancelTasks, .useProviders, .useSecrets, .writeSecrets,
+            ])
         case .analyst: Role.user.permissions
         case .manager: Role.analyst.permissions.union([.changeAgents, .approveSteps])
         case .admin: Set(Permission.allCases)

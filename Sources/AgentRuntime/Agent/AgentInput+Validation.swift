@@ -32,6 +32,7 @@ extension AgentDeclaration {
             return [FieldError(field: "target", message: "\(id) does not accept a target")]
         }
         do throws(AgentError) {
+            if try RemoteInput.named(by: target, for: self.target) != nil { return [] }
             if case .path(let path) = try AgentTarget(target, as: self.target, limits: limits) {
                 _ = try workspace.resolve(path)
             }
@@ -45,9 +46,9 @@ extension AgentDeclaration {
     /// Why the outbound policy will never let the target be asked; nil if it may be, or if that depends on where its
     /// name leads: then it is judged when the task runs.
     public func refusal(of input: AgentInput, by policy: EgressPolicy, limits: Limits = Limits()) -> FieldError? {
-        guard let text = input.target, let named = try? AgentTarget(text, as: target, limits: limits) else {
-            return nil
-        }
+        guard let text = input.target else { return nil }
+        let download = (try? RemoteInput.named(by: text, for: target))?.url.map(AgentTarget.address)
+        guard let named = download ?? (try? AgentTarget(text, as: target, limits: limits)) else { return nil }
         let denials: [PolicyDenial]
         switch named {
         case .path: return nil

@@ -14,6 +14,10 @@ public struct AgentInput: Sendable, Hashable {
     public var earlier: [EarlierResult]
     /// Fingerprints of known findings, which the result counts but does not list.
     public var baseline: Set<String>
+    /// How the report names a target that was fetched.
+    public var origin: String?
+    /// For the report: what fetching has left out.
+    public var notes: [String] = []
 
     /// - Parameters:
     ///   - target: the task's. One among the parameters comes before it, so that steps of one plan can look at different things.

@@ -13,6 +13,7 @@ extension AgentResult {
         case durationSeconds = "duration_seconds"
         case costUSD = "cost_usd"
         case modelError = "model_error"
+        case storedList = "findings_list"
     }
 
     public init(from decoder: any Decoder) throws {
@@ -43,6 +44,7 @@ extension AgentResult {
         attempts = try container.decode([ProviderAttempt].self, forKey: .attempts)
         safety = try container.decode(SafetyReport.self, forKey: .safety)
         modelError = try container.decodeIfPresent(String.self, forKey: .modelError)
+        storedList = try container.decodeIfPresent(StoredList.self, forKey: .storedList)
         coverage = try container.decodeIfPresent(ResultCoverage.self, forKey: .coverage)
         suppressedFindings = try container.decodeIfPresent(Int.self, forKey: .suppressedFindings) ?? 0
         baselineFindings = try container.decodeIfPresent(Int.self, forKey: .baselineFindings) ?? 0
@@ -61,6 +63,10 @@ extension AgentResult {
             "output": ["type": "string"],
             "summary": ["type": "string"],
             "findings": ["type": "array", "items": Finding.schema],
+            "findings_list": [
+                "type": "object", "required": ["id", "count"],
+                "description": "Present if the omitted findings were stored for GET /api/v1/tasks/{task_id}/findings.",
+            ],
             "omitted_findings": ["type": "integer", "minimum": 0],
             "suppressed_findings": ["type": "integer", "minimum": 0],
             "baseline_findings": ["type": "integer", "minimum": 0],

@@ -28,6 +28,14 @@ extension AgentResult {
             })
         json.name("findings")
         json.array(of: findings) { $1.write(to: &$0) }
+        if let storedList {
+            json.field(
+                "findings_list",
+                object: { json in
+                    json.field("count", storedList.count)
+                    json.field("id", storedList.id)
+                })
+        }
         json.field("model", model)
         json.field("model_error", ifAny: modelError)
         json.field("notes", strings: notes)

@@ -45,6 +45,8 @@ public struct AgentResult: Sendable, Hashable, Decodable {
     public var suppressedFindings = 0
     /// Findings that were removed because the baseline has them.
     public var baselineFindings = 0
+    /// Where all findings are stored, if `findings` was cut.
+    public var storedList: StoredList?
     /// Set where `findings` was cut.
     var uncutFindings: [Finding]?
 
@@ -52,6 +54,18 @@ public struct AgentResult: Sendable, Hashable, Decodable {
     public var allFindings: [Finding] {
         get { uncutFindings ?? findings }
         set { uncutFindings = newValue }
+    }
+}
+
+extension AgentResult {
+    public struct StoredList: Sendable, Hashable, Decodable {
+        /// The most that it adds to a result's JSON.
+        public static let encodedBytes: Int = 100
+
+        public var id: String
+        public var count: Int
+
+        public init(id: String, count: Int) { (self.id, self.count) = (id, count) }
     }
 }
 

@@ -16,21 +16,26 @@ public enum ChildProcess {
     /// How often an interrupt is asked for while the child is silent.
     private static let pollMilliseconds: Int32 = 50
 
+    /// - Parameters:
+    ///   - mergesErrors: whether its standard error is part of the output.
+    ///   - watch: called regularly while it runs; it is killed if that throws.
     /// - Throws: `childProcess` where it does not start, is ended by a signal or runs too long; `cancelled`,
     ///   `deadlineExceeded`.
     public static func run(
         _ program: String, _ arguments: [String], environment: [String], timeLimit: Duration, outputLimit: Int,
-        interrupt: Interrupt
+        interrupt: Interrupt, mergesErrors: Bool = false, watch: () throws(AgentError) -> Void = {}
     ) throws(AgentError) -> Output {
         let output = try Pipe()
         let child = try spawn(
-            program, arguments, environment: environment, input: nil, output: output.writingEnd.number)
+            program, arguments, environment: environment, input: nil, output: output.writingEnd.number,
+            mergesErrors: mergesErrors)
         let reading = output.takeReadingEnd()
         do throws(AgentError) {
             let started = ContinuousClock.now
             var bytes: [UInt8] = []
             let isWhole = try read(from: reading, into: &bytes, limit: outputLimit) { () throws(AgentError) in
                 try interrupt.check()
+                try watch()
                 if ContinuousClock.now - started > timeLimit {
                     throw failure(program, "took longer than \(timeLimit.seconds) s")
                 }
@@ -58,7 +63,7 @@ public enum ChildProcess {
     /// - Returns: the child, which leads a process group. To be waited for by the caller.
     static func spawn(
         _ program: String, _ arguments: [String], environment: [String], input: Int32?, output: Int32,
-        keepsErrors: Bool = false, leadsSession: Bool = false
+        keepsErrors: Bool = false, mergesErrors: Bool = false, leadsSession: Bool = false
     ) throws(AgentError) -> pid_t {
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
@@ -69,7 +74,11 @@ public enum ChildProcess {
             posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
         }
         posix_spawn_file_actions_adddup2(&actions, output, 1)
-        if !keepsErrors { posix_spawn_file_actions_addopen(&actions, 2, "/dev/null", O_WRONLY, 0) }
+        if mergesErrors {
+            posix_spawn_file_actions_adddup2(&actions, output, 2)
+        } else if !keepsErrors {
+            posix_spawn_file_actions_addopen(&actions, 2, "/dev/null", O_WRONLY, 0)
+        }
         // Other rooms' sockets and log files are not the child's business.
         amas_spawn_close_from(&actions, 3)
 

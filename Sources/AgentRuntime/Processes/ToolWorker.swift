@@ -36,10 +36,10 @@ public struct ToolWorker: Sendable {
                     worker = .failure(
                         error as? AgentError ?? .childProcess(program: "tools", reason: String(describing: error)))
                 }
-            case .run(let names, let arguments, let secondsLeft):
+            case .run(let names, let arguments, let secondsLeft, let fetched):
                 let deadline = secondsLeft.map { ContinuousClock.now + .seconds($0) }
                 run = Task { [worker] in
-                    line.send(await answer(names, arguments, worker, deadline, line, limits))
+                    line.send(await answer(names, arguments, worker, deadline, fetched, line, limits))
                 }
             case .notice(let notice): line.answered(.success(notice))
             case .refusal(let error): line.answered(.failure(error))
@@ -54,15 +54,16 @@ public struct ToolWorker: Sendable {
 
     private static func answer(
         _ names: [ToolName], _ arguments: JSONValue, _ worker: Result<ToolWorker, AgentError>,
-        _ deadline: ContinuousClock.Instant?, _ line: Line, _ limits: WorkerLimits
+        _ deadline: ContinuousClock.Instant?, _ fetched: FetchedRoots, _ line: Line, _ limits: WorkerLimits
     ) async -> WorkerReport {
-        let session = ToolSession(deadline: deadline, effects: line) { place in
+        var session = ToolSession(deadline: deadline, effects: line) { place in
             allowProcessorTime(limits)
             line.send(.begins(place: place))
         }
+        session.fetched = fetched
         do throws(AgentError) {
             let worker = try worker.get()
-            let chosen = names.compactMap(worker.catalog.tool)
+            let chosen = names.compactMap { $0 == UnpackTool().name ? UnpackTool() : worker.catalog.tool($0) }
             try await worker.tools.run(chosen, arguments, in: session) { line.hold(.ends($0)) }
             return .done
         } catch {

@@ -6,7 +6,7 @@ enum WorkerOrder: Sendable {
     /// The first one: from this the process makes what its tools work with.
     case begin(settings: JSONValue)
     /// One at a time.
-    case run(tools: [ToolName], arguments: JSONValue, secondsLeft: Double?)
+    case run(tools: [ToolName], arguments: JSONValue, secondsLeft: Double?, fetched: FetchedRoots)
     /// Answers `announces` and `confirms`.
     case notice(EffectNotice)
     case refusal(AgentError)
@@ -37,11 +37,12 @@ extension WorkerOrder: Packable {
         case .begin(let settings):
             bytes.append(Kind.begin.rawValue)
             settings.pack(into: &bytes)
-        case .run(let tools, let arguments, let secondsLeft):
+        case .run(let tools, let arguments, let secondsLeft, let fetched):
             bytes.append(Kind.run.rawValue)
             tools.pack(into: &bytes)
             arguments.pack(into: &bytes)
             secondsLeft.pack(into: &bytes)
+            fetched.pack(into: &bytes)
         case .notice(let notice):
             bytes.append(Kind.notice.rawValue)
             notice.pack(into: &bytes)
@@ -57,7 +58,9 @@ extension WorkerOrder: Packable {
         switch kind {
         case .begin: self = .begin(settings: try reader.next())
         case .run:
-            self = .run(tools: try reader.next(), arguments: try reader.next(), secondsLeft: try reader.next())
+            self = .run(
+                tools: try reader.next(), arguments: try reader.next(), secondsLeft: try reader.next(),
+                fetched: try reader.next())
         case .notice: self = .notice(try reader.next())
         case .refusal: self = .refusal(try reader.next())
         case .cancel: self = .cancel

@@ -62,7 +62,8 @@ final class WorkerProcess: Sendable {
         state.withLock { state in
             state.runs += 1
             let order = WorkerOrder.run(
-                tools: tools, arguments: arguments, secondsLeft: interrupt.remaining.map(\.seconds))
+                tools: tools, arguments: arguments, secondsLeft: interrupt.remaining.map(\.seconds),
+                fetched: session.fetched)
             guard FrameReader.write(order, to: orders.number) else {
                 return .crashed([], hasBegun: false, reason: end(&state))
             }

@@ -29,7 +29,7 @@ struct Synthesiser: Sendable {
         let tally = Tally.words(counts) + Tally.hidden(suppressed: suppressed, inBaseline: inBaseline)
         let subject = Subject(declaration: declaration, input: input)
         let recommendations = Recommendations.from(findings, limit: limits.recommendations)
-        let notes = evidence.remarks + ToolFailure.among(runs).map(\.sentence)
+        let notes = input.notes + evidence.remarks + ToolFailure.among(runs).map(\.sentence)
         let report = Report(
             subject: subject, evidence: evidence, findings: findings, counts: counts, tally: tally, coverage: coverage,
             recommendations: recommendations, runs: runs, notes: notes, earlier: input.earlier, models: models)
@@ -55,7 +55,7 @@ struct Subject {
 
     init(declaration: AgentDeclaration, input: AgentInput) {
         agent = declaration.name
-        let named = input.target ?? input.parameters["filename"]?.stringValue
+        let named = input.origin ?? input.target ?? input.parameters["filename"]?.stringValue
         thing = named.map(SafeMarkdown.code) ?? "the given input"
     }
 }

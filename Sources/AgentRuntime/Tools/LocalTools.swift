@@ -30,8 +30,8 @@ public struct LocalTools: ToolHost {
     ) async throws(AgentError) {
         // One for all of them: what the first has read the others need not read again.
         let context = ToolContext(
-            workspace: workspace, threads: threads, client: client, limits: limits, deadline: session.deadline,
-            effects: session.effects)
+            workspace: workspace.adding(session.fetched), threads: threads, client: client, limits: limits,
+            deadline: session.deadline, effects: session.effects)
         for (place, tool) in tools.enumerated() {
             try Agent.checkTime(session.deadline)
             session.begins(place)

@@ -19,6 +19,7 @@ public struct ToolSession: Sendable {
     public var effects: any EffectLog
     /// Called with its place before a tool begins, on no particular thread. Must not block.
     public var begins: @Sendable (Int) -> Void
+    public var fetched = FetchedRoots()
 
     public init(
         deadline: ContinuousClock.Instant? = nil, effects: any EffectLog = UnrecordedEffects(),

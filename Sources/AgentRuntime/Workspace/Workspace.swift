@@ -7,7 +7,9 @@ import Glibc
 /// in one of the roots. Symbolic links are resolved first, so what counts is where a path really leads.
 public struct Workspace: Sendable, Hashable {
     /// Real, absolute paths without a slash at the end.
-    public let roots: [String]
+    public private(set) var roots: [String]
+    /// Roots that are open although they lie in a closed directory.
+    private var fetched: [String] = []
     /// Real paths in the roots that nobody gets to.
     private let closed: [String]
 
@@ -33,6 +35,13 @@ public struct Workspace: Sendable, Hashable {
         }
     }
 
+    public func adding(_ fetched: FetchedRoots) -> Workspace {
+        var workspace = self
+        let first = fetched.target.map { [$0] } ?? []
+        (workspace.fetched, workspace.roots) = (first + fetched.parameters, first + roots + fetched.parameters)
+        return workspace
+    }
+
     /// Where `target` really leads.
     ///
     /// What is opened later is checked again (`SourceReader`), so a link that is swapped in between gains nothing.
@@ -56,7 +65,8 @@ public struct Workspace: Sendable, Hashable {
 
     /// The root that holds a real path.
     func root(of real: String) -> String? {
-        closed.contains { Self.holds($0, real) } ? nil : roots.first { Self.holds($0, real) }
+        if let root = fetched.first(where: { Self.holds($0, real) }) { return root }
+        return closed.contains { Self.holds($0, real) } ? nil : roots.first { Self.holds($0, real) }
     }
 
     private static func holds(_ folder: String, _ path: String) -> Bool {

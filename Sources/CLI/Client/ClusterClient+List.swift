@@ -9,7 +9,7 @@ extension ClusterClient {
         guard var list = try await request(.get, path).body.objectValue else { return .null }
         var elements = list[name]?.arrayValue ?? []
         while let cursor = list["next_cursor"]?.stringValue {
-            let page = try await request(.get, "\(path)?cursor=\(cursor.percentEncoded)").body
+            let page = try await request(.get, "\(path)\(path.contains("?") ? "&" : "?")cursor=\(cursor.percentEncoded)").body
             elements += page[name]?.arrayValue ?? []
             list["next_cursor"] = page["next_cursor"] ?? .null
         }

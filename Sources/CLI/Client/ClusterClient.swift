@@ -71,27 +71,28 @@ struct ClusterClient: Sendable {
     /// Where the cluster wants a newer login, the person at the terminal is asked for the password.
     /// - Parameters:
     ///   - json: a body that is written already.
+    ///   - file: a body of any size. The time-out then limits a stall, not the whole request.
     ///   - patience: how long each endpoint may take; by default its share of the time-out.
     ///   - suffices: whether the answer will do, or another endpoint may give a better one.
     /// - Throws: `CommandFailure` with the problem's own words and the code that its kind has.
     func request(
-        _ method: HTTPMethod, _ path: String, body: JSONValue? = nil, json: [UInt8] = [], headers: [HTTPHeader] = [],
-        patience: Duration? = nil, suffices: (Answer) -> Bool = { _ in true }
+        _ method: HTTPMethod, _ path: String, body: JSONValue? = nil, json: [UInt8] = [], file: FileBody? = nil,
+        headers: [HTTPHeader] = [], patience: Duration? = nil, suffices: (Answer) -> Bool = { _ in true }
     ) async throws(CommandFailure) -> Answer {
         do throws(CommandFailure) {
-            return try await attempt(method, path, body, json, headers, patience, suffices)
+            return try await attempt(method, path, body, json, file, headers, patience, suffices)
         } catch {
-            guard error.needsFreshLogin, case .login(let file) = credential, let login = file.read(),
+            guard error.needsFreshLogin, case .login(let saved) = credential, let login = saved.read(),
                 let password = try? SecretPrompt.ask("Re-enter the password for \(login.name)")
             else { throw error }
-            try await file.renew(login, with: password, timeout: timeout)
-            return try await attempt(method, path, body, json, headers, patience, suffices)
+            try await saved.renew(login, with: password, timeout: timeout)
+            return try await attempt(method, path, body, json, file, headers, patience, suffices)
         }
     }
 
     private func attempt(
-        _ method: HTTPMethod, _ path: String, _ body: JSONValue?, _ json: [UInt8], _ headers: [HTTPHeader],
-        _ patience: Duration?, _ suffices: (Answer) -> Bool
+        _ method: HTTPMethod, _ path: String, _ body: JSONValue?, _ json: [UInt8], _ file: FileBody?,
+        _ headers: [HTTPHeader], _ patience: Duration?, _ suffices: (Answer) -> Bool
     ) async throws(CommandFailure) -> Answer {
         let share = min(timeout, max(Self.shortestPatience, timeout / endpoints.count))
         var all = headers + [HTTPHeader("accept", "application/json")]
@@ -100,6 +101,7 @@ struct ClusterClient: Sendable {
         }
         let bytes = body.flatMap { try? AgentJSON.encode($0) } ?? json
         if !bytes.isEmpty { all.append(HTTPHeader("content-type", "application/json")) }
+        if file != nil { all.append(HTTPHeader("content-type", "application/octet-stream")) }
         var last = CommandFailure(code: .failed, message: "no endpoint responded")
         var insufficient: Answer?
         // What a node says of the cluster tells more than that another could not be asked.
@@ -108,7 +110,9 @@ struct ClusterClient: Sendable {
             let endpoint = endpoints[place]
             let answer: Answer
             do throws(EgressError) {
-                answer = try await send(method, endpoint, path, headers: all, body: bytes, within: patience ?? share)
+                answer = try await send(
+                    method, endpoint, path, headers: all, body: bytes, file: file,
+                    within: patience ?? (file == nil ? share : timeout))
             } catch {
                 guard !isRefused else { continue }
                 last = CommandFailure(
@@ -196,19 +200,22 @@ struct ClusterClient: Sendable {
 
     private func send(
         _ method: HTTPMethod, _ endpoint: EgressURL, _ path: String, headers: [HTTPHeader], body: [UInt8],
-        within limit: Duration
+        file: FileBody?, within limit: Duration
     ) async throws(EgressError) -> Answer {
-        let deadlines = EgressDeadlines(connect: min(limit, .seconds(2)), firstByte: limit, idle: limit, total: limit)
+        let deadlines = EgressDeadlines(
+            connect: min(limit, .seconds(2)), firstByte: limit, idle: limit,
+            total: file == nil ? limit : Self.longestDownload)
         let url: EgressURL
         do throws(PolicyDenial) {
             url = try endpoint.appending(path: path)
         } catch {
             throw .policyDenied(error)
         }
-        let reply = try await egress.collect(
-            EgressRequest(
-                method, url, for: .operatorConfigured(endpoint.endpoint), headers: headers,
-                body: body, deadlines: deadlines))
+        var request = EgressRequest(
+            method, url, for: .operatorConfigured(endpoint.endpoint), headers: headers, body: body, deadlines: deadlines)
+        // HTTP/2's flow control would limit a large upload to one small window per round trip.
+        if let file { (request.file, request.protocols) = (file, .http1Only) }
+        let reply = try await egress.collect(request)
         let value = (try? AgentJSON.decode(JSONValue.self, from: reply.body)) ?? .null
         return Answer(status: reply.head.status, headers: reply.head.headers, body: value, bytes: reply.body)
     }

@@ -3,11 +3,24 @@ import Node
 
 /// What a command is given in a file, or through a pipe.
 enum InputFile {
+    /// Reads UTF-8 or UTF-16, and drops a byte order mark.
     /// - Parameter path: `-` is the standard input.
     static func text(_ path: String) throws(CommandFailure) -> String {
         let input = InputParts(path)
-        guard let text = String(validating: try input.rest(), as: UTF8.self) else { throw input.unreadable }
-        return text
+        guard let text = decoded(try input.rest()) else {
+            throw CommandFailure(code: .usage, message: "\(input.unreadable.message): it is not UTF-8 or UTF-16 text")
+        }
+        return text.unicodeScalars.first == "\u{FEFF}" ? String(text.unicodeScalars.dropFirst()) : text
+    }
+
+    /// UTF-16 starts with its byte order mark, or with an ASCII character.
+    private static func decoded(_ bytes: [UInt8]) -> String? {
+        guard bytes.count >= 2, bytes.count.isMultiple(of: 2), bytes[0] >= 0xFE || bytes[0] == 0 || bytes[1] == 0 else {
+            return String(validating: bytes, as: UTF8.self)
+        }
+        let high = bytes[0] == 0xFE || bytes[0] == 0 ? 0 : 1
+        let units = stride(from: 0, to: bytes.count, by: 2).map { UInt16(bytes[$0 + high]) << 8 | UInt16(bytes[$0 + 1 - high]) }
+        return String(validating: units, as: UTF16.self)
     }
 }
 

@@ -10,8 +10,9 @@ struct NewTask: ParsableArguments {
     var title: String?
     @Option(name: .long, help: "Task description, for people and models.")
     var description: String?
-    @Option(name: .long, help: "Target of the task, such as a directory in the workspace.")
+    @Option(name: .long, help: "A path in the cluster's workspace, upload:ID, a git+https:// URL or another URL.")
     var target: String?
+    @OptionGroup var inputs: InputOptions
     @Option(name: .long, help: "Parameter as name=value. Can be repeated. JSON values need no extra quoting.")
     var parameter: [String] = []
     @Option(name: .long, help: "Agent to run. Can be repeated (default: selected automatically).")
@@ -37,7 +38,7 @@ struct NewTask: ParsableArguments {
 
     /// What was given, as members of the body of `POST /api/v1/tasks`; a title always goes with a type.
     func members() throws -> [String: JSONValue] {
-        var members: [String: JSONValue] = [:]
+        var members = inputs.members
         let heading = title ?? type.map { "\($0) \(target ?? "")".trimmed }
         members["task_type"] = type.map(JSONValue.string)
         members["title"] = heading.map(JSONValue.string)

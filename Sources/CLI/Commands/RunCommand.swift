@@ -9,9 +9,9 @@ struct RunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run", abstract: "Run one task and print its report.",
         discussion: """
-            Uses the cluster named by --url, AMAS_URL or a login, where a path is relative to the cluster's workspace. \
-            Otherwise the target is a path on this machine: the task runs on amas dev if that can read it, or on a \
-            temporary embedded node.
+            Uses the cluster named by --url, AMAS_URL or a login. A path that exists on this machine is uploaded to it, \
+            without the files that .gitignore excludes; any other path is read in the cluster's workspace. Without a \
+            cluster, the task runs on amas dev if that can read the target, or on a temporary embedded node.
 
             Exits with 1 if the task fails, or if --fail-on matches a finding.
 
@@ -22,7 +22,10 @@ struct RunCommand: AsyncParsableCommand {
 
     @Argument(help: "The task type, such as code_analysis, security_scan, deployment or data_analysis.")
     var type: String
-    @Argument(help: "A file, directory or URL. Omit it if a parameter holds the input.")
+    @Argument(
+        help:
+            "A file, a directory, upload:ID, a git+https:// URL or another URL. Omit it if a parameter holds the input."
+    )
     var target: String?
     @Option(help: "A task parameter as name=value. Repeatable.")
     var parameter: [String] = []
@@ -32,6 +35,9 @@ struct RunCommand: AsyncParsableCommand {
     var artifacts: String?
     @Flag(help: "Use an embedded node even if a cluster is configured. Implied by --providers-from-env and --set.")
     var local: Bool = false
+    @Flag(help: "Upload nothing: the target is a path in the cluster's workspace.")
+    var remote: Bool = false
+    @OptionGroup var inputs: InputOptions
     @OptionGroup var embedded: LocalNodeOptions
     @Option(help: "The cluster's URL; separate several with commas (default: $AMAS_URL).")
     var url: String?
@@ -40,7 +46,7 @@ struct RunCommand: AsyncParsableCommand {
     @Option(help: "Seconds to wait for the result.")
     var timeout: Int = 600
     @Option(name: [.customShort("o"), .long], help: "The output format.")
-    var output: OutputFormat = .table
+    var output: ReportFormat = .table
 
     private var isEmbedded: Bool { local || embedded.isUsed }
 
@@ -51,12 +57,19 @@ struct RunCommand: AsyncParsableCommand {
         guard url == nil || !isEmbedded else {
             throw ValidationError("--url cannot be combined with --local, --providers-from-env or --set")
         }
+        guard !isEmbedded || (!remote && inputs.members.isEmpty) else {
+            throw ValidationError("--remote, --secret and --baseline need a cluster, not an embedded node")
+        }
         _ = try NewTask.parameters(parameter)
     }
 
     func run() async throws {
         let task = try await finishedTask()
-        try TaskPrinting.printReport(task, output)
+        switch output {
+        case .table: try TaskPrinting.printReport(task, .table)
+        case .json: try TaskPrinting.printReport(task, .json)
+        case .sarif: Terminal.error(TaskPrinting.plain(task["summary"]))
+        }
         try TaskPrinting.checkSuccess(task)
         try saveArtifacts(of: task)
         try failOn?.check(task)
@@ -73,10 +86,11 @@ struct RunCommand: AsyncParsableCommand {
         let dev = DevNodeFile.current?.runningNode()
         let options = ClientOptions.with(url: url, tokenFile: tokenFile, timeout: timeout)
         if !isEmbedded, options.namesCluster(otherThan: dev) {
-            if let target, !RunTarget.isURL(target), !LocalNode.takesHostNames(type) {
-                Terminal.error("note: the cluster reads \(target) in its own workspace; add --local for this machine")
-            }
-            return try await submit(target, to: options.client())
+            return try await submitUploading(to: options.client())
+        }
+        // Secrets, uploads and earlier tasks exist only on a node that stays.
+        if remote || !inputs.members.isEmpty || target?.hasPrefix("upload:") == true {
+            return try await submitUploading(to: options.client())
         }
         let resolved = try RunTarget(target, taskType: type)
         if !isEmbedded, let dev, resolved.isReadable(in: dev.workspace) {
@@ -93,15 +107,31 @@ struct RunCommand: AsyncParsableCommand {
         }
     }
 
-    private func submit(_ target: String?, to client: ClusterClient) async throws -> JSONValue {
-        let title = [type, target].compactMap(\.self).joined(separator: " ").cut(toBytes: Self.titleBytes)
+    private func submitUploading(to client: ClusterClient) async throws -> JSONValue {
+        guard let target, !remote, !RunTarget.isURL(target), !target.hasPrefix("upload:"),
+            !LocalNode.takesHostNames(type)
+        else { return try await submit(target, to: client) }
+        guard FileManager.default.fileExists(atPath: target) else {
+            Terminal.error("note: \(target) is not on this machine, so the cluster reads it in its own workspace")
+            return try await submit(target, to: client)
+        }
+        return try await submit(client.uploadTarget(target), titled: target, to: client)
+    }
+
+    private func submit(_ target: String?, titled name: String? = nil, to client: ClusterClient) async throws
+        -> JSONValue
+    {
+        let title = [type, name ?? target].compactMap(\.self).joined(separator: " ").cut(toBytes: Self.titleBytes)
         var members: [String: JSONValue] = ["task_type": .string(type), "title": .string(title)]
+        members.merge(inputs.members) { $1 }
         members["target"] = target.map(JSONValue.string)
         members["parameters"] = JSONValue(members: try NewTask.parameters(parameter))
         let body = JSONValue(members: members)
         let created = try await client.submit(task: body.written(), idempotencyKey: UUID().uuidString)
-        let following = TaskFollowing(
-            client: client, taskID: TaskPrinting.plain(created["task_id"]), notesEvents: false)
-        return try await following.run()
+        let id = TaskPrinting.plain(created["task_id"])
+        let task = try await TaskFollowing(client: client, taskID: id, notesEvents: false).run()
+        // Here, because an embedded node is gone afterwards.
+        if output == .sarif { try await client.printSARIF(of: id) }
+        return task
     }
 }

@@ -15,6 +15,10 @@ extension TaskCommand {
                 "JSON body for POST /api/v1/tasks, with an optional plan; - for standard input.",
                 valueName: "json"))
         var file: String?
+        @Option(
+            help: ArgumentHelp(
+                "Upload this local file or directory and use it as the target. Honours .gitignore.", valueName: "path"))
+        var upload: String?
         @Option(name: .long, help: "Idempotency key that makes it safe to repeat the command (default: a random key).")
         var idempotencyKey: String?
         @Flag(name: .long, help: "Wait until the task finishes, then print the report.")
@@ -30,6 +34,11 @@ extension TaskCommand {
             if file == nil, task.type == nil {
                 throw ValidationError("specify the task type with --type, or the whole task with --file")
             }
+            if upload != nil, task.target != nil { throw ValidationError("--upload and --target cannot be combined") }
+            if upload != nil, idempotencyKey != nil {
+                throw ValidationError(
+                    "--upload creates a new upload each time; with --idempotency-key, use amas uploads create and --target")
+            }
             if wait, task.hold {
                 throw ValidationError("--hold and --wait cannot be combined: a held task does not finish")
             }
@@ -37,16 +46,25 @@ extension TaskCommand {
 
         func run() async throws {
             // A file's own bytes: what the API finds wrong is there, and numbers and the order of members stay.
-            let body = try file.map { try Array(InputFile.text($0).utf8) } ?? AgentJSON.encode(task.members())
+            var body = try file.map { try Array(InputFile.text($0).utf8) } ?? AgentJSON.encode(task.members())
             let key = idempotencyKey ?? UUID().uuidString
             let client = try options.client()
+            var retryOptions = "--idempotency-key \(key)"
+            if let upload {
+                guard var members = JSONValue.read(body)?.objectValue, members["target"] == nil else {
+                    throw ValidationError("with --upload, the task must be a JSON object without a target")
+                }
+                let target = try await client.uploadTarget(upload)
+                members["target"] = .string(target)
+                (body, retryOptions) = (try AgentJSON.encode(members), "\(retryOptions), and the target \(target)")
+            }
             let created: JSONValue
             do throws(CommandFailure) {
                 created = try await client.submit(task: body, idempotencyKey: key)
             } catch {
                 guard error.code == .noQuorum || error.code == .timeout else { throw error }
                 throw CommandFailure(
-                    code: error.code, message: "\(error.message); to retry safely, pass --idempotency-key \(key)")
+                    code: error.code, message: "\(error.message); to retry safely, pass \(retryOptions)")
             }
             guard wait, let id = created["task_id"]?.stringValue else {
                 return TaskPrinting.print(created, options.output)

@@ -7,7 +7,12 @@ struct WorkerCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "worker", abstract: "Run tools for the node that started this process.", shouldDisplay: false)
 
+    @Option var cpuSeconds: UInt32 = WorkerLimits().processorSeconds
+    @Option var memoryBytes: UInt = WorkerLimits().memoryBytes
+
     func run() throws {
-        ToolWorker.serve { try ToolSettings($0).worker() }
+        var limits = WorkerLimits()
+        (limits.processorSeconds, limits.memoryBytes) = (cpuSeconds, memoryBytes)
+        ToolWorker.serve(limits: limits) { try ToolSettings($0).worker() }
     }
 }

@@ -132,6 +132,8 @@ extension ClusterState {
         case .audited(let command): return apply(command)
         case .feedbackGiven(let command): return apply(command)
         case .modelCheckpoint(let command): return apply(command)
+        case .secretChanged(let command): return apply(command)
+        case .commitPinned(let command): return apply(command)
         case .membersFounded(let command): return apply(command)
         case .memberAdded(let command): return apply(command)
         case .membersRemoved(let command): return apply(command)

@@ -57,6 +57,7 @@ extension ClusterState {
         record.sparedAttempts = 0
         record.approvals = []
         record.effects = []
+        record.pins = []
         record.suspect = false
         record.sparedNodeID = 0
         record.stepsCompleted = 0

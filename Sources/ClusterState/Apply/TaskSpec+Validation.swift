@@ -18,12 +18,18 @@ extension TaskSpec {
         if maxAttempts > limits.maxAttempts { return .invalid(field: "max_attempts") }
         if dependsOn.count > limits.dependencyCount { return .invalid(field: "depends_on") }
         if case .UNRECOGNIZED = strategyCode { return .invalid(field: "strategy_code") }
-        if let rejection = Self.rejection(parameters, "parameters", limits.parametersBytes) { return rejection }
+        if uploads.count > limits.uploadsPerSpec
+            || (uploads + [secret, baselineTaskID]).contains(where: { over($0, limits.identifierBytes) })
+        {
+            return .invalid(field: "inputs")
+        }
+        let parametersBytes = version >= ClusterState.inputsSince ? limits.largeParametersBytes : limits.parametersBytes
+        if let rejection = Self.rejection(parameters, "parameters", parametersBytes) { return rejection }
         if let rejection = Self.rejection(prediction, "prediction", limits.predictionBytes) { return rejection }
-        return stepsRejection(limits, version)
+        return stepsRejection(limits, version, parametersBytes)
     }
 
-    private func stepsRejection(_ limits: Limits, _ version: UInt32) -> Rejection? {
+    private func stepsRejection(_ limits: Limits, _ version: UInt32, _ parametersBytes: UInt64) -> Rejection? {
         guard (1...limits.stepCount).contains(steps.count) else { return .invalid(field: "steps") }
         for (ordinal, step) in steps.enumerated() {
             guard (1...limits.identifierBytes).contains(step.id.utf8.count),
@@ -40,7 +46,7 @@ extension TaskSpec {
             guard !step.requiresApproval || version >= ClusterState.waitingSince else {
                 return .invalid(field: "steps.requires_approval")
             }
-            if let rejection = Self.rejection(step.parameters, "steps.parameters", limits.parametersBytes) {
+            if let rejection = Self.rejection(step.parameters, "steps.parameters", parametersBytes) {
                 return rejection
             }
         }

@@ -30,6 +30,9 @@ extension Command {
 
     private var bodyVersion: UInt32 {
         switch body {
+        case .secretChanged, .commitPinned: ClusterState.inputsSince
+        case .submitTask(let command) where command.spec.namesInputs: ClusterState.inputsSince
+        case .executeTask(let command) where command.archive.spec.namesInputs: ClusterState.inputsSince
         case .feedbackGiven, .modelCheckpoint: ClusterState.learningSince
         case .submitTask(let command) where command.spec.hasConditions: ClusterState.learningSince
         case .executeTask(let command) where command.archive.spec.hasConditions: ClusterState.learningSince

@@ -122,6 +122,17 @@ public struct Limits: Sendable {
     /// Of the comment with a feedback score.
     public var commentBytes = 2_000
 
+    // MARK: Inputs (since 8)
+
+    public var secrets = 10_000
+    /// Users that one secret is shared with.
+    public var secretUsers = 64
+    public var sealedBytes = 17 << 10
+    public var originBytes = 300
+    public var uploadsPerSpec = 64
+    /// Replaces `parametersBytes`.
+    public var largeParametersBytes: UInt64 = 1 << 20
+
     // MARK: Access (since 7)
 
     /// Removed ones included.

@@ -389,6 +389,24 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
   /// Clears the value of `conditions`. Subsequent reads from it will return its default value.
   public mutating func clearConditions() {_uniqueStorage()._conditions = nil}
 
+  /// The uploads that its targets and parameters name; they do not expire before it has finished (since 8).
+  public var uploads: [String] {
+    get {_storage._uploads}
+    set {_uniqueStorage()._uploads = newValue}
+  }
+
+  /// The name of the secret for its git and file URLs (since 8).
+  public var secret: String {
+    get {_storage._secret}
+    set {_uniqueStorage()._secret = newValue}
+  }
+
+  /// The task whose findings are not reported again (since 8).
+  public var baselineTaskID: String {
+    get {_storage._baselineTaskID}
+    set {_uniqueStorage()._baselineTaskID = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -559,7 +577,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -581,6 +599,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _prediction: Payload? = nil
     var _selectionSeed: UInt64 = 0
     var _conditions: TaskConditions? = nil
+    var _uploads: [String] = []
+    var _secret: String = String()
+    var _baselineTaskID: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -610,6 +631,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _prediction = source._prediction
       _selectionSeed = source._selectionSeed
       _conditions = source._conditions
+      _uploads = source._uploads
+      _secret = source._secret
+      _baselineTaskID = source._baselineTaskID
     }
   }
 
@@ -647,6 +671,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 17: try { try decoder.decodeSingularMessageField(value: &_storage._prediction) }()
         case 18: try { try decoder.decodeSingularUInt64Field(value: &_storage._selectionSeed) }()
         case 19: try { try decoder.decodeSingularMessageField(value: &_storage._conditions) }()
+        case 20: try { try decoder.decodeRepeatedStringField(value: &_storage._uploads) }()
+        case 21: try { try decoder.decodeSingularStringField(value: &_storage._secret) }()
+        case 22: try { try decoder.decodeSingularStringField(value: &_storage._baselineTaskID) }()
         default: break
         }
       }
@@ -716,6 +743,15 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       try { if let v = _storage._conditions {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 19)
       } }()
+      if !_storage._uploads.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._uploads, fieldNumber: 20)
+      }
+      if !_storage._secret.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._secret, fieldNumber: 21)
+      }
+      if !_storage._baselineTaskID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._baselineTaskID, fieldNumber: 22)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -744,6 +780,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._prediction != rhs_storage._prediction {return false}
         if _storage._selectionSeed != rhs_storage._selectionSeed {return false}
         if _storage._conditions != rhs_storage._conditions {return false}
+        if _storage._uploads != rhs_storage._uploads {return false}
+        if _storage._secret != rhs_storage._secret {return false}
+        if _storage._baselineTaskID != rhs_storage._baselineTaskID {return false}
         return true
       }
       if !storagesAreEqual {return false}

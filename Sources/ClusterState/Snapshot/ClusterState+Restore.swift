@@ -96,6 +96,7 @@ extension ClusterState {
             return record.hash.count == StateHash.byteCount && record.persistedNumber <= record.number
         case .examples: return tables.examples.restore(key: key, record: record) != nil
         case .feedback: return tables.feedback.restore(key: key, record: record) != nil
+        case .secrets: return tables.secrets.restore(key: key, record: record) != nil
         case .models: return tables.models.restore(key: key, record: record) != nil
         }
     }
@@ -163,6 +164,7 @@ extension ClusterState {
         {
             return .examples
         }
+        if machineVersion < Self.inputsSince, !tables.secrets.isEmpty { return .secrets }
         return nil
     }
 }

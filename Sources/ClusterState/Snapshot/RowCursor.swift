@@ -56,6 +56,7 @@ struct RowCursor: Sendable {
         case .examples: AnyRows(tables.examples)
         case .feedback: AnyRows(tables.feedback)
         case .models: AnyRows(tables.models)
+        case .secrets: AnyRows(tables.secrets)
         }
     }
 }

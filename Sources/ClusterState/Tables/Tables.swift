@@ -29,6 +29,7 @@ struct Tables: Sendable {
     var examples = Table<NumberKey, PackedRow<ExampleRecord>>(.examples)
     var feedback = Table<TaskKey, PackedRow<FeedbackRecord>>(.feedback)
     var models = Table<SingleKey, Row<ModelCheckpoint>>(.models)
+    var secrets = Table<BytesKey, Row<SecretRecord>>(.secrets)
 }
 
 extension Tables {
@@ -43,7 +44,7 @@ extension Tables {
             "spending": spending.count, "agents": agents.count, "dead_letters": deadLetters.count,
             "users": users.count, "credentials": credentials.count, "audit": audit.count,
             "audit_chain": auditChain.count, "examples": examples.count, "feedback": feedback.count,
-            "models": models.count,
+            "models": models.count, "secrets": secrets.count,
         ]
     }
 

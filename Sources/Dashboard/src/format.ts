@@ -27,6 +27,11 @@ export function duration(seconds: Maybe): string {
   return `${Math.floor(whole / 3600)} h ${Math.floor((whole % 3600) / 60)} min`;
 }
 
+export function size(bytes: number): string {
+  const power = Math.min(3, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return `${Number((bytes / 1024 ** power).toFixed(1))} ${["B", "KiB", "MiB", "GiB"][power]}`;
+}
+
 export function dollars(value: Maybe): string {
   if (value == null) return none;
   if (value > 0 && value < 0.0001) return "< $0.0001";

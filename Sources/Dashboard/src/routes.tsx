@@ -5,6 +5,7 @@ import { AgentPage } from "./pages/AgentPage";
 import { Agents } from "./pages/Agents";
 import { Access } from "./pages/access/Access";
 import { Inbox } from "./pages/Inbox";
+import { Inputs } from "./pages/Inputs";
 import { Models } from "./pages/Models";
 import { NewTask } from "./pages/NewTask";
 import { Overview } from "./pages/Overview";
@@ -43,6 +44,13 @@ export const sections: Array<Route & { label: string; icon: string }> = [
     permission: "task:read",
     render: () => <Inbox />,
     icon: "M3 13l3-8h12l3 8v6H3zM3 13h5l2 3h4l2-3h5",
+  },
+  {
+    path: "/inputs",
+    label: "Inputs",
+    permission: ["task:create", "secret:use", "secret:admin"],
+    render: () => <Inputs />,
+    icon: "M12 16V4M7 9l5-5 5 5M4 15v5h16v-5",
   },
   {
     path: "/agents",

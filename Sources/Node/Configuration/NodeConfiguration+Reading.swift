@@ -51,6 +51,7 @@ extension NodeConfiguration {
         postgresOwner = reader.connectionString("postgres.owner_url")
         postgresConnections = reader.integer("postgres.connections")
         workspaceRoots = reader.list("workspace.roots")
+        inputs = InputSettings(&reader, apiKeyFile: apiKeyFile, canRead: canRead)
         executorSlots = reader.integer("executor.slots")
         toolThreads = reader.integer("executor.tool_threads")
         access = reader.access()

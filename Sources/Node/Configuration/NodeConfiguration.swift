@@ -49,6 +49,7 @@ public struct NodeConfiguration: Sendable {
     public var postgresOwner: String?
     public var postgresConnections: Int
     public var workspaceRoots: [String]
+    var inputs: InputSettings
     public var executorSlots: Int
     public var toolThreads: Int
     public var access: AccessConfiguration

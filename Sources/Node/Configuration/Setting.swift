@@ -33,7 +33,9 @@ public struct Setting: Sendable {
     /// `cluster.data_folder` is `AMAS_CLUSTER_DATA_FOLDER` in the environment.
     public var environmentName: String { "AMAS_" + key.uppercased().replacing(".", with: "_") }
 
-    public static let all: [Setting] = [
+    public static let all: [Setting] = general + InputSettings.all
+
+    private static let general: [Setting] = [
         Setting(
             key: "cluster.id", kind: .text, standard: nil, meaning: "Cluster ID. Must be the same on every node."),
         Setting(

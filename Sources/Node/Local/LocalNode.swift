@@ -9,7 +9,7 @@ public struct LocalNode: Sendable {
     /// Settings that define such a node. Values meant for another node, such as `AMAS_POSTGRES_URL`, must not apply.
     private static let fixedSettings = [
         "cluster.", "http.listen", "http.admin_listen", "http.tls.", "http.api_key_file", "postgres.", "workspace.",
-        "admin.",
+        "admin.", "secrets.",
     ]
 
     /// Holds the key, the password and the node's data. Agents cannot read it.
@@ -36,11 +36,12 @@ public struct LocalNode: Sendable {
         self.workspaceRoots = workspaceRoots
     }
 
-    /// Creates the key, the password and the cluster where they are missing.
+    /// Creates the key, the password, the keyring and the cluster where they are missing.
     public func initialize() throws(CommandFailure) {
         try CommandFailure.reporting {
             _ = try SecretFile.readOrCreate(keyFile, prefix: "amas_")
             _ = try SecretFile.readOrCreate(passwordFile)
+            _ = try SecretFile.readOrCreate("\(directory)/keyring", randomBytes: 32)
         }
         let server = try configuration().raftServer()
         guard !FileManager.default.fileExists(atPath: dataDirectory) else { return }
@@ -93,6 +94,7 @@ public struct LocalNode: Sendable {
                 "listen": .string("127.0.0.1:\(port)"), "api_key_file": .string(keyFile), "balancer_milliseconds": 0,
                 "trusted_proxies": [],
             ],
+            "inputs": ["scratch_directory": .string(directory)],
             "admin": ["password_file": .string(passwordFile)],
             "postgres": ["url": .string(postgresURL ?? "")],
             "workspace": ["roots": .array(workspaceRoots.map(JSONValue.string))],

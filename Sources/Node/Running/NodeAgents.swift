@@ -1,5 +1,6 @@
 import AgentRuntime
 import BuiltinAgents
+import Inputs
 import Orchestration
 import Providers
 
@@ -11,22 +12,26 @@ struct NodeAgents {
     let tools: ToolWorkers
 
     init(_ configuration: NodeConfiguration) throws(CommandFailure) {
+        // First: only a directory that exists can be closed to agents.
+        configuration.scratch.clear()
         workspace = try CommandFailure.reporting {
             try Workspace(roots: configuration.workspaceRoots, closed: configuration.closedPaths)
         }
         catalog = AgentCatalog.builtIn(sources: configuration.domainSources)
-        var limits = WorkerLimits()
+        var limits = configuration.inputs.workers
         limits.processes = configuration.toolThreads
         tools = ToolWorkers(ToolSettings(configuration).program, limits: limits)
     }
 
     /// Without providers agents compose their reports from the evidence alone.
     /// - Parameter redact: takes out of results what may not be kept.
-    func runner(asking router: ProviderRouter, redact: @escaping @Sendable (String) -> String) -> StepRunner {
+    func runner(
+        asking router: ProviderRouter, inputs: InputServices, redact: @escaping @Sendable (String) -> String
+    ) -> StepRunner {
         StepRunner(
             catalog: catalog, workspace: workspace, tools: tools,
             reasoner: { task, model in
                 router.providers.isEmpty ? nil : ProviderReasoner(router, for: task, model: model)
-            }, redact: redact)
+            }, redact: redact, inputs: inputs)
     }
 }

@@ -11,6 +11,7 @@ struct NodeStores {
     let pools: [PostgresPool]
     let history: StoredHistory
     let audit: AuditQueries
+    let files: PostgresFiles
 
     /// Nil for a node without PostgreSQL.
     init?(
@@ -41,6 +42,7 @@ struct NodeStores {
         pools = [reading, writing]
         history = StoredHistory(pool: reading)
         audit = AuditQueries(pool: reading)
+        files = PostgresFiles(pool: reading) { ClusterIdentity(cluster.state) }
     }
 
     private static func settings(_ url: String) throws(CommandFailure) -> PostgresConfiguration {

@@ -1,10 +1,14 @@
 import API
 import Access
+import AgentRuntime
+import ClusterState
 import Egress
+import Inputs
 import Logging
 import Orchestration
 import Providers
 import Raft
+import Secrets
 import SecurityAgents
 import Storage
 import Telemetry
@@ -36,10 +40,17 @@ extension RunningNode {
         let traces = NodeTraces(configuration, client: egress, registry: registry, logger: logger)
         let providers = providers(configuration, cluster: cluster, client: egress, registry: registry, logger: logger)
         let stores = try NodeStores(configuration, cluster: cluster, registry: registry, logger: logger)
+        let disk = DiskFiles(directory: "\(configuration.dataFolder)/files") { cluster.state.members.count <= 1 }
+        let files = FileStore(stores?.files ?? disk, limits: configuration.inputs.files)
+        let vault = SecretVault(keyringFile: configuration.keyringFile)
+        let fetcher = InputFetcher(
+            scratch: configuration.scratch, files: files, client: egress, tools: agents.tools,
+            limits: configuration.inputs.fetches, registry: registry)
         let executor = Executor(
             cluster: cluster,
             runner: agents.runner(
-                asking: providers.router, redact: configuration.privacy.redactor(for: .storedOutput).redactDocument),
+                asking: providers.router, inputs: InputServices(fetcher: fetcher, files: files, vault: vault),
+                redact: configuration.privacy.redactor(for: .storedOutput).redactDocument),
             reporter: ProgressReporter(cluster: cluster), counters: ExecutionCounters(registry: registry),
             archive: stores?.archive(of: cluster), logger: logger)
         let accounts = try NodeAccounts(configuration, cluster: cluster, client: egress, logger: logger)
@@ -54,13 +65,15 @@ extension RunningNode {
             services.learner, cluster: cluster, store: stores?.history.learning, logger: logger)
         services.tracer = traces.tracer
         services.history = stores?.history
+        (services.files, services.vault) = (files, vault)
         services.egress = { egress.policy }
         services.policy = accounts.policy
         services.auditStore = stores?.audit
         return RunningNode(
             configuration: configuration, output: output, logger: logger, cluster: cluster, egress: egress,
             traces: traces, providers: providers, agents: agents, stores: stores, executor: executor,
-            learning: BackgroundService(learning.run), accounts: accounts,
+            learning: BackgroundService(learning.run),
+            fileExpiry: BackgroundService(FileExpiry(files, cluster: cluster, logger: logger).run), accounts: accounts,
             server: APIServer(configuration.api, services, logger: logger))
     }
 

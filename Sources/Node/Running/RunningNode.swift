@@ -3,6 +3,7 @@ import Access
 import AgentRuntime
 import Egress
 import Glibc
+import Inputs
 import Logging
 import NIOCore
 import Orchestration
@@ -31,6 +32,7 @@ public struct RunningNode: Sendable {
     /// Runs the tasks that the cluster gives this node.
     let executor: Executor
     let learning: BackgroundService
+    let fileExpiry: BackgroundService
     let accounts: NodeAccounts
     /// HTTP and WebSocket.
     let server: APIServer
@@ -42,6 +44,7 @@ public struct RunningNode: Sendable {
             try await cluster.start()
             providers.start()
             learning.start()
+            fileExpiry.start()
             accounts.access.start()
             accounts.trail.start()
             accounts.checkpoints.start()
@@ -115,6 +118,7 @@ public struct RunningNode: Sendable {
         case .stopProjector:
             await providers.stop()
             await learning.stop()
+            await fileExpiry.stop()
             await stores?.projector.stop()
         case .leaveCluster: await cluster.stop()
         case .closeStores:
@@ -122,6 +126,7 @@ public struct RunningNode: Sendable {
             await traces.stop()
             await egress.shutdown()
             agents.tools.shutDown()
+            configuration.scratch.clear()
         }
     }
 }

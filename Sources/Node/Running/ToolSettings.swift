@@ -1,22 +1,32 @@
 import API
 public import AgentRuntime
+import AnalysisKit
 import BuiltinAgents
 import Egress
+import FoundationEssentials
 import Glibc
+import Inputs
 public import JSON
 import Logging
 import SecurityAgents
 
 extension NodeConfiguration {
     public var secretFiles: [String] {
-        [apiKeyFile] + [peerTLS?.privateKey, http.tls?.privateKey, adminPasswordFile].compactMap(\.self)
+        [apiKeyFile, keyringFile] + [peerTLS?.privateKey, http.tls?.privateKey, adminPasswordFile].compactMap(\.self)
             + accessServers.secretFiles + providerKeyFiles + (privacySaltFile.isEmpty ? [] : [privacySaltFile])
     }
 
     /// What no agent reads: the node's secrets, and the folders where they lie, since others lie beside them.
     public var closedPaths: [String] {
         let folders = secretFiles.compactMap { file in file.lastIndex(of: "/").map { String(file[..<$0]) } }
-        return secretFiles + folders.filter { !$0.isEmpty } + [dataFolder, file].compactMap(\.self)
+        return secretFiles + folders.filter { !$0.isEmpty } + [dataFolder, file, scratch.parent].compactMap(\.self)
+    }
+
+    public var keyringFile: String { inputs.keyringFile }
+
+    var scratch: ScratchDirectory {
+        let base = inputs.scratchDirectory.isEmpty ? FileManager.default.temporaryDirectory.path : inputs.scratchDirectory
+        return ScratchDirectory(in: base, node: URL(filePath: dataFolder).absoluteURL.path)
     }
 }
 
@@ -28,6 +38,8 @@ public struct ToolSettings: Codable {
     var allowedHosts: [String]
     var allowsHTTP: Bool
     var domainSources: DomainSources
+    var reading: ReadingLimits
+    var workerArguments: [String]
 
     init(_ configuration: NodeConfiguration) {
         workspaceRoots = configuration.workspaceRoots
@@ -36,6 +48,9 @@ public struct ToolSettings: Codable {
         allowedHosts = configuration.allowedHosts
         allowsHTTP = configuration.allowsHTTP
         domainSources = configuration.domainSources
+        reading = configuration.inputs.reading
+        let workers = configuration.inputs.workers
+        workerArguments = ["worker", "--cpu-seconds=\(workers.processorSeconds)", "--memory-bytes=\(workers.memoryBytes)"]
     }
 
     public init(_ json: JSONValue) throws {
@@ -61,8 +76,8 @@ public struct ToolSettings: Codable {
         let names = ["PATH", "LD_LIBRARY_PATH", "SSL_CERT_FILE", "SSL_CERT_DIR", "TMPDIR"]
         let environment = names.compactMap { name in getenv(name).map { "\(name)=\(String(cString: $0))" } }
         return WorkerProgram(
-            path: "/proc/self/exe", arguments: ["worker"], environment: environment + ["SWIFT_BACKTRACE=enable=no"],
-            settings: json)
+            path: "/proc/self/exe", arguments: workerArguments,
+            environment: environment + ["SWIFT_BACKTRACE=enable=no"], settings: json)
     }
 
     public func worker() throws -> ToolWorker {
@@ -72,6 +87,6 @@ public struct ToolSettings: Codable {
             catalog: .builtIn(sources: domainSources),
             tools: LocalTools(
                 workspace: try Workspace(roots: workspaceRoots, closed: closedPaths), threads: ToolThreads(),
-                client: client))
+                client: client, limits: reading.limits))
     }
 }

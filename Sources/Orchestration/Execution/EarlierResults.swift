@@ -43,7 +43,7 @@ struct EarlierResults: Sendable {
         return needed
     }
 
-    private func task(_ key: TaskKey) async throws(StorageError) -> StoredTask? {
+    func task(_ key: TaskKey) async throws(StorageError) -> StoredTask? {
         if let view = state.task(key), let task = await live(view) { return task }
         return try await archive?(key)
     }

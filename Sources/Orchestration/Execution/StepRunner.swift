@@ -18,6 +18,8 @@ public struct StepRunner: Sendable {
     let reasoner: MakeReasoner?
     let redact: @Sendable (String) -> String
     let limits: AgentLimits
+    /// Nil: targets can only be paths and servers.
+    let inputs: InputServices?
 
     /// - Parameters:
     ///   - catalog: the agents of this build; those that clients have made come from the state.
@@ -25,7 +27,8 @@ public struct StepRunner: Sendable {
     ///   - redact: takes out of results what may not be kept.
     public init(
         catalog: AgentCatalog, workspace: Workspace, tools: any ToolHost, reasoner: MakeReasoner?,
-        redact: @escaping @Sendable (String) -> String = { $0 }, limits: AgentLimits = AgentLimits()
+        redact: @escaping @Sendable (String) -> String = { $0 }, limits: AgentLimits = AgentLimits(),
+        inputs: InputServices? = nil
     ) {
         self.catalog = catalog
         self.workspace = workspace
@@ -33,6 +36,7 @@ public struct StepRunner: Sendable {
         self.reasoner = reasoner
         self.redact = redact
         self.limits = limits
+        self.inputs = inputs
     }
 
     /// What a step is given beside its task.
@@ -45,6 +49,7 @@ public struct StepRunner: Sendable {
         /// What the cluster takes; the agent leaves out what is beyond it.
         var resultLimitBytes: UInt64
         var deadline: ContinuousClock.Instant?
+        var inputs: StepInputs?
         var progress: @Sendable (AgentProgress) -> Void
     }
 
@@ -66,8 +71,11 @@ public struct StepRunner: Sendable {
         do throws(AgentError) {
             var input = try Self.input(step, spec, of: declaration)
             input.earlier = surroundings.earlier
-            let result = try await Agent(declaration).run(input, in: context)
-            return Self.report(result, after: elapsed())
+            let agent = Agent(declaration)
+            guard let inputs = surroundings.inputs else {
+                return Self.report(try await agent.run(input, in: context), after: elapsed())
+            }
+            return Self.report(try await inputs.run(agent, input, in: context), after: elapsed())
         } catch {
             if case .cancelled = error { return nil }
             if Task.isCancelled { return nil }
@@ -138,6 +146,7 @@ public struct StepRunner: Sendable {
 extension AgentError {
     fileprivate var retry: StepReport.Retry {
         if case .uncertain = self { return .onceApproved }
+        if case .storeUnavailable = self { return .onceReadable }
         return mayPass ? .afterPause : .never
     }
 }

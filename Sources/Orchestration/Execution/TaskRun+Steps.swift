@@ -66,7 +66,8 @@ extension TaskRun {
             effects: StepEffects(run: self, ordinal: ordinal),
             meter: { MeteredReasoner(reasoner: $0, run: self, ordinal: ordinal) },
             resultLimitBytes: view.record.resultLimitBytes,
-            deadline: deadline(of: view)
+            deadline: deadline(of: view),
+            inputs: runner.inputs.map { StepInputs(run: self, spec: view.spec, services: $0) }
         ) { progress in
             let done = cluster.state.task(key)?.progressPercent ?? 0
             reporter.tell(

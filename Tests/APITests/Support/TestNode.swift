@@ -6,6 +6,7 @@ import Foundation
 import Logging
 import Providers
 import RaftServer
+import Secrets
 import Storage
 import Telemetry
 
@@ -55,6 +56,10 @@ final class TestNode: Sendable {
             workspace: try Workspace(roots: [folder.path]), router: router,
             catalogue: [CatalogueProvider(id: "far", tier: 3, dialect: "cohere_chat", model: "m")], registry: registry)
         services.history = history
+        var fileLimits = FileLimits()
+        fileLimits.uploadBytes = 2 << 20
+        services.files = FileStore(DiskFiles(directory: folder.path + "/.amas") { true }, limits: fileLimits)
+        services.vault = SecretVault(keyringFile: folder.path + "/keyring")
         services.policy = others.policy
         server = APIServer(configuration, services, logger: logger)
     }

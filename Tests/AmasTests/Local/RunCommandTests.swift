@@ -44,7 +44,7 @@ struct RunCommandTests {
         let user = try LocalUser()
         try String(repeating: "x = 1\n", count: 200_000).write(
             toFile: user.project + "/large.py", atomically: true, encoding: .utf8)
-        let outcome = try await user.amas("run", "security_scan", ".")
+        let outcome = try await user.amas("run", "security_scan", ".", "--set", "agents.file_megabytes=1")
         #expect(outcome.output.ranges(of: "1 file above the size limit").count == 1, "\(outcome.output)")
     }
 
@@ -92,10 +92,14 @@ struct RunCommandTests {
         let (user, nodes) = (try LocalUser(), try await TestNodes(1))
         let process = try nodes.serve(1)
         try await nodes.waitUntilReady([1: process])
-        let remote = try await user.amas("run", "code_analysis", ".", with: nodes.environment())
-        #expect(remote.code == 0 && remote.output.contains("Swift") && remote.error.contains("--local"))
+        let uploaded = try await user.amas("run", "code_analysis", ".", with: nodes.environment())
+        #expect(uploaded.output.contains("Python") && uploaded.error.contains("uploaded project.tar.gz (2 files"))
+        for target in [[".", "--remote"], ["a.swift"]] {
+            let remote = try user.start(["run", "code_analysis"] + target, with: nodes.environment())
+            #expect(await remote.wait() == 0 && remote.output.contains("Swift"), "\(remote.error)")
+        }
         let local = try await user.amas("run", "code_analysis", ".", "--local", with: nodes.environment())
         #expect(local.code == 0 && local.output.contains("Python"), "\(local.error)")
-        #expect(try await nodes.client("task", "list", "-o", "json").json?["total"] == 1)
+        #expect(try await nodes.client("task", "list", "-o", "json").json?["total"] == 3)
     }
 }

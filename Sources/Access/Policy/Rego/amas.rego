@@ -36,7 +36,7 @@ is_reached if {
 
 viewer := {"task:read", "agent:read", "analytics:read", "provider:read", "account:use", "contract:read"}
 
-user := viewer | {"task:create", "task:execute", "task:cancel", "provider:use"}
+user := viewer | {"task:create", "task:execute", "task:cancel", "provider:use", "secret:use", "secret:write"}
 
 manager := user | {"agent:admin", "task:approve"}
 
@@ -47,6 +47,8 @@ permissions := {
 	"user": user,
 	"analyst": user,
 	"manager": manager,
-	"admin": (manager | cluster_admin) | {"provider:admin", "user:read", "user:admin", "audit:read", "system:backup"},
+	"admin": (manager | cluster_admin) | {
+		"provider:admin", "secret:admin", "user:read", "user:admin", "audit:read", "system:backup",
+	},
 	"cluster_admin": cluster_admin,
 }

@@ -8,6 +8,8 @@ interface AnyOptions {
   path?: Record<string, string | number>;
   query?: Record<string, string | number | boolean | undefined>;
   body?: unknown;
+  file?: Blob;
+  onProgress?: (share: number) => void;
   idempotencyKey?: string;
   ifMatch?: string;
 }
@@ -66,15 +68,33 @@ function problemError(status: number, text: string): ApiError {
   }
 }
 
+/** Not `fetch`, which reports no upload progress. A large file has no time limit. */
+function sendFile(url: string, headers: Record<string, string>, { file, onProgress }: AnyOptions): Promise<string> {
+  return new Promise((resolve, reject) => {
+    const request = new XMLHttpRequest();
+    request.open("POST", url);
+    for (const [name, value] of Object.entries(headers)) request.setRequestHeader(name, value);
+    request.setRequestHeader("Content-Type", "application/octet-stream");
+    request.upload.onprogress = ({ loaded, total }) => onProgress?.(loaded / total);
+    request.onerror = () =>
+      reject(new ApiError(0, "unreachable", "The upload failed. To upload a directory, pack it as a zip or tar file"));
+    request.onload = () =>
+      request.status < 300 ? resolve(request.responseText) : reject(problemError(request.status, request.responseText));
+    request.send(file);
+  });
+}
+
 /** Sends one request. Pages use `api`, which adds the credential. */
 export async function send<O extends Operation>(operation: O, options: Options<O>, token?: string): Promise<Reply<O>> {
   const [method, template = ""] = operation.split(" ");
-  const { body, idempotencyKey, ifMatch } = options as AnyOptions;
+  const { body, file, idempotencyKey, ifMatch } = options as AnyOptions;
   const headers: Record<string, string> = { Accept: "application/json" };
   if (token) headers.Authorization = `Bearer ${token}`;
   if (body !== undefined) headers["Content-Type"] = "application/json";
   if (idempotencyKey) headers["Idempotency-Key"] = idempotencyKey;
   if (ifMatch) headers["If-Match"] = ifMatch;
+  const url = address(template, options as AnyOptions);
+  if (file) return JSON.parse(await sendFile(url, headers, options as AnyOptions));
   const waitSeconds = slowOperations[operation] ?? 0;
   if (waitSeconds) headers.Prefer = `wait=${waitSeconds}`;
   const abort = new AbortController();
@@ -82,7 +102,7 @@ export async function send<O extends Operation>(operation: O, options: Options<O
   let response: Response;
   let text: string;
   try {
-    response = await fetch(address(template, options as AnyOptions), {
+    response = await fetch(url, {
       method,
       headers,
       body: JSON.stringify(body),

@@ -175,6 +175,7 @@ export interface Schemas {
   "NewTask": {
     "agents"?: Array<string>;
     "auto_execute"?: boolean;
+    "baseline_task_id"?: string;
     "budget_usd"?: number;
     "deadline_seconds"?: number;
     "depends_on"?: Array<string>;
@@ -191,6 +192,7 @@ export interface Schemas {
       }>;
     };
     "priority"?: number;
+    "secret"?: string;
     "selection"?: "table" | "learned";
     "strategy"?: "auto" | "parallel" | "sequential";
     "target"?: string | null;
@@ -272,8 +274,20 @@ export interface Schemas {
         "name": string;
       }>;
       "attempts": Array<Record<string, unknown>>;
+      "baseline_findings"?: number;
       "confidence": number;
       "cost_usd": number;
+      "coverage"?: {
+        "bytes_read": number;
+        "checks_not_run": Array<string>;
+        "files_read": number;
+        "partial": boolean;
+        "skipped": Array<{
+          "count": number;
+          "examples": Array<string>;
+          "reason": "dependency_directory" | "binary" | "too_large" | "symbolic_link" | "special_file" | "protected" | "unreadable" | "outside_archive" | "too_deep" | "beyond_limits" | "unsupported_language";
+        }>;
+      };
       "duration_seconds": number;
       "finding_counts": Record<string, number>;
       "findings": Array<{
@@ -281,6 +295,7 @@ export interface Schemas {
         "cwe"?: string;
         "description": string;
         "evidence": string;
+        "fingerprint"?: string;
         "id": string;
         "location": {
           "line": number;
@@ -288,10 +303,12 @@ export interface Schemas {
           "pointer"?: string;
         };
         "remediation": string;
+        "role"?: "product" | "test" | "example" | "documentation" | "generated" | "vendored";
         "rule": string;
         "severity": "critical" | "high" | "medium" | "low" | "info";
         "title": string;
       }>;
+      "findings_list"?: Record<string, unknown>;
       "model": string;
       "model_error"?: string;
       "notes"?: Array<string>;
@@ -303,6 +320,7 @@ export interface Schemas {
       "safety": Record<string, unknown>;
       "success": boolean;
       "summary": string;
+      "suppressed_findings"?: number;
       "tokens": Record<string, unknown>;
       "tools": Array<Record<string, unknown>>;
     }>;
@@ -708,7 +726,7 @@ export interface Schemas {
   };
   "NewAPIKey": {
     "lifetime_seconds"?: number;
-    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:approve" | "agent:read" | "agent:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
+    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:approve" | "agent:read" | "agent:admin" | "secret:use" | "secret:write" | "secret:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
     "title": string;
   };
   "NewUser": {
@@ -1025,6 +1043,73 @@ export interface Schemas {
     "given_by": string | null;
     "score": number | null;
     "task_id": string;
+  };
+  "Upload": {
+    "bytes": number;
+    "created_at": string;
+    "expires_at": string;
+    "name": string;
+    "sha256": string;
+    "upload_id": string;
+  };
+  "UploadList": {
+    "max_upload_bytes": number;
+    "next_cursor": string | null;
+    "quota_bytes": number;
+    "total": number;
+    "uploads": Array<Schemas["Upload"]>;
+    "used_bytes": number;
+  };
+  "Secret": {
+    "host": string;
+    "key_id": string;
+    "name": string;
+    "owner": string;
+    "updated_at": string;
+    "username": string;
+    "users": Array<string>;
+  };
+  "SecretList": {
+    "next_cursor": string | null;
+    "secrets": Array<Schemas["Secret"]>;
+    "total": number;
+  };
+  "SecretChange": {
+    "host": string;
+    "username"?: string;
+    "users"?: Array<string>;
+    "value": string;
+  };
+  "NewSecret": {
+    "host": string;
+    "name": string;
+    "username"?: string;
+    "users"?: Array<string>;
+    "value": string;
+  };
+  "FindingList": {
+    "complete": boolean;
+    "findings": Array<{
+      "certainty": "measured" | "likely" | "possible";
+      "cwe"?: string;
+      "description": string;
+      "evidence": string;
+      "fingerprint"?: string;
+      "id": string;
+      "location": {
+        "line": number;
+        "path": string;
+        "pointer"?: string;
+      };
+      "remediation": string;
+      "role"?: "product" | "test" | "example" | "documentation" | "generated" | "vendored";
+      "rule": string;
+      "severity": "critical" | "high" | "medium" | "low" | "info";
+      "step": string;
+      "title": string;
+    }>;
+    "next_cursor": string | null;
+    "total": number;
   };
 }
 
@@ -1618,6 +1703,39 @@ export interface Operations {
     };
     "response": Schemas["Feedback"];
   };
+  "GET /api/v1/tasks/{task_id}/findings": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "severity"?: string;
+        "role"?: string;
+        "rule"?: string;
+        "path"?: string;
+        "step"?: string;
+      };
+    };
+    "response": Schemas["FindingList"];
+  };
+  "GET /api/v1/tasks/{task_id}/sarif": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "severity"?: string;
+        "role"?: string;
+        "rule"?: string;
+        "path"?: string;
+        "step"?: string;
+      };
+    };
+    "response": null;
+  };
   "GET /api/v1/auth/methods": {
     "options": Record<string, unknown>;
     "response": Schemas["LoginMethods"];
@@ -1637,6 +1755,83 @@ export interface Operations {
       "body"?: Schemas["Nothing"];
     };
     "response": Schemas["Session"] | null;
+  };
+  "POST /api/v1/uploads": {
+    "options": {
+      "query"?: {
+        "name"?: string;
+      };
+      "file": Blob;
+      "onProgress"?: (share: number) => void;
+    };
+    "response": Schemas["Upload"];
+  };
+  "GET /api/v1/uploads": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["UploadList"];
+  };
+  "GET /api/v1/uploads/{upload_id}": {
+    "options": {
+      "path": {
+        "upload_id": string | number;
+      };
+    };
+    "response": Schemas["Upload"];
+  };
+  "DELETE /api/v1/uploads/{upload_id}": {
+    "options": {
+      "path": {
+        "upload_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "GET /api/v1/secrets": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["SecretList"];
+  };
+  "POST /api/v1/secrets": {
+    "options": {
+      "body": Schemas["NewSecret"];
+    };
+    "response": Schemas["Secret"];
+  };
+  "GET /api/v1/secrets/{secret_name}": {
+    "options": {
+      "path": {
+        "secret_name": string | number;
+      };
+    };
+    "response": Schemas["Secret"];
+  };
+  "PUT /api/v1/secrets/{secret_name}": {
+    "options": {
+      "path": {
+        "secret_name": string | number;
+      };
+      "body": Schemas["SecretChange"];
+    };
+    "response": Schemas["Secret"];
+  };
+  "DELETE /api/v1/secrets/{secret_name}": {
+    "options": {
+      "path": {
+        "secret_name": string | number;
+      };
+    };
+    "response": null;
   };
   "GET /api/v1/predict/resources": {
     "options": {

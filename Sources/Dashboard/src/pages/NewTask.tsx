@@ -6,6 +6,7 @@ import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
 import { useAction } from "../api/useAction";
 import { Empty, ErrorNotice, fieldError, Loaded, Notice } from "../components/Feedback";
+import { FileDrop } from "../components/FileDrop";
 import { Field, onSubmit } from "../components/Form";
 import { Card, Page } from "../components/Layout";
 import { CodeBlock } from "../components/Values";
@@ -22,8 +23,8 @@ type Parameter = NonNullable<Agent["parameters"]>[number];
 const secretParameter = "secret";
 
 const targetKinds: Record<string, string> = {
-  workspace_path: "a path in the cluster's workspace, such as . for all of it",
-  web_address: "a URL",
+  workspace_path: "a git+https:// URL, a file's URL, or a path in the cluster's workspace",
+  web_address: "a server's URL",
   host: "a host name",
 };
 
@@ -69,10 +70,15 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
   return {
     title:
       draft.title?.trim() ||
-      [capitalised(words(type)), target === "." ? "the workspace" : target].filter(Boolean).join(" of ").slice(0, 200),
+      [capitalised(words(type)), target === "." ? "the workspace" : (draft[`name of ${target}`] ?? target)]
+        .filter(Boolean)
+        .join(" of ")
+        .slice(0, 200),
     task_type: type,
     description: draft.description || undefined,
     target,
+    secret: (target?.includes("://") && draft.secret?.trim()) || undefined,
+    baseline_task_id: draft.baseline_task_id?.trim() || undefined,
     parameters: parameters.length ? Object.fromEntries(parameters) : undefined,
     agents: selection === "named" && !draft.approval ? [id] : undefined,
     selection: selection === "learned" ? selection : undefined,
@@ -171,6 +177,7 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
   const [oneOf = [], anyOf = []] = [agent.needs_one_of, agent.needs_any_of];
   const inputs = [...oneOf, ...anyOf];
   const parameters = agent.parameters ?? [];
+  const takesFiles = agent.target?.includes("workspace_path");
   const optional = parameters.filter(({ name }) => !inputs.includes(name));
   return (
     <div className="columns wide-first">
@@ -200,6 +207,21 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
             <input {...bind("target")} spellCheck={false} autoCapitalize="none" />,
             `Enter ${agent.target.map((kind) => targetKinds[kind] ?? kind).join(", or ")}.`,
           )}
+        {takesFiles &&
+          draft.target?.includes("://") &&
+          field(
+            "secret",
+            "Stored secret",
+            <input {...bind("secret")} spellCheck={false} autoCapitalize="none" />,
+            "For a private repository or file: the name of a secret from the Inputs page.",
+          )}
+        {takesFiles && (
+          <FileDrop
+            onUploaded={({ upload_id, name }) =>
+              setDraft((old) => ({ ...old, target: `upload:${upload_id}`, [`name of upload:${upload_id}`]: name }))
+            }
+          />
+        )}
         {parameters.filter(({ name }) => inputs.includes(name)).map(parameterField)}
         {optional.length > 0 && <div className="fields">{optional.map(parameterField)}</div>}
         <details onInvalid={({ currentTarget }) => currentTarget.setAttribute("open", "")}>
@@ -241,6 +263,12 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
                 "deadline_seconds",
                 "Deadline in seconds",
                 <input {...bind("deadline_seconds")} type="number" min={0} step="any" />,
+              )}
+              {field(
+                "baseline_task_id",
+                "Baseline task",
+                <input {...bind("baseline_task_id")} spellCheck={false} />,
+                "The ID of an earlier task. Only new findings are reported.",
               )}
               {field("max_attempts", "Maximum attempts", <input {...bind("max_attempts")} type="number" min={1} />)}
               {field(

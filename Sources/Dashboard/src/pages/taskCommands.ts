@@ -29,6 +29,8 @@ export function amasCommand(task: NewTask, url: string): string {
     ["title", task.title],
     ["description", task.description],
     ["target", task.target],
+    ["secret", task.secret],
+    ["baseline", task.baseline_task_id],
     ["agent", task.agents?.[0]],
     ["selection", task.selection],
     ...Object.entries(task.parameters ?? {}).map(([name, value]): [string, string] => [

@@ -5,6 +5,7 @@ import { Empty, ErrorBoundary } from "../../components/Feedback";
 import { Graph, type GraphNode } from "../../components/Graph";
 import { Card } from "../../components/Layout";
 import { Markdown } from "../../components/Markdown";
+import { download } from "../../download";
 import { count } from "../../format";
 
 type Artifact = NonNullable<AgentResult["artifacts"]>[number];
@@ -37,15 +38,6 @@ export function Artifacts({ results }: { results: Array<[step: string, result: A
       ))}
     </div>
   );
-}
-
-/** Saves the file without its media type, so that the browser never renders it in this origin. */
-function download({ name, content }: Artifact): void {
-  const link = document.createElement("a");
-  link.href = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
-  link.download = name;
-  link.click();
-  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
 
 function Preview({ artifact: { name, media_type: type, content } }: { artifact: Artifact }): ReactElement {

@@ -1,8 +1,12 @@
-import type { ReactElement } from "react";
-import type { AgentResult } from "../../api/resources";
-import { Empty } from "../../components/Feedback";
+import { type ReactElement, useState } from "react";
+import { api } from "../../api/client";
+import type { AgentResult, Task } from "../../api/resources";
+import type { Schemas } from "../../api/schema";
+import { ActionButton } from "../../components/Dialog";
+import { Empty, Notice } from "../../components/Feedback";
 import { Card, Facts } from "../../components/Layout";
 import { Badge } from "../../components/Values";
+import { download } from "../../download";
 import { plural, sum } from "../../format";
 
 type Finding = AgentResult["findings"][number];
@@ -13,25 +17,62 @@ function place({ path, line, pointer }: Finding["location"]): string {
   return pointer === undefined ? `${path}:${line}` : `${path}${pointer && `#${pointer}`}`;
 }
 
-export function Findings({ results }: { results: Array<[step: string, result: AgentResult]> }): ReactElement {
+const pageSize = 500;
+
+export function Findings({ task }: { task: Task }): ReactElement {
+  const results = Object.entries(task.agent_results);
+  const path = { task_id: task.task_id };
+  // Pages of the full list, which starts with the findings that the results carry.
+  const [loaded, setLoaded] = useState<{ attempt: number; pages: Array<Schemas["FindingList"]> }>();
+  const { attempt } = task.execution_metadata;
+  const pages = loaded?.attempt === attempt ? loaded.pages : [];
+  const last = pages[pages.length - 1];
   // Agents that share a tool report the same finding.
   const byID = new Map<string, { finding: Finding; steps: string[] }>();
   for (const [step, result] of results) {
     for (const finding of result.findings)
       byID.set(finding.id, { finding, steps: [...(byID.get(finding.id)?.steps ?? []), step] });
   }
+  const carried = [...byID.values()];
+  for (const finding of pages.flatMap((page) => page.findings))
+    if (!byID.has(finding.id)) byID.set(finding.id, { finding, steps: [finding.step] });
   const all = [...byID.values()];
-  const omitted = sum(results, ([, result]) => result.omitted_findings);
+  const hasMore = last ? last.next_cursor !== null : results.some(([, result]) => result.omitted_findings > 0);
+
+  async function loadMore(): Promise<undefined> {
+    const query = { limit: pageSize, cursor: last?.next_cursor ?? undefined };
+    setLoaded({ attempt, pages: [...pages, await api("GET /api/v1/tasks/{task_id}/findings", { path, query })] });
+    return undefined;
+  }
+  async function saveSARIF(): Promise<undefined> {
+    const log = await api("GET /api/v1/tasks/{task_id}/sarif", { path });
+    download({ name: `${task.task_id}.sarif`, content: JSON.stringify(log) });
+    return undefined;
+  }
+
+  const hidden = [
+    [sum(results, ([, result]) => result.suppressed_findings), "suppressed"] as const,
+    [sum(results, ([, result]) => result.baseline_findings), "in the baseline"] as const,
+  ].flatMap(([number, reason]) => (number > 0 ? `${plural(number, "finding")} ${reason}.` : []));
+  const unchecked = results.flatMap(([, { coverage }]) => coverage?.checks_not_run ?? []);
   return (
-    <Card title="Findings" note={omitted > 0 && `${plural(omitted, "less severe finding")} did not fit in the result.`}>
+    <Card
+      title="Findings"
+      note={hidden.join(" ")}
+      actions={results.length > 0 && <ActionButton className="small" label="Download SARIF" onClick={saveSARIF} />}
+    >
+      {results.some(([, { coverage }]) => coverage?.partial) && (
+        <Notice>This result is partial; the report lists what was skipped. {[...new Set(unchecked)].join(" ")}</Notice>
+      )}
       {all.length === 0 && <Empty>No findings.</Empty>}
       {severities.map((severity) => {
         const group = all.filter(({ finding }) => finding.severity === severity);
-        const total =
-          group.length +
+        const counted =
+          carried.filter(({ finding }) => finding.severity === severity).length +
           sum(results, ([, { finding_counts, findings }]) =>
             Math.max(0, (finding_counts[severity] ?? 0) - findings.filter((one) => one.severity === severity).length),
           );
+        const total = last?.complete && !hasMore ? group.length : counted;
         if (total === 0) return null;
         return (
           <div key={severity}>
@@ -50,6 +91,8 @@ export function Findings({ results }: { results: Array<[step: string, result: Ag
                     Evidence: finding.evidence && <pre>{finding.evidence}</pre>,
                     Remedy: finding.remediation,
                     Rule: [finding.rule, finding.cwe, `certainty: ${finding.certainty}`].filter(Boolean).join(" · "),
+                    "Kind of file": finding.role !== "product" && finding.role,
+                    Fingerprint: finding.fingerprint && <code>{finding.fingerprint}</code>,
                     "Found by": results.length > 1 && steps.join(", "),
                   }}
                 />
@@ -58,6 +101,12 @@ export function Findings({ results }: { results: Array<[step: string, result: Ag
           </div>
         );
       })}
+      {last && !last.complete && <Notice>The full list has expired or could not be stored.</Notice>}
+      {hasMore && (
+        <div>
+          <ActionButton label="Show more findings" onClick={loadMore} />
+        </div>
+      )}
     </Card>
   );
 }

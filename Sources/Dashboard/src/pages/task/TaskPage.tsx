@@ -250,8 +250,10 @@ function Results({ task, executions, progress }: Details & { progress?: Progress
         {
           id: "findings",
           label: "Findings",
-          count: new Set(results.flatMap(([, result]) => result.findings.map((finding) => finding.id))).size,
-          content: <Findings results={results} />,
+          count:
+            new Set(results.flatMap(([, result]) => result.findings.map((finding) => finding.id))).size +
+            sum(results, ([, result]) => result.omitted_findings),
+          content: <Findings task={task} />,
         },
         {
           id: "artifacts",

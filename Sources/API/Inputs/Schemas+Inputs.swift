@@ -1,0 +1,71 @@
+import AgentRuntime
+import AnalysisKit
+import ClusterState
+import JSON
+
+extension Schemas {
+    static let inputs: [(name: String, schema: JSONValue)] = [
+        (
+            "Upload",
+            record([
+                "upload_id": string, "name": string, "bytes": integer, "sha256": string, "created_at": time,
+                "expires_at": time,
+            ])
+        ),
+        (
+            "UploadList",
+            page(
+                "uploads", of: reference("Upload"),
+                ["used_bytes": integer, "quota_bytes": integer, "max_upload_bytes": integer])
+        ),
+        (
+            "Secret",
+            record([
+                "name": string, "host": string, "username": string, "owner": string, "users": list(of: string),
+                "key_id": string, "updated_at": time,
+            ])
+        ),
+        ("SecretList", page("secrets", of: reference("Secret"))),
+        ("SecretChange", object(secretFields, required: ["value", "host"], isClosed: true)),
+        (
+            "NewSecret",
+            object(
+                secretFields.merging(["name": text(matching: SecretRoutes.namePattern, example: "github")]) { $1 },
+                required: ["name", "value", "host"], isClosed: true)
+        ),
+        (
+            "FindingList",
+            page(
+                "findings", of: listedFinding,
+                [
+                    "complete": [
+                        "type": "boolean",
+                        "description":
+                            "False if the full list has expired or could not be stored; the highest-ranked findings remain.",
+                    ]
+                ])
+        ),
+    ]
+
+    private static let listedFinding: JSONValue = object(
+        (Finding.schema["properties"]?.objectValue ?? [:]).merging(["step": string]) { $1 },
+        required: (Finding.schema["required"]?.arrayValue ?? []).compactMap(\.stringValue) + ["step"])
+
+    private static let secretFields: [String: JSONValue] = [
+        "value": text(1...limits.secretBytes),
+        "host": [
+            "type": "string", "minLength": 1, "maxLength": 255, "examples": ["github.com"],
+            "description": "The only server that receives the value: HOST[:PORT] for HTTPS, or http://HOST[:PORT].",
+        ],
+        "username": text(0...Limits.version1.principalBytes),
+        "users": [
+            "type": "array", "items": text(1...limits.userNameBytes),
+            "maxItems": .integer(Int64(Limits.version1.secretUsers)),
+            "description": "Who may use it besides its owner; * for all users.",
+        ],
+    ]
+
+    private static func page(_ name: String, of items: JSONValue, _ others: [String: JSONValue] = [:]) -> JSONValue {
+        record(others.merging([name: list(of: items), "total": integer, "next_cursor": nullable(string)]) { $1 })
+    }
+}

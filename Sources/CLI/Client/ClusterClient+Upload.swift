@@ -1,0 +1,54 @@
+import AnalysisKit
+import Egress
+import FoundationEssentials
+import JSON
+import Node
+import Synchronization
+
+extension ClusterClient {
+    /// Uploads a file as it is, or a directory as an archive, and shows progress on a terminal.
+    /// - Returns: the upload.
+    func upload(_ path: String) async throws(CommandFailure) -> JSONValue {
+        let real = try LocalPath.resolve(path)
+        let name = real.split(separator: "/").last.map(String.init) ?? "root"
+        guard LocalPath.directory(of: real) == real else { return try await send(real, as: name) }
+        let scratch = FileManager.default.temporaryDirectory.appending(path: "amas-upload-\(UUID().uuidString)").path
+        try CommandFailure.reporting { try DurableFile.makeDirectory(scratch) }
+        defer { try? FileManager.default.removeItem(atPath: scratch) }
+        let files = try LocalFiles(in: real, scratch: "\(scratch)/git")
+        guard !files.paths.isEmpty else {
+            throw CommandFailure(code: .usage, message: "\(path) has no files to upload")
+        }
+        try files.pack(as: name, into: "\(scratch)/archive") { done in
+            if done % 200 == 0 { Terminal.progress("packing \(name): \(done) of \(files.paths.count) files") }
+        }
+        return try await send(
+            "\(scratch)/archive", as: "\(name).tar.gz", holding: Grouped.many(files.paths.count, "file"))
+    }
+
+    /// The `target` of a task that reads the uploaded path.
+    func uploadTarget(_ path: String) async throws(CommandFailure) -> String {
+        "upload:\(TaskPrinting.plain(try await upload(path)["upload_id"]))"
+    }
+
+    private func send(_ path: String, as name: String, holding content: String? = nil) async throws(CommandFailure)
+        -> JSONValue
+    {
+        let shown = Mutex(-1)
+        let body = FileBody(path: path) { sent, total in
+            let percent = sent * 100 / total
+            let isNew = shown.withLock { shown in
+                defer { shown = percent }
+                return shown != percent
+            }
+            if isNew { Terminal.progress("uploading \(name): \(percent) % of \(Terminal.size(total))") }
+        }
+        guard let body else { throw CommandFailure(code: .usage, message: "\(path) is not a readable file") }
+        defer { Terminal.progress("") }
+        let upload = try await request(.post, "/api/v1/uploads?name=\(name.percentEncoded)", file: body).body
+        Terminal.progress("")
+        let details = [content, Terminal.size(body.bytes)].compactMap(\.self).joined(separator: ", ")
+        Terminal.error("uploaded \(name) (\(details)) as upload:\(TaskPrinting.plain(upload["upload_id"]))")
+        return upload
+    }
+}

@@ -1,0 +1,99 @@
+import AgentRuntime
+import AnalysisKit
+import CArchive
+import FoundationEssentials
+import Glibc
+import Node
+
+/// Packs a directory for an upload, without what `.gitignore` excludes.
+struct LocalFiles {
+    private static let listingBytes: Int = 512 << 20
+
+    private let root: String
+    /// Regular files, relative to the root.
+    private(set) var paths: [String] = []
+
+    /// - Parameter scratch: an empty directory.
+    init(in root: String, scratch: String) throws(CommandFailure) {
+        self.root = root
+        try add("", scratch: scratch)
+    }
+
+    /// Writes a `.tar.gz` with all files in one directory of that name.
+    func pack(as name: String, into path: String, progress: (_ files: Int) -> Void) throws(CommandFailure) {
+        let (archive, names) = (archive_write_new(), amas_archive_names_begin())
+        defer {
+            archive_write_free(archive)
+            amas_archive_names_end(names)
+        }
+        func check(_ isDone: Bool) throws(CommandFailure) {
+            guard !isDone else { return }
+            let reason: UnsafePointer<CChar>? = archive_error_string(archive)
+            throw CommandFailure(
+                code: .failed,
+                message: "cannot pack \(root): \(reason.map { String(cString: $0) } ?? "a file has changed")")
+        }
+        try check(
+            archive_write_add_filter_gzip(archive) == ARCHIVE_OK
+                && archive_write_set_format_gnutar(archive) == ARCHIVE_OK
+                && archive_write_set_options(archive, "gzip:compression-level=3") == ARCHIVE_OK
+                && archive_write_open_filename(archive, path) == ARCHIVE_OK)
+        for (number, file) in paths.enumerated() {
+            let entry = archive_entry_new()
+            defer { archive_entry_free(entry) }
+            var status = stat()
+            try check(lstat("\(root)/\(file)", &status) == 0)
+            archive_entry_set_pathname(entry, "\(name)/\(file)")
+            archive_entry_set_mode(entry, S_IFREG | status.st_mode & 0o755)
+            archive_entry_set_size(entry, Int64(status.st_size))
+            try check(archive_write_header(archive, entry) >= ARCHIVE_WARN)
+            let input = InputParts("\(root)/\(file)")
+            // libarchive drops what a growing file has beyond its size in the header.
+            while let part = try input.next() {
+                try check(part.withUnsafeBytes { archive_write_data(archive, $0.baseAddress, $0.count) } >= 0)
+            }
+            progress(number + 1)
+        }
+        try check(archive_write_close(archive) == ARCHIVE_OK)
+    }
+
+    /// Git lists a submodule or a nested repository as one entry, which has ignore rules of its own.
+    private mutating func add(_ prefix: String, scratch: String) throws(CommandFailure) {
+        for name in Set(try Self.list("\(root)/\(prefix)", scratch: scratch)).sorted() {
+            let path = prefix + (name.hasSuffix("/") ? String(name.dropLast()) : name)
+            var status = stat()
+            guard name != "./", lstat("\(root)/\(path)", &status) == 0 else { continue }
+            if status.st_mode & S_IFMT == S_IFREG { paths.append(path) }
+            if status.st_mode & S_IFMT == S_IFDIR { try add(path + "/", scratch: scratch) }
+        }
+    }
+
+    private static func list(_ directory: String, scratch: String) throws(CommandFailure) -> [String] {
+        let listing = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]
+        if let names = try git(["-C", directory] + listing), !names.isEmpty, names != ["./"] { return names }
+        // Outside a repository, or ignored by it as a whole: an empty repository applies the directory's own rules.
+        guard try git(["init", "--quiet", "--bare", "--template=", scratch]) != nil,
+            let names = try git(["-C", directory, "--git-dir=\(scratch)", "--work-tree=."] + listing)
+        else { throw CommandFailure(code: .failed, message: "git cannot list the files in \(directory)") }
+        return names
+    }
+
+    /// Nil if git fails.
+    private static func git(_ arguments: [String]) throws(CommandFailure) -> [String]? {
+        let environment = ProcessInfo.processInfo.environment.filter {
+            ["PATH", "HOME", "XDG_CONFIG_HOME"].contains($0.key)
+        }
+        let programs = (environment["PATH"] ?? "/usr/bin").split(separator: ":").map { "\($0)/git" }
+        guard let program = programs.first(where: { $0.hasPrefix("/") && access($0, X_OK) == 0 }) else {
+            throw CommandFailure(
+                code: .failed,
+                message: "uploading a directory needs git to apply .gitignore; install it, or upload an archive")
+        }
+        let output = try CommandFailure.reporting {
+            try ChildProcess.run(
+                program, ["-c", "core.fsmonitor=false"] + arguments, environment: environment.map { "\($0)=\($1)" },
+                timeLimit: .seconds(600), outputLimit: listingBytes, interrupt: Interrupt())
+        }
+        return output.status == 0 ? output.bytes.split(separator: 0).map { String(decoding: $0, as: UTF8.self) } : nil
+    }
+}

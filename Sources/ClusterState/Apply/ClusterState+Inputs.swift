@@ -1,0 +1,59 @@
+import FoundationEssentials
+import Raft
+import SwiftProtobuf
+
+/// Named secrets, and the commits that tasks read git repositories at.
+extension ClusterState {
+    public static var inputsSince: UInt32 { 8 }
+
+    mutating func apply(_ command: SecretChanged) -> Outcome {
+        if let field = problem(with: command) { return .rejected(.invalid(field: field)) }
+        let key = BytesKey([entry.tenant.utf8, command.name.utf8])
+        let known = tables.secrets[key]
+        guard command.observedRevision == known?.revision ?? 0 else { return .rejected(.stale) }
+        guard command.hasRecord else {
+            return .done(count: tables.secrets.remove(key, &entry.changes) == nil ? 0 : 1)
+        }
+        guard known != nil || tables.secrets.count < limits.secrets else {
+            return .rejected(.tooMany(limit: UInt64(limits.secrets)))
+        }
+        var record = command.record
+        (record.revision, record.updatedWall) = (currentRevision.rawValue, entry.wallTime)
+        tables.secrets.put(record, at: key, &entry.changes)
+        return .done(count: 1)
+    }
+
+    private func problem(with command: SecretChanged) -> String? {
+        let record = command.record
+        if !(1...limits.identifierBytes).contains(command.name.utf8.count) { return "name" }
+        if record.origin.utf8.count > limits.originBytes { return "host" }
+        if record.sealed.count > limits.sealedBytes || record.keyID.utf8.count > limits.identifierBytes {
+            return "value"
+        }
+        if record.username.utf8.count > limits.principalBytes { return "username" }
+        let areBounded = (record.users + [record.owner]).allSatisfy { $0.utf8.count <= limits.principalBytes }
+        return areBounded && record.users.count <= limits.secretUsers ? nil : "users"
+    }
+
+    mutating func apply(_ command: CommitPinned) -> Outcome {
+        switch claim(command.taskID, epoch: command.epoch) {
+        case .refused(let outcome): return outcome
+        case .valid(let key, var record, _):
+            if record.pins.contains(where: { $0.target == command.pin.target }) {
+                return .task(key, record.lastRevision)
+            }
+            guard command.pin.target.count == StateHash.byteCount, record.pins.count < limits.stepCount,
+                (1...limits.identifierBytes).contains(command.pin.commit.utf8.count)
+            else { return .rejected(.invalid(field: "pin")) }
+            record.pins.append(command.pin)
+            touch(&record)
+            putTask(record, at: key)
+            return .task(key, currentRevision)
+        }
+    }
+}
+
+extension TaskSpec {
+    /// Whether it needs the machine version `ClusterState.inputsSince`.
+    var namesInputs: Bool { !uploads.isEmpty || !secret.isEmpty || !baselineTaskID.isEmpty }
+}

@@ -1,0 +1,76 @@
+import COpenSSL
+import ClusterState
+import TextEncoding
+
+/// AES-256-GCM keys. The first one seals; all of them open.
+public struct Keyring: Sendable {
+    private static let keyBytes: Int = 32
+    private static let nonceBytes: Int = 12
+    private static let tagBytes: Int = 16
+
+    private let keys: [(id: String, bytes: [UInt8])]
+
+    /// - Parameter text: one key of 64 hexadecimal digits per line. Empty lines and `#` comments are ignored.
+    public init(text: String) throws(SecretError) {
+        var keys: [(id: String, bytes: [UInt8])] = []
+        for (number, line) in text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).enumerated() {
+            let digits = line.prefix { $0 != "#" }.trimmed
+            guard !digits.isEmpty else { continue }
+            guard let bytes = Hexadecimal.bytes(digits), bytes.count == Self.keyBytes else {
+                throw .noKeyring("line \(number + 1) is not a key of \(2 * Self.keyBytes) hexadecimal digits")
+            }
+            var digest = StreamDigest()
+            digest.update(bytes)
+            keys.append((String(digest.text.prefix(16)), bytes))
+        }
+        guard !keys.isEmpty else { throw .noKeyring("it contains no key") }
+        self.keys = keys
+    }
+
+    /// - Parameter context: authenticated with the value, so that it cannot be opened in another context.
+    func seal(_ plain: [UInt8], context: [UInt8]) -> (keyID: String, sealed: [UInt8]) {
+        let nonce = Self.random(Self.nonceBytes)
+        var tag = [UInt8](repeating: 0, count: Self.tagBytes)
+        guard let cipher = Self.crypt(plain, keys[0].bytes, nonce, context, tag: &tag, encrypts: true) else {
+            preconditionFailure("OpenSSL cannot encrypt with AES-256-GCM")
+        }
+        return (keys[0].id, nonce + cipher + tag)
+    }
+
+    func open(_ sealed: [UInt8], keyID: String, context: [UInt8]) throws(SecretError) -> [UInt8] {
+        guard let key = keys.first(where: { $0.id == keyID }) else { throw .unknownKey(keyID) }
+        guard sealed.count >= Self.nonceBytes + Self.tagBytes else { throw .damaged }
+        var tag = Array(sealed.suffix(Self.tagBytes))
+        let (nonce, cipher) = (
+            sealed.prefix(Self.nonceBytes), sealed.dropFirst(Self.nonceBytes).dropLast(Self.tagBytes)
+        )
+        guard let plain = Self.crypt(Array(cipher), key.bytes, Array(nonce), context, tag: &tag, encrypts: false) else {
+            throw .damaged
+        }
+        return plain
+    }
+
+    private static func random(_ count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }
+
+    private static func crypt(
+        _ input: [UInt8], _ key: [UInt8], _ nonce: [UInt8], _ context: [UInt8], tag: inout [UInt8], encrypts: Bool
+    ) -> [UInt8]? {
+        let cipher = EVP_CIPHER_CTX_new()
+        defer { EVP_CIPHER_CTX_free(cipher) }
+        var output = [UInt8](repeating: 0, count: input.count + tagBytes)
+        var (rest, length) = (output, Int32(0))
+        let succeeded =
+            EVP_CipherInit_ex(cipher, EVP_aes_256_gcm(), nil, key, nonce, encrypts ? 1 : 0) == 1
+            && EVP_CipherUpdate(cipher, nil, &length, context, Int32(context.count)) == 1
+            && EVP_CipherUpdate(cipher, &output, &length, input, Int32(input.count)) == 1
+            && (encrypts || EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_AEAD_SET_TAG, Int32(tagBytes), &tag) == 1)
+            && EVP_CipherFinal_ex(cipher, &rest, &length) == 1
+            && (!encrypts || EVP_CIPHER_CTX_ctrl(cipher, EVP_CTRL_AEAD_GET_TAG, Int32(tagBytes), &tag) == 1)
+        return succeeded ? Array(output.prefix(input.count)) : nil
+    }
+}
+
+extension Keyring: CustomReflectable, CustomStringConvertible {
+    public var description: String { "keyring with \(keys.map(\.id).joined(separator: ", "))" }
+    public var customMirror: Mirror { Mirror(self, children: []) }
+}

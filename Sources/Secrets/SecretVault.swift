@@ -1,0 +1,53 @@
+public import ClusterState
+public import Egress
+import FoundationEssentials
+import SwiftProtobuf
+import Threads
+
+public enum SecretError: Error, Sendable, Equatable, CustomStringConvertible {
+    case noKeyring(String)
+    case unknownKey(String)
+    case damaged
+
+    public var description: String {
+        switch self {
+        case .noKeyring(let reason): "this node has no usable keyring (secrets.keyring_file): \(reason)"
+        case .unknownKey(let id): "this node's keyring lacks the key \(id); all nodes need the same keyring"
+        case .damaged: "the stored value fails authentication; set the secret again"
+        }
+    }
+}
+
+/// Seals and opens named secrets. The keyring is read at each use, so a new key needs no restart.
+public struct SecretVault: Sendable {
+    private static let threads = BlockingThreads(name: "amas-keyring", threads: 1, waiting: 1_024)
+
+    private let keyringFile: String
+
+    public init(keyringFile: String) { self.keyringFile = keyringFile }
+
+    /// Sets the record's key and ciphertext. The value is bound to the tenant, the name and the record's origin.
+    public func seal(
+        _ value: Secret, in record: inout SecretRecord, tenant: String, name: String
+    ) async throws(SecretError) {
+        let (keyID, sealed) = try await keyring()
+            .seal(Array(value.reveal().utf8), context: Self.context(record, tenant, name))
+        (record.keyID, record.sealed) = (keyID, Data(sealed))
+    }
+
+    public func open(_ record: SecretRecord, tenant: String, name: String) async throws(SecretError) -> Secret {
+        let plain = try await keyring()
+            .open(Array(record.sealed), keyID: record.keyID, context: Self.context(record, tenant, name))
+        return Secret(String(decoding: plain, as: UTF8.self))
+    }
+
+    private static func context(_ record: SecretRecord, _ tenant: String, _ name: String) -> [UInt8] {
+        Array([tenant, name, record.origin].joined(separator: "\0").utf8)
+    }
+
+    private func keyring() async throws(SecretError) -> Keyring {
+        let text = await Self.threads.run { try? String(contentsOfFile: keyringFile, encoding: .utf8) }
+        guard let text else { throw .noKeyring("the file is missing or unreadable") }
+        return try Keyring(text: text)
+    }
+}

@@ -1,0 +1,42 @@
+/// Bytes that are too large for the Raft log. Times are microseconds since 1970.
+public struct StoredFile: Sendable, Equatable, Codable {
+    public enum Kind: String, Sendable, Codable {
+        case upload, findings
+    }
+
+    public var id: String
+    public var kind: Kind
+    public var tenant: String
+    public var owner: String
+    public var name: String
+    public var bytes: Int
+    /// Nil while the file is being written, and after it was discarded.
+    public var sha256: String?
+    public var createdAt: Int64
+    public var expiresAt: Int64
+}
+
+/// Where a `FileStore` keeps its files.
+public protocol FileBackend: Sendable {
+    var reachesAllNodes: Bool { get }
+
+    func create(_ file: StoredFile) async throws(StorageError)
+    /// - Returns: false unless the stored file is incomplete and `file.bytes` long. So does `complete`.
+    func append(_ chunk: [UInt8], to file: StoredFile) async throws(StorageError) -> Bool
+    /// Stores the digest and the expiry. The file is durable on return.
+    func complete(_ file: StoredFile) async throws(StorageError) -> Bool
+    /// Postpones the expiry of a complete file.
+    func keep(_ id: String, until time: Int64) async throws(StorageError) -> Bool
+    /// The file is gone for readers and for the quota. Its bytes may stay until `remove`.
+    func discard(_ id: String) async throws(StorageError)
+    func remove(_ id: String, ifExpiredAt time: Int64) async throws(StorageError)
+
+    func file(_ id: String) async throws(StorageError) -> StoredFile?
+    /// The bytes from an offset at which a chunk was appended; nil if they are missing.
+    func chunk(at start: Int, of id: String) async throws(StorageError) -> [UInt8]?
+    /// Complete uploads, newest first.
+    func uploads(tenant: String, owner: String) async throws(StorageError) -> [StoredFile]
+    /// Includes uploads in progress.
+    func usage(tenant: String, owner: String) async throws(StorageError) -> (bytes: Int, uploads: Int)
+    func expired(at time: Int64, limit: Int) async throws(StorageError) -> [String]
+}

@@ -1,0 +1,191 @@
+import ClusterState
+public import Telemetry
+import TextEncoding
+
+public struct FileLimits: Sendable, Equatable {
+    public var uploadBytes: Int = 1 << 30
+    /// For all uploads of one user.
+    public var quotaBytes: Int = 10 << 30
+    public var uploadsPerUser: Int = 10_000
+    /// Counted from the last task that named the upload.
+    public var uploadLifetime: Duration = .seconds(24 * 3_600)
+    public var findingsLifetime: Duration = .seconds(30 * 86_400)
+
+    public init() {}
+}
+
+public enum FileStoreError: Error, Sendable, Equatable {
+    case unavailable(StorageError)
+    /// Other nodes could not read the file.
+    case noSharedStore
+    case tooLarge(limit: Int)
+    case overQuota(limit: Int)
+    case tooManyUploads(limit: Int)
+    /// Bytes are missing, or do not match the digest.
+    case damaged
+}
+
+/// Uploads and full lists of findings, written and read one chunk at a time.
+public struct FileStore: Sendable {
+    static let chunkBytes: Int = 1 << 20
+    /// An incomplete file is removed if it does not grow for this long.
+    private static let stallTimeout = Duration.seconds(3_600)
+    private static let removalBatch: Int = 500
+
+    public let limits: FileLimits
+    private let backend: any FileBackend
+    private let clock: @Sendable () -> WallTime
+
+    public init(
+        _ backend: any FileBackend, limits: FileLimits = FileLimits(),
+        clock: @escaping @Sendable () -> WallTime = { WallTime.system() }
+    ) {
+        (self.backend, self.limits, self.clock) = (backend, limits, clock)
+    }
+
+    /// Nil unless the file is complete and of this tenant and kind.
+    public func file(
+        _ id: String, _ kind: StoredFile.Kind, tenant: String
+    ) async throws(FileStoreError) -> StoredFile? {
+        let file = try await call { backend throws(StorageError) in try await backend.file(id) }
+        return file?.sha256 != nil && file?.kind == kind && file?.tenant == tenant ? file : nil
+    }
+
+    public func uploads(tenant: String, owner: String) async throws(FileStoreError) -> [StoredFile] {
+        try await call { backend throws(StorageError) in try await backend.uploads(tenant: tenant, owner: owner) }
+    }
+
+    /// Restarts an upload's lifetime.
+    /// - Returns: false if it is gone.
+    public func keep(_ id: String) async throws(FileStoreError) -> Bool {
+        let expiry = time(in: limits.uploadLifetime)
+        return try await call { backend throws(StorageError) in try await backend.keep(id, until: expiry) }
+    }
+
+    public func discard(_ id: String) async throws(FileStoreError) {
+        try await call { backend throws(StorageError) in try await backend.discard(id) }
+    }
+
+    /// Removes one batch of expired files, and restarts the lifetime of those in use.
+    /// - Returns: how many were removed.
+    public func removeExpired(inUse: () -> Set<String>) async throws(FileStoreError) -> Int {
+        let now = time(in: .zero)
+        let expired = try await call { backend throws(StorageError) in
+            try await backend.expired(at: now, limit: Self.removalBatch)
+        }
+        let spared = expired.isEmpty ? [] : inUse()
+        var removed = 0
+        for id in expired {
+            if spared.contains(id), try await keep(id) { continue }
+            try await call { backend throws(StorageError) in try await backend.remove(id, ifExpiredAt: now) }
+            removed += 1
+        }
+        return removed
+    }
+
+    private func time(in duration: Duration) -> Int64 {
+        clock().microsecondsSince1970 + Int64(duration / .microseconds(1))
+    }
+
+    private func call<Value>(
+        _ body: (any FileBackend) async throws(StorageError) -> Value
+    ) async throws(FileStoreError) -> Value {
+        do throws(StorageError) {
+            return try await body(backend)
+        } catch {
+            throw .unavailable(error)
+        }
+    }
+}
+
+// MARK: Writing
+
+extension FileStore {
+    /// Stores the pieces that `next` returns until it returns nil. If either throws, nothing is kept.
+    /// - Parameter expectedBytes: if known, a file over the limit or the quota is refused before it is read.
+    public func write(
+        _ kind: StoredFile.Kind, name: String, tenant: String, owner: String, expectedBytes: Int = 0,
+        next: () async throws -> [UInt8]?
+    ) async throws -> StoredFile {
+        guard backend.reachesAllNodes else { throw FileStoreError.noSharedStore }
+        let id = "\(kind.rawValue)_" + Hexadecimal.text((0..<16).map { _ in UInt8.random(in: .min ... .max) })
+        var file = StoredFile(
+            id: id, kind: kind, tenant: tenant, owner: owner, name: name, bytes: 0, createdAt: time(in: .zero),
+            expiresAt: time(in: Self.stallTimeout))
+        try await requireRoom(for: expectedBytes, in: file, isNew: true)
+        try await call { backend throws(StorageError) in try await backend.create(file) }
+        do {
+            var (pending, digest, isAtEnd) = ([UInt8](), StreamDigest(), false)
+            while !isAtEnd {
+                if let piece = try await next() { pending += piece } else { isAtEnd = true }
+                while pending.count >= (isAtEnd ? 1 : Self.chunkBytes) {
+                    let chunk = Array(pending.prefix(Self.chunkBytes))
+                    pending.removeFirst(chunk.count)
+                    digest.update(chunk)
+                    try await append(chunk, to: &file)
+                }
+            }
+            file.sha256 = digest.text
+            file.expiresAt = time(in: kind == .upload ? limits.uploadLifetime : limits.findingsLifetime)
+            try await requireOpen(call { backend throws(StorageError) in try await backend.complete(file) })
+            return file
+        } catch {
+            // In a task of its own, because this one may be cancelled. If it fails, the file expires.
+            await Task { try? await discard(id) }.value
+            throw error
+        }
+    }
+
+    private func append(_ chunk: [UInt8], to file: inout StoredFile) async throws(FileStoreError) {
+        try await requireRoom(for: chunk.count, in: file, isNew: false)
+        file.expiresAt = time(in: Self.stallTimeout)
+        try await requireOpen(call { backend throws(StorageError) in try await backend.append(chunk, to: file) })
+        file.bytes += chunk.count
+    }
+
+    private func requireRoom(for bytes: Int, in file: StoredFile, isNew: Bool) async throws(FileStoreError) {
+        guard file.kind == .upload else { return }
+        guard bytes <= limits.uploadBytes - file.bytes else { throw .tooLarge(limit: limits.uploadBytes) }
+        let usage = try await call { backend throws(StorageError) in
+            try await backend.usage(tenant: file.tenant, owner: file.owner)
+        }
+        guard usage.bytes + bytes <= limits.quotaBytes else { throw .overQuota(limit: limits.quotaBytes) }
+        guard !isNew || usage.uploads < limits.uploadsPerUser else {
+            throw .tooManyUploads(limit: limits.uploadsPerUser)
+        }
+    }
+
+    /// A failover of PostgreSQL can lose the chunks written so far.
+    private func requireOpen(_ isOpen: Bool) throws(FileStoreError) {
+        guard isOpen else { throw .unavailable(.unavailable(reason: "the store lost part of the file")) }
+    }
+}
+
+// MARK: Reading
+
+extension FileStore {
+    /// Returns a file's chunks in order. The content is verified only once `next` has returned nil.
+    public struct Reader: Sendable {
+        fileprivate let store: FileStore
+        fileprivate let file: StoredFile
+        fileprivate var offset: Int = 0
+        fileprivate var digest = StreamDigest()
+
+        public mutating func next() async throws(FileStoreError) -> [UInt8]? {
+            guard offset < file.bytes else {
+                guard digest.text == file.sha256 else { throw .damaged }
+                return nil
+            }
+            let (start, id) = (offset, file.id)
+            let chunk = try await store.call { backend throws(StorageError) in
+                try await backend.chunk(at: start, of: id)
+            }
+            guard let chunk, !chunk.isEmpty else { throw .damaged }
+            offset += chunk.count
+            digest.update(chunk)
+            return chunk
+        }
+    }
+
+    public func reader(of file: StoredFile) -> Reader { Reader(store: self, file: file) }
+}

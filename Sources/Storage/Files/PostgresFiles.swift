@@ -1,0 +1,124 @@
+public import Postgres
+
+/// Files in PostgreSQL, one row for each chunk, so that every node can read them.
+public struct PostgresFiles: FileBackend {
+    private static let timeout = Duration.seconds(30)
+    private static let removalTimeout = Duration.seconds(120)
+    private static let isOpen = "file_id = $1 AND bytes = $2 AND sha256 IS NULL AND expires_at > 'epoch'"
+
+    private let pool: PostgresPool
+    private let cluster: @Sendable () -> ClusterIdentity?
+
+    public init(pool: PostgresPool, cluster: @escaping @Sendable () -> ClusterIdentity?) {
+        (self.pool, self.cluster) = (pool, cluster)
+    }
+
+    public var reachesAllNodes: Bool { true }
+
+    public func create(_ file: StoredFile) async throws(StorageError) {
+        // The database's owner is checked only after a statement has run, so a read comes before the first write.
+        _ = try await rows("SELECT FROM files LIMIT 0", [])
+        _ = try await rows(
+            "INSERT INTO files VALUES ($1, $2, $3, $4, $5, 0, NULL, $6, $7)",
+            [file.id, file.kind.rawValue, file.tenant, file.owner, file.name].map(PostgresValue.text)
+                + [.time(file.createdAt), .time(file.expiresAt)])
+    }
+
+    public func append(_ chunk: [UInt8], to file: StoredFile) async throws(StorageError) -> Bool {
+        try await !rows(
+            """
+            WITH grown AS (
+                UPDATE files SET bytes = bytes + length($3::bytea), expires_at = $4 WHERE \(Self.isOpen) RETURNING file_id
+            )
+            INSERT INTO file_chunks SELECT file_id, $2, $3 FROM grown RETURNING start
+            """, [.text(file.id), .int8(Int64(file.bytes)), .bytea(chunk), .time(file.expiresAt)]
+        ).isEmpty
+    }
+
+    public func complete(_ file: StoredFile) async throws(StorageError) -> Bool {
+        try await !rows(
+            "UPDATE files SET sha256 = $3, expires_at = $4 WHERE \(Self.isOpen) RETURNING file_id",
+            [.text(file.id), .int8(Int64(file.bytes)), .text(file.sha256 ?? ""), .time(file.expiresAt)]
+        ).isEmpty
+    }
+
+    public func keep(_ id: String, until time: Int64) async throws(StorageError) -> Bool {
+        try await !rows(
+            """
+            UPDATE files SET expires_at = greatest(expires_at, $2) WHERE file_id = $1 AND sha256 IS NOT NULL
+            RETURNING file_id
+            """, [.text(id), .time(time)]
+        ).isEmpty
+    }
+
+    public func discard(_ id: String) async throws(StorageError) {
+        _ = try await rows(
+            "UPDATE files SET sha256 = NULL, bytes = 0, expires_at = 'epoch' WHERE file_id = $1", [.text(id)])
+    }
+
+    public func remove(_ id: String, ifExpiredAt time: Int64) async throws(StorageError) {
+        _ = try await rows(
+            "DELETE FROM files WHERE file_id = $1 AND expires_at <= $2", [.text(id), .time(time)],
+            timeout: Self.removalTimeout)
+    }
+
+    public func file(_ id: String) async throws(StorageError) -> StoredFile? {
+        try await rows("SELECT * FROM files WHERE file_id = $1", [.text(id)]).decoded(Self.file).first
+    }
+
+    public func chunk(at start: Int, of id: String) async throws(StorageError) -> [UInt8]? {
+        try await rows(
+            "SELECT data FROM file_chunks WHERE file_id = $1 AND start = $2", [.text(id), .int8(Int64(start))]
+        )
+        .decoded { row throws(PostgresError) -> [UInt8] in try row.decode("data") }.first
+    }
+
+    public func uploads(tenant: String, owner: String) async throws(StorageError) -> [StoredFile] {
+        try await rows(
+            """
+            SELECT * FROM files WHERE kind = 'upload' AND tenant = $1 AND owner = $2 AND sha256 IS NOT NULL
+            ORDER BY created_at DESC, file_id
+            """, [.text(tenant), .text(owner)]
+        ).decoded(Self.file)
+    }
+
+    public func usage(tenant: String, owner: String) async throws(StorageError) -> (bytes: Int, uploads: Int) {
+        try await rows(
+            """
+            SELECT coalesce(sum(bytes), 0)::bigint AS bytes, count(*) AS uploads FROM files
+            WHERE kind = 'upload' AND tenant = $1 AND owner = $2 AND expires_at > 'epoch'
+            """, [.text(tenant), .text(owner)]
+        ).decoded { row throws(PostgresError) -> (bytes: Int, uploads: Int) in
+            (try row.decode("bytes"), try row.decode("uploads"))
+        }[0]
+    }
+
+    public func expired(at time: Int64, limit: Int) async throws(StorageError) -> [String] {
+        try await rows(
+            "SELECT file_id FROM files WHERE expires_at <= $1 ORDER BY expires_at LIMIT $2",
+            [.time(time), .int8(Int64(limit))]
+        ).decoded { row throws(PostgresError) -> String in try row.decode("file_id") }
+    }
+
+    private func rows(
+        _ sql: String, _ values: [PostgresValue], timeout: Duration = Self.timeout
+    ) async throws(StorageError) -> PostgresRows {
+        guard let cluster = cluster() else { throw .unavailable(reason: "the cluster is bootstrapping") }
+        return try await pool.rows(PostgresStatement(sql, values), of: cluster, operation: "files", timeout: timeout)
+    }
+
+    private static func file(_ row: PostgresRow) throws(PostgresError) -> StoredFile {
+        StoredFile(
+            id: try row.decode("file_id"), kind: StoredFile.Kind(rawValue: try row.decode("kind")) ?? .findings,
+            tenant: try row.decode("tenant"), owner: try row.decode("owner"), name: try row.decode("name"),
+            bytes: try row.decode("bytes"), sha256: try row.decode("sha256"),
+            createdAt: try row.decode("created_at", as: PostgresTimestamp.self).microsecondsSinceUnixEpoch,
+            expiresAt: try row.decode("expires_at", as: PostgresTimestamp.self).microsecondsSinceUnixEpoch)
+    }
+}
+
+extension PostgresValue {
+    fileprivate static func time(_ microseconds: Int64) -> PostgresValue {
+        .timestamptz(PostgresTimestamp(microsecondsSinceUnixEpoch: microseconds))
+    }
+}
