@@ -163,7 +163,8 @@ enum Aggregation {
             left.element.severity == right.element.severity
                 ? left.offset < right.offset : left.element.severity < right.element.severity
         }
-        return ranked.prefix(keyFindings).map { $0.element }
+        let sorted = ranked.map(\.element)
+        return Array((sorted.filter(\.isRelevant) + sorted.filter { !$0.isRelevant }).prefix(keyFindings))
     }
 
     private static func unique(_ lines: [String]) -> [String] {
