@@ -1,4 +1,5 @@
 import CCurl
+import Glibc
 
 extension Transfer {
     /// Tells libcurl everything about the transfer. Whatever is not set here has libcurl's default, which follows no
@@ -32,7 +33,11 @@ extension Transfer {
         try easy.set(CURLOPT_SSL_VERIFYHOST, 2)
         try easy.set(CURLOPT_SSLVERSION, Int(CURL_SSLVERSION_TLSv1_2))
         switch plan.request.trust {
-        case .system: break
+        case .system:
+            // Like git and the curl command. libcurl itself ignores the variable.
+            if let file = getenv("SSL_CERT_FILE"), access(file, R_OK) == 0 {
+                try easy.set(CURLOPT_CAINFO, String(cString: file))
+            }
         case .authorities(let file):
             try easy.set(CURLOPT_CAINFO, file)
             // Otherwise the machine's folder of certificates is trusted beside the file.

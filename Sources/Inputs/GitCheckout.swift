@@ -44,8 +44,9 @@ struct GitCheckout: Sendable {
         return commit
     }
 
-    /// - Returns: notes on what the work tree lacks.
-    func checkOut(_ commit: String, _ interrupt: Interrupt) throws(AgentError) -> [String] {
+    /// - Returns: what the work tree lacks.
+    func checkOut(_ commit: String, _ interrupt: Interrupt) throws(AgentError) -> (notes: [String], unchecked: [String])
+    {
         let listing = try git(
             ["ls-tree", "-r", "-t", "--format=%(objectsize) %(objecttype)", commit], interrupt, limit: Self.listingBytes
         )
@@ -65,8 +66,7 @@ struct GitCheckout: Sendable {
             notes.append("The git history was fetched to a depth of \(Self.depth) commits.")
         }
         let submodules = entries.count { $0.hasSuffix(" commit") }
-        if submodules > 0 { notes.append("Not fetched: \(Grouped.many(submodules, "git submodule")).") }
-        return notes
+        return (notes, submodules > 0 ? ["\(Grouped.many(submodules, "git submodule")) (not fetched)"] : [])
     }
 
     private func git(_ arguments: [String], _ interrupt: Interrupt, limit: Int = messageBytes) throws(AgentError)

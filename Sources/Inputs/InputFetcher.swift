@@ -69,6 +69,7 @@ public final class InputFetcher: Sendable {
             if let target {
                 let copy = try await fetch(target, into: "\(directory)/target", owner, deadline)
                 (input.target, input.origin, input.notes) = (copy.path, copy.origin, input.notes + copy.notes)
+                input.uncheckedParts += copy.unchecked
                 roots.target = copy.root
             }
             for (number, (parameter, id)) in uploads.enumerated() {
@@ -91,6 +92,7 @@ public final class InputFetcher: Sendable {
         /// How the report names it.
         var origin: String
         var notes: [String] = []
+        var unchecked: [String] = []
     }
 
     private func fetch(
@@ -166,7 +168,7 @@ public final class InputFetcher: Sendable {
             ScratchDirectory.remove(path)
             return ScratchDirectory.unwrapped(directory)
         }
-        return LocalCopy(root: root, origin: name, notes: evidence.notes)
+        return LocalCopy(root: root, origin: name, notes: evidence.notes, unchecked: evidence.uncheckedParts)
     }
 
     private func checkOut(
@@ -186,10 +188,10 @@ public final class InputFetcher: Sendable {
         let commit = try await owner.pin(fetched, of: target)
         // A parallel step has resolved the ref at another moment.
         if commit != fetched { _ = try await fetch(commit) }
-        let notes = try await gitThreads.run(deadline: deadline) { interrupt throws(AgentError) in
+        let (notes, unchecked) = try await gitThreads.run(deadline: deadline) { interrupt throws(AgentError) in
             try git.checkOut(commit, interrupt)
         }
-        return LocalCopy(root: directory, origin: "\(url)#\(commit)", notes: notes)
+        return LocalCopy(root: directory, origin: "\(url)#\(commit)", notes: notes, unchecked: unchecked)
     }
 
     private func destination(of url: EgressURL) async throws(AgentError) -> CheckedDestination {

@@ -57,7 +57,7 @@ struct SARIFLog {
 
     func finish(_ task: StoredTask, _ findings: TaskFindings, version: String) -> [UInt8] {
         let warnings =
-            findings.notes + (findings.isComplete ? [] : ["The full list of findings is not available."])
+            findings.gaps + (findings.isComplete ? [] : ["The full list of findings is not available."])
             + [task.failure?.message].compactMap(\.self)
         let rest: JSONValue = [
             "tool": ["driver": ["name": "AMAS", "version": .string(version), "rules": .array(rules)]],
@@ -65,7 +65,8 @@ struct SARIFLog {
                 [
                     "executionSuccessful": .bool(task.status == .completed),
                     "toolExecutionNotifications": .array(
-                        warnings.map { ["level": "note", "message": Self.message($0)] }),
+                        warnings.map { ["level": "warning", "message": Self.message($0)] }
+                            + findings.notes.map { ["level": "note", "message": Self.message($0)] }),
                 ]
             ],
             "properties": ["task_id": .string(task.key.id), "task_type": .string(task.taskType)],

@@ -16,8 +16,10 @@ public struct AgentInput: Sendable, Hashable {
     public var baseline: Set<String>
     /// How the report names a target that was fetched.
     public var origin: String?
-    /// For the report: what fetching has left out.
+    /// For the report: remarks on how the input was fetched.
     public var notes: [String] = []
+    /// What fetching has left out; it makes the result partial.
+    public var uncheckedParts: [String] = []
 
     /// - Parameters:
     ///   - target: the task's. One among the parameters comes before it, so that steps of one plan can look at different things.

@@ -44,7 +44,7 @@ public struct ResultCoverage: Sendable, Hashable, Decodable {
     }
 
     /// Of a whole run. Its tools read the same target, so the largest count stands for all.
-    init(evidence: [Evidence], runs: [ToolRun]) {
+    init(evidence: [Evidence], runs: [ToolRun], notFetched: [String] = []) {
         let inputs: [ResultCoverage] = evidence.compactMap(\.input)
         filesRead = inputs.map(\.filesRead).max() ?? 0
         bytesRead = inputs.map(\.bytesRead).max() ?? 0
@@ -52,7 +52,7 @@ public struct ResultCoverage: Sendable, Hashable, Decodable {
             inputs.flatMap(\.skipped).filter { $0.reason == reason }.max { $0.count < $1.count }
         }
         let lacksFiles: Bool = skipped.contains(where: \.reason.makesPartial)
-        var checks: [String] = inputs.flatMap(\.checksNotRun) + evidence.flatMap(\.uncheckedParts)
+        var checks: [String] = notFetched + inputs.flatMap(\.checksNotRun) + evidence.flatMap(\.uncheckedParts)
         checks += ToolFailure.among(runs).map { "\($0.names) (failed: \($0.reason))" }
         if !lacksFiles {
             checks += evidence.filter { $0.coverage.examined < $0.coverage.seen && $0.uncheckedParts.isEmpty }

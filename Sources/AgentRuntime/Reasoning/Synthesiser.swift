@@ -23,16 +23,18 @@ struct Synthesiser: Sendable {
         for finding in findings { counts[finding.severity, default: 0] += 1 }
         for (severity, count) in evidence.flatMap(\.omitted) { counts[severity, default: 0] += count }
         let examined = evidence.contains { $0.coverage.examined > 0 }
-        let coverage = ResultCoverage(evidence: evidence, runs: runs)
+        let coverage = ResultCoverage(evidence: evidence, runs: runs, notFetched: input.uncheckedParts)
         let scores = Scores(evidence: evidence, runs: runs, isPartial: coverage.partial)
         let suppressed = evidence.reduce(0) { $0 + $1.suppressedIDs.count }
         let tally = Tally.words(counts) + Tally.hidden(suppressed: suppressed, inBaseline: inBaseline)
         let subject = Subject(declaration: declaration, input: input)
         let recommendations = Recommendations.from(findings, limit: limits.recommendations)
         let notes = input.notes + evidence.remarks + ToolFailure.among(runs).map(\.sentence)
+        // The Coverage section of a partial result lists the skipped files already.
+        let shownNotes = notes.filter { !(coverage.partial && $0.hasPrefix(Skipped.notePrefix)) }
         let report = Report(
             subject: subject, evidence: evidence, findings: findings, counts: counts, tally: tally, coverage: coverage,
-            recommendations: recommendations, runs: runs, notes: notes, earlier: input.earlier, models: models)
+            recommendations: recommendations, runs: runs, notes: shownNotes, earlier: input.earlier, models: models)
         return AgentResult(
             success: examined && runs.contains { $0.ok }, output: report.markdown,
             summary: examined

@@ -29,10 +29,10 @@ public struct UnpackTool: Tool {
         let outcome = try await context.threads.run(deadline: context.deadline) { interrupt throws(AgentError) in
             var unpacking = Unpacking(directory: directory, maximumBytes: Int(bytes), maximumEntries: entries)
             let result = Result { try unpacking.unpack(archive, interrupt) }
-            return result.map { unpacking.notes }
+            return result.map { unpacking.omissions }
         }
         var evidence = Evidence.nothingToDo(name)
-        evidence.notes = try outcome.get()
+        (evidence.notes, evidence.uncheckedParts) = try outcome.get()
         return evidence
     }
 
@@ -52,13 +52,14 @@ public struct UnpackTool: Tool {
             (self.directory, self.maximumBytes, self.maximumEntries) = (directory, maximumBytes, maximumEntries)
         }
 
-        var notes: [String] {
-            [
-                (links, "link or special file", "links or special files"),
-                (unusable, "entry with an unsafe or unusable path", "entries with unsafe or unusable paths"),
-            ]
-            .filter { $0.0 > 0 }
-            .map { "Not unpacked from the archive: \(Grouped.count($0)) \($0 == 1 ? $1 : $2)." }
+        /// Agents follow no links anyway, so only the other entries make a result partial.
+        var omissions: (notes: [String], unchecked: [String]) {
+            let linked = Grouped.many(links, "link or special file", "links or special files")
+            let unsafe = Grouped.many(unusable, "archive entry", "archive entries")
+            return (
+                links > 0 ? ["Not unpacked from the archive: \(linked)."] : [],
+                unusable > 0 ? ["\(unsafe) with an unsafe or unusable path"] : []
+            )
         }
 
         mutating func unpack(_ path: String, _ interrupt: Interrupt) throws {

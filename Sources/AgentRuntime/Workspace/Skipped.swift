@@ -12,6 +12,8 @@ public struct Skipped: Sendable, Hashable {
     /// Why an archive was not read to its end.
     var unreadRest: String?
 
+    static let notePrefix = "Skipped: "
+
     public init() {}
 
     /// The number of entries skipped for a reason.
@@ -33,7 +35,7 @@ public struct Skipped: Sendable, Hashable {
 
     /// Sentences for the notes of a report.
     public var notes: [String] {
-        var notes = groups.isEmpty ? [] : ["Skipped: \(all.map(\.words).joined(separator: ", "))."]
+        var notes = groups.isEmpty ? [] : ["\(Self.notePrefix)\(all.map(\.words).joined(separator: ", "))."]
         if entriesExhausted { notes.append("The scan stopped early at the limit on directory entries.") }
         if let unreadRest { notes.append("The rest of the archive was not read: \(unreadRest).") }
         return notes

@@ -16,6 +16,11 @@ extension ClusterClient {
         try CommandFailure.reporting { try DurableFile.makeDirectory(scratch) }
         defer { try? FileManager.default.removeItem(atPath: scratch) }
         let files = try LocalFiles(in: real, scratch: "\(scratch)/git")
+        if !files.ignored.isEmpty {
+            let more = files.ignored.count > 5 ? " and \(files.ignored.count - 5) more" : ""
+            Terminal.error(
+                "note: not uploaded, because of .gitignore: \(files.ignored.prefix(5).joined(separator: ", "))\(more)")
+        }
         guard !files.paths.isEmpty else {
             throw CommandFailure(code: .usage, message: "\(path) has no files to upload")
         }

@@ -12,6 +12,8 @@ struct LocalFiles {
     private let root: String
     /// Regular files, relative to the root.
     private(set) var paths: [String] = []
+    /// Files and whole directories.
+    private(set) var ignored: [String] = []
 
     /// - Parameter scratch: an empty directory.
     init(in root: String, scratch: String) throws(CommandFailure) {
@@ -59,7 +61,9 @@ struct LocalFiles {
 
     /// Git lists a submodule or a nested repository as one entry, which has ignore rules of its own.
     private mutating func add(_ prefix: String, scratch: String) throws(CommandFailure) {
-        for name in Set(try Self.list("\(root)/\(prefix)", scratch: scratch)).sorted() {
+        let listing = try Self.list("\(root)/\(prefix)", scratch: scratch)
+        ignored += listing.ignored.map { prefix + $0 }
+        for name in Set(listing.included).sorted() {
             let path = prefix + (name.hasSuffix("/") ? String(name.dropLast()) : name)
             var status = stat()
             guard name != "./", lstat("\(root)/\(path)", &status) == 0 else { continue }
@@ -68,14 +72,21 @@ struct LocalFiles {
         }
     }
 
-    private static func list(_ directory: String, scratch: String) throws(CommandFailure) -> [String] {
-        let listing = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"]
-        if let names = try git(["-C", directory] + listing), !names.isEmpty, names != ["./"] { return names }
+    private static func list(
+        _ directory: String, scratch: String
+    ) throws(CommandFailure) -> (included: [String], ignored: [String]) {
+        var command = ["-C", directory, "ls-files", "-z", "--others", "--exclude-standard"]
+        var names = try git(command + ["--cached"])
         // Outside a repository, or ignored by it as a whole: an empty repository applies the directory's own rules.
-        guard try git(["init", "--quiet", "--bare", "--template=", scratch]) != nil,
-            let names = try git(["-C", directory, "--git-dir=\(scratch)", "--work-tree=."] + listing)
-        else { throw CommandFailure(code: .failed, message: "git cannot list the files in \(directory)") }
-        return names
+        if names == nil || names == [] || names == ["./"] {
+            _ = try git(["init", "--quiet", "--bare", "--template=", scratch])
+            command = ["--git-dir=\(scratch)", "--work-tree=."] + command
+            names = try git(command)
+        }
+        guard let names, let ignored = try git(command + ["--ignored", "--directory"]) else {
+            throw CommandFailure(code: .failed, message: "git cannot list the files in \(directory)")
+        }
+        return (names, ignored)
     }
 
     /// Nil if git fails.

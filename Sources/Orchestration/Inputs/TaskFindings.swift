@@ -25,8 +25,9 @@ public struct TaskFindings: Sendable {
 
     /// False if a step has counted findings that are not available: its list has expired, or could not be stored.
     public private(set) var isComplete: Bool = true
-    /// What the steps say about their coverage.
     public private(set) var notes: [String] = []
+    /// One sentence for each thing that a partial result has not checked.
+    public private(set) var gaps: [String] = []
     private var steps: [Step] = []
     private let files: FileStore?
 
@@ -45,6 +46,12 @@ public struct TaskFindings: Sendable {
                 step.file == nil ? Int64(step.inline.count) : result["findings_list"]?["count"]?.integerValue
             if available != counted { isComplete = false }
             notes += Self.elements(result["notes"]).compactMap(\.stringValue)
+            if let coverage = result["coverage"], case .bool(true)? = coverage["partial"]?.value {
+                gaps.append("The result of step \(step.id) is partial.")
+                gaps += Self.elements(coverage["checks_not_run"]).compactMap(\.stringValue).map {
+                    "Not checked: \($0)."
+                }
+            }
             steps.append(step)
         }
     }

@@ -76,6 +76,10 @@ struct RemoteInputTests {
                 fingerprints.insert(setup.findings(task).map { $0["fingerprint"] })
             }
             #expect(fingerprints.count == 1)
+            for directory in ["shop", "plain"] {
+                #expect(
+                    try await setup.shell("$AMAS uploads create \(directory) 2>&1").contains(".gitignore: local.py\n"))
+            }
             let first = try await setup.shell("git -C shop rev-parse HEAD~")
             var earlier = JSONValue.null
             for ref in ["v1", first] {
@@ -120,6 +124,8 @@ struct RemoteInputTests {
             #expect(
                 setup.paths(task) == ["a.py", "link/c.py"]
                     && task["output"]?.stringValue?.contains("Not unpacked") == true)
+            let sarif = try await setup.shell("$AMAS run security_scan bad.tar -o sarif")
+            #expect(sarif.contains("Not checked: 1 archive entry with an unsafe or unusable path."))
             #expect(try await setup.shell("ls outside; find . -name b.py") == "./bad/b.py")
             #expect(try await setup.failure("bomb.tgz").contains("inputs.unpacked_megabytes"))
             #expect(try await setup.failure("git+\(setup.server)/shop/.git").contains("inputs.unpacked_megabytes"))

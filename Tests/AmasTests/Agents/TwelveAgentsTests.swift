@@ -71,7 +71,9 @@ struct TwelveAgentsTests {
                 ])
                 let outcome = try await node.complete(assignment)
                 let result = outcome.result
-                #expect(result.summary == "It is as the tools say.")
+                let warning = result.coverage?.partial == true ? " Partial result. " : ""
+                #expect(result.summary.hasPrefix("It is as the tools say." + warning))
+                #expect(!warning.isEmpty || result.summary == "It is as the tools say.")
                 #expect(result.provider == ModelStandIn.provider)
                 #expect(result.attempts.map(\.provider) == Array(repeating: ModelStandIn.provider, count: 4))
                 #expect(result.attempts.map(\.outcome) == ["completed", "completed", "malformed_answer", "completed"])

@@ -45,7 +45,8 @@ struct RunCommandTests {
         try String(repeating: "x = 1\n", count: 200_000).write(
             toFile: user.project + "/large.py", atomically: true, encoding: .utf8)
         let outcome = try await user.amas("run", "security_scan", ".", "--set", "agents.file_megabytes=1")
-        #expect(outcome.output.ranges(of: "1 file above the size limit").count == 1, "\(outcome.output)")
+        #expect(outcome.output.contains("Partial result. Not checked: 1 file above the size limit"))
+        #expect(outcome.output.ranges(of: "Skipped").count == 1, "\(outcome.output)")
     }
 
     @Test("the input may be a parameter, and generated files are saved on request")
