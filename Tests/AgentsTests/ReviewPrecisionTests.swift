@@ -153,7 +153,7 @@ struct DocumentationPrecisionTests {
             "c.py": "@app.get('/')\ndef route():\(body)", "src/main.rs": "pub struct Options2;\n",
             "d.rb": "def f; end\n",
             "E.java":
-                "/** E. */\npublic class E {\n/** Runs. */\npublic void run() {}\npublic void run(int n) {\(body)}\n}\n"
+                "/** E. */\npublic class E {\n/** Runs. */\npublic void run() {}\npublic void run(int n) {\(body)}\n}\n",
         ]
         let evidence = try await examine(CoverageTool(), files, includesInfo: false)
         #expect(evidence.findings.map(\.title) == ["Shown has no documentation"])

@@ -9,10 +9,9 @@ from playwright.sync_api import expect
 def test_a_dropped_file_is_analysed_and_all_its_findings_are_shown(page):
     log_in(page, "/ui/tasks/new?agent=security_expert", "manager")
     source = "".join(f"eval(text_{number})\n" for number in range(700))
-    transfer = page.evaluate_handle(
-        "text => { const data = new DataTransfer(); data.items.add(new File([text], '<b>app.py')); return data; }", source
-    )
-    with page.expect_response(lambda response: response.request.method == "POST" and "/uploads" in response.url) as sent:
+    script = "text => { const data = new DataTransfer(); data.items.add(new File([text], '<b>app.py')); return data; }"
+    transfer = page.evaluate_handle(script, source)
+    with page.expect_response("**/uploads?name=*") as sent:
         page.get_by_text("Drop a file").dispatch_event("drop", {"dataTransfer": transfer})
     expect(page.get_by_label("Target")).to_have_value(f"upload:{sent.value.json()['upload_id']}")
     page.get_by_role("button", name="Submit").click()

@@ -1,4 +1,5 @@
 public import AnalysisKit
+import JSON
 
 /// The executor that all agents share: tools first, model second.
 ///
@@ -61,6 +62,9 @@ public struct Agent: Sendable {
         let session = ToolSession(deadline: context.deadline, effects: context.effects) { place in
             context.progress(AgentProgress(percent: place * 100 / shares, step: names[place]))
         }
+        var input = input
+        // An agent without this parameter, such as a custom one, reports all that its tools find.
+        if !declaration.takes("include_info") { input.parameters["include_info"] = true }
         let outcomes = try await context.tools.run(declaration.tools, input.arguments, in: session)
         return Gathered(evidence: outcomes.compactMap(\.evidence), runs: outcomes.map(\.run))
     }

@@ -15,6 +15,11 @@ extension AgentCatalog {
         for parameter in owners.flatMap(\.parameters) where !parameters.contains(where: { $0.name == parameter.name }) {
             parameters.append(parameter)
         }
+        // Clients read these as part of the stored agent, so they stay as they were released.
+        parameters.removeAll { $0.name == "include_info" }
+        if let code = parameters.firstIndex(where: { $0.name == "code" }) {
+            parameters[code].type = .text(maximumBytes: 64 << 10)
+        }
         // Where the tools come from agents with different needs, each says for itself what it lacks.
         func common(_ needs: [[String]]) -> [String] { needs.allSatisfy { $0 == needs[0] } ? needs[0] : [] }
         return AgentDeclaration(

@@ -54,7 +54,8 @@ class Handler(SimpleHTTPRequestHandler):
         output = subprocess.run(["git", "http-backend"], input=body, env=variables, capture_output=True, check=False)
         head, _, content = output.stdout.partition(b"\r\n\r\n")
         lines = head.decode().split("\r\n")
-        return self.reply(next((int(line.split()[1]) for line in lines if line.startswith("Status:")), 200), lines, content)
+        status = next((int(line.split()[1]) for line in lines if line.startswith("Status:")), 200)
+        return self.reply(status, lines, content)
 
     do_POST = do_GET
 
