@@ -143,7 +143,7 @@ def test_single_sign_on(page):
 
 
 CONTROLS = {"New task", "Cancel task", "Approve", "New agent", "Retrain", "Disable", "Drain", "New user", "Audit log"}
-WORK = ["Overview", "Tasks", "Inbox", "Agents", "Providers"]
+WORK = ["Overview", "Tasks", "Inbox", "Inputs", "Agents", "Providers"]
 
 
 @pytest.fixture(scope="module")
@@ -159,7 +159,7 @@ def awaiting(cluster):
 @pytest.mark.parametrize(
     ("role", "sections", "controls"),
     [
-        ("viewer", [*WORK, "Models", "Access"], set()),
+        ("viewer", ["Overview", "Tasks", "Inbox", "Agents", "Providers", "Models", "Access"], set()),
         ("user", [*WORK, "Models", "Access"], {"New task"}),
         ("analyst", [*WORK, "Models", "Access"], {"New task", "Cancel task"}),
         ("manager", [*WORK, "Models", "Access"], {"New task", "Cancel task", "Approve", "New agent", "Retrain"}),
