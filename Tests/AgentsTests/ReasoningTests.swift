@@ -244,7 +244,9 @@ struct ReasoningTests {
         #expect(result.summary == plain.summary && result.recommendations == plain.recommendations)
         #expect(result.qualityScore < plain.qualityScore)
         for report in ["1.0.0", "string", "one or two sentences"] {
-            #expect(try await run(ScriptedReasoner { _ in outcome(reply([], report: report)) }).provider == "builtin")
+            let result = try await run(ScriptedReasoner { _ in outcome(reply([], report: report)) })
+            let isEcho = report == "one or two sentences"
+            #expect(isEcho ? result.provider == "builtin" : result.output.hasPrefix("Two dangerous calls."))
         }
         #expect(plain.modelError == "cerebras: slow; groq: server_error")
     }

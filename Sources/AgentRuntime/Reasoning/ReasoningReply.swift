@@ -49,6 +49,8 @@ struct ReasoningReply {
         }
         summary = try words("summary")
         report = try words("report")
+        // A placeholder for the report does not spoil a good summary.
+        if !Self.isProse(report) { report = summary }
         recommendations = try list("recommendations")
         keyFindings = try list("key_findings")
         guard let confidence = answer["confidence"]?.numberValue, (0...1).contains(confidence) else {
