@@ -13,7 +13,7 @@ extension APIDocumentWalk {
         /// Examples and other values that are not part of the description.
         case data
 
-        /// Of a member of an object or a schema.
+        /// Creates the kind of a member of an object or a schema.
         init(of member: DocumentNode.Member, isSwagger: Bool) {
             // Only OpenAPI 3 has named examples outside schemas; other examples are plain values.
             let isValues: Bool = member.name == "examples" && (isSwagger || !member.value.elements.isEmpty)

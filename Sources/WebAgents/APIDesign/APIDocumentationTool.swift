@@ -31,16 +31,13 @@ struct APIDocumentationTool: APIDocumentTool {
         var parameters = Share(kind: "Parameters with a description")
         var properties = Share(kind: "Properties with a description")
         var examples = Share(kind: "JSON bodies with an example")
-        var findings: [Finding] = []
+        var unexplained: [APILint.Place] = []
         var seen: Set<String> = []
         for operation in document.operations {
             try interrupt.check()
             let isExplained = Self.hasText(operation.node, "summary") || Self.hasText(operation.node, "description")
             operations.count(isExplained)
-            if !isExplained {
-                findings.append(
-                    document.finding(Self.silent, line: operation.line, evidence: operation.name, limits: limits))
-            }
+            if !isExplained { unexplained.append((operation.name, operation.line)) }
             for parameter in operation.parameters
             where seen.insert("\(parameter.node.line) \(parameter.name)").inserted {
                 parameters.count(Self.hasText(parameter.node, "description"))
@@ -59,7 +56,8 @@ struct APIDocumentationTool: APIDocumentTool {
             }
         }
         var evidence = document.evidence(name)
-        evidence.setFindings(findings, limit: limits.findingsPerTool)
+        let finding: Finding? = document.finding(Self.silent, at: unexplained, limits: limits)
+        evidence.setFindings(finding.map { [$0] } ?? [], limit: limits.findingsPerTool)
         let shares = [operations, parameters, properties, examples].filter { $0.all > 0 }
         let all = [operations, parameters, properties].reduce(into: Share(kind: "")) { sum, share in
             sum.all += share.all
@@ -79,6 +77,7 @@ struct APIDocumentationTool: APIDocumentTool {
                 },
                 limit: limits.tableRows)
         ]
+        if let table = document.table(Self.silent, at: unexplained, limits: limits) { evidence.tables.append(table) }
         return evidence
     }
 

@@ -46,7 +46,10 @@ extension APILint {
         _ checker: inout SchemaChecker
     ) {
         // Bundlers replace such a reference by the example.
-        guard value["$ref"] == nil, let problem = checker.problems(of: value.asJSON, against: schema).first else { return }
+        guard value["$ref"] == nil else { return }
+        // Authors write `oneOf` for `anyOf`, and a discriminator may decide: the example itself is right.
+        let problems = checker.problems(of: value.asJSON, against: schema)
+        guard let problem = problems.first(where: { !$0.isOverlap }) else { return }
         let shown = value.text.map { " '\($0.shortened(toBytes: 60))'" } ?? ""
         report(rule, line: value.line, "\(label)\(shown): \(problem)")
     }

@@ -11,12 +11,12 @@ extension APILint {
         description: "One request can make as much work as its sender likes.",
         remediation: "Give arrays in request bodies a maxItems.", cwe: "CWE-770")
     private static let pages = Rule(
-        id: "api.limit.pagination", severity: .medium, certainty: .likely, title: "A list without pagination",
+        id: "api.limit.pagination", severity: .low, certainty: .likely, title: "A list without pagination",
         description: "The response grows with the data until it is too slow or too large for server and client.",
         remediation: "Paginate lists, with a page size parameter and one for the next page.",
         cwe: "CWE-770")
     private static let pageSize = Rule(
-        id: "api.limit.page-size", severity: .medium, certainty: .likely, title: "Pages of any size",
+        id: "api.limit.page-size", severity: .low, certainty: .likely, title: "Pages of any size",
         description: "A client can bypass pagination by requesting a huge page.",
         remediation: "Give the parameter for the size of a page a maximum.", cwe: "CWE-770")
 
@@ -34,64 +34,61 @@ extension APILint {
 
     // MARK: Requests
 
-    /// Where strings and arrays without a limit are collected: once for each named schema.
-    private struct Open {
-        var label: String
-        var texts: [(name: String, line: Int)] = []
-        var lists: [(name: String, line: Int)] = []
+    /// The strings and arrays of request bodies. Those of a named schema count once.
+    private struct Fields {
+        var openTexts: [Place] = []
+        var openLists: [Place] = []
+        var limitedTexts: Int = 0
+        var limitedLists: Int = 0
+        var seen: Set<String> = []
     }
 
     mutating func checkBodies() throws(AgentError) {
-        var seen: Set<String> = []
+        var fields = Fields()
         for operation in document.operations {
             try interrupt.check()
             guard let schema = operation.requestBody?.jsonSchema else { continue }
-            var open = [Open(label: "body of \(operation.name)")]
-            collect(schema, at: "", into: &open, &seen, depth: 0)
-            for place in open {
-                if let first = place.texts.first {
-                    report(Self.text, line: first.line, Self.names(place.texts, in: place.label))
-                }
-                if let first = place.lists.first {
-                    report(Self.list, line: first.line, Self.names(place.lists, in: place.label))
-                }
-            }
+            collect(schema, at: "", of: "body of \(operation.name)", into: &fields, depth: 0)
+        }
+        if count("Request strings with a maxLength", followed: fields.limitedTexts, lacking: fields.openTexts.count) {
+            for place in fields.openTexts { group(Self.text, line: place.line, place.name) }
+        }
+        if count("Request arrays with a maxItems", followed: fields.limitedLists, lacking: fields.openLists.count),
+            fields.limitedLists > 0
+        {
+            for place in fields.openLists { group(Self.list, line: place.line, place.name) }
         }
     }
 
-    private static func names(_ fields: [(name: String, line: Int)], in label: String) -> String {
-        let more = fields.count > 6 ? " and \(fields.count - 6) more" : ""
-        return "\(label): \(fields.prefix(6).map(\.name).joined(separator: ", "))\(more)"
-    }
-
     private func collect(
-        _ schema: DocumentNode, at name: String, into open: inout [Open], _ seen: inout Set<String>, depth: Int
+        _ schema: DocumentNode, at name: String, of label: String, into fields: inout Fields, depth: Int
     ) {
         guard depth < 100 else { return }
         if let reference = schema["$ref"]?.string {
-            guard seen.insert(reference).inserted, let target = document.target(of: schema) else { return }
+            guard fields.seen.insert(reference).inserted, let target = document.target(of: schema) else { return }
             let label = reference.split(separator: "/").last.map(String.init) ?? reference
-            var inner = [Open(label: label)]
-            collect(target, at: "", into: &inner, &seen, depth: depth + 1)
-            open += inner
+            collect(target, at: "", of: label, into: &fields, depth: depth + 1)
             return
         }
         // Only what stands here: what this schema is combined with is looked at by itself, so each schema is seen
         // once.
         let shape = document.ownShape(of: schema)
         guard !shape.isReadOnly else { return }
-        let shown = name.isEmpty ? "the whole" : name
-        if shape.types.contains("string"), !isBounded(shape) { open[0].texts.append((shown, schema.line)) }
+        let place: Place = (name.isEmpty ? label : "\(label): \(name)", schema.line)
+        if shape.types.contains("string") {
+            if shape.bounds["maxLength"] != nil { fields.limitedTexts += 1 }
+            if !isBounded(shape) { fields.openTexts.append(place) }
+        }
         if shape.types.contains("array") {
-            if shape.bounds["maxItems"] == nil { open[0].lists.append((shown, schema.line)) }
-            if let items = shape.items { collect(items, at: "\(name)[]", into: &open, &seen, depth: depth + 1) }
+            if shape.bounds["maxItems"] == nil { fields.openLists.append(place) } else { fields.limitedLists += 1 }
+            if let items = shape.items { collect(items, at: "\(name)[]", of: label, into: &fields, depth: depth + 1) }
         }
         for property in shape.properties {
             let inner = name.isEmpty ? property.name : "\(name).\(property.name)"
-            collect(property.value, at: inner, into: &open, &seen, depth: depth + 1)
+            collect(property.value, at: inner, of: label, into: &fields, depth: depth + 1)
         }
         for part in ["allOf", "anyOf", "oneOf"].flatMap({ schema[$0]?.elements ?? [] }) {
-            collect(part, at: name, into: &open, &seen, depth: depth + 1)
+            collect(part, at: name, of: label, into: &fields, depth: depth + 1)
         }
     }
 
@@ -107,6 +104,8 @@ extension APILint {
         // Only a list that clients add to is known to grow.
         let growing = Set(document.operations.filter { $0.method == "POST" }.map(\.path))
         var seen: Set<Int> = []
+        var (openSizes, openLists): ([Place], [Place]) = ([], [])
+        var (limitedSizes, paginated): (Int, Int) = (0, 0)
         for operation in document.operations where operation.method == "GET" {
             try interrupt.check()
             let query = operation.parameters.filter { $0.place == "query" }
@@ -117,18 +116,37 @@ extension APILint {
             for parameter in sizes where seen.insert(parameter.node.line).inserted {
                 guard let schema = parameter.schema else { continue }
                 let shape = document.shape(of: schema)
-                if shape.types.contains("integer"), shape.values == nil, shape.bounds["maximum"] == nil,
-                    shape.bounds["exclusiveMaximum"] == nil
+                guard shape.types.contains("integer") else { continue }
+                if shape.values != nil || shape.bounds["maximum"] != nil || shape.bounds["exclusiveMaximum"] != nil
+                    || Self.mentionsLimit(parameter.node["description"]?.text ?? "")
                 {
-                    report(Self.pageSize, line: parameter.node.line, "\(parameter.name) of \(operation.name)")
+                    limitedSizes += 1
+                } else {
+                    openSizes.append(("\(parameter.name) of \(operation.name)", parameter.node.line))
                 }
             }
-            if sizes.isEmpty, named(Self.positions).isEmpty, growing.contains(operation.path),
-                let list = unboundedList(of: operation)
-            {
-                report(Self.pages, line: operation.line, "\(operation.name) answers with \(list)")
+            // A list that belongs to one resource, or that a required parameter selects, is usually short.
+            guard growing.contains(operation.path), operation.pathNames.isEmpty, !query.contains(where: \.isRequired)
+            else { continue }
+            if !sizes.isEmpty || !named(Self.positions).isEmpty {
+                paginated += 1
+            } else if let list = unboundedList(of: operation) {
+                openLists.append(("\(operation.name) returns \(list)", operation.line))
             }
         }
+        if count("Page sizes with a maximum", followed: limitedSizes, lacking: openSizes.count) {
+            for place in openSizes { group(Self.pageSize, line: place.line, place.name) }
+        }
+        if count("Top-level collections with pagination", followed: paginated, lacking: openLists.count) {
+            for place in openLists { group(Self.pages, line: place.line, place.name) }
+        }
+    }
+
+    /// Whether a parameter's description gives a number as its limit, as in "between 1 and 100".
+    private static func mentionsLimit(_ description: String) -> Bool {
+        let text: String = description.lowercased()
+        return text.contains(where: \.isNumber)
+            && ["max", "between", "up to", "at most", "exceed", "range", "limit"].contains { text.contains($0) }
     }
 
     /// The list that an answer consists of, in words; nil where it is none or has a limit.

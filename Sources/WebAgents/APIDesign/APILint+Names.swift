@@ -41,11 +41,6 @@ extension APILint {
     private typealias Name = (text: String, line: Int)
 
     mutating func checkNames() throws(AgentError) {
-        var segments: [Name] = []
-        for path in document.root["paths"]?.members ?? [] {
-            segments += path.name.split(separator: "/").filter { !$0.contains("{") }.map { (String($0), path.line) }
-        }
-        try checkStyle(of: segments, called: "path segments")
         var (parameters, ids): ([Name], [Name]) = ([], [])
         for operation in document.operations {
             try interrupt.check()
@@ -56,13 +51,15 @@ extension APILint {
         }
         try checkStyle(of: parameters, called: "query parameters")
         try checkStyle(of: ids, called: "operation ids")
-        let properties = document.schemas.flatMap { schema in
-            (schema.node["properties"]?.members ?? []).map { (text: $0.name, line: $0.line) }
+        let properties = document.schemas.flatMap { schema -> [Name] in
+            // A name that has no sibling of several words may belong to another format.
+            let names = (schema.node["properties"]?.members ?? []).filter { Style($0.name) != nil }
+            return names.count > 1 ? names.map { (text: $0.name, line: $0.line) } : []
         }
         try checkStyle(of: properties, called: "properties")
     }
 
-    /// Reports the few that differ from the many; where there is no clear majority, no name is wrong.
+    /// Reports a single name that differs from all others. Several usually come from another format or standard.
     private mutating func checkStyle(of names: [Name], called kind: String) throws(AgentError) {
         try interrupt.check()
         // A name counts once, however often it occurs, and is reported where it occurs first.
@@ -75,9 +72,12 @@ extension APILint {
         guard let most = groups.max(by: { ($0.value.count, $1.key.rawValue) < ($1.value.count, $0.key.rawValue) }),
             most.value.count >= 4, most.value.count * 5 >= styles.count * 4
         else { return }
-        for odd in styles.filter({ $0.style != most.key }).sorted(by: { ($0.line, $0.name) < ($1.line, $1.name) }) {
-            let evidence = "\(odd.name); \(most.value.count) of \(styles.count) \(kind) are in \(most.key.rawValue)"
-            report(Self.rule, line: odd.line, evidence)
-        }
+        let others = styles.filter { $0.style != most.key }
+        _ = count("Names of \(kind) in \(most.key.rawValue)", followed: most.value.count, lacking: others.count)
+        // Renaming breaks the clients of a released API.
+        let version: String = document.root["info"]?["version"]?.text ?? "0"
+        guard version.first(where: \.isNumber) == "0", others.count == 1, let odd = others.first else { return }
+        let evidence = "\(odd.name); \(most.value.count) of \(styles.count) \(kind) are in \(most.key.rawValue)"
+        report(Self.rule, line: odd.line, evidence)
     }
 }

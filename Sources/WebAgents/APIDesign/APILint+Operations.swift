@@ -18,7 +18,7 @@ extension APILint {
         remediation: "Describe the successful response of every operation.")
     private static let faultless = Rule(
         id: "api.response.no-errors", severity: .medium, certainty: .likely, title: "No error is described",
-        description: "The operation takes input or credentials, so it can refuse them; clients must guess how.",
+        description: "The operation takes input, so it can refuse it; clients must guess how.",
         remediation: "Describe the errors that clients can act on, or one 'default' response for all.")
     private static let shapeless = Rule(
         id: "api.response.no-schema", severity: .low, certainty: .likely,
@@ -44,6 +44,7 @@ extension APILint {
 
     mutating func checkOperations() throws(AgentError) {
         var ids: [String: String] = [:]
+        var (usedTags, undeclared): (Set<String>, [Place]) = ([], [])
         let tags = Set((document.root["tags"]?.elements ?? []).compactMap { $0["name"]?.text })
         for operation in document.operations {
             try interrupt.check()
@@ -55,17 +56,21 @@ extension APILint {
                 }
                 ids[id] = operation.name
             } else {
-                report(Self.unnamed, line: operation.line, operation.name)
+                group(Self.unnamed, line: operation.line, operation.name)
             }
             if ["GET", "HEAD"].contains(operation.method), operation.requestBody != nil {
                 report(Self.body, line: operation.line, operation.name)
             }
             for name in operation.node["tags"]?.elements ?? [] {
-                guard !tags.isEmpty, let text = name.text, !tags.contains(text) else { continue }
-                report(Self.tag, line: name.line, "\(text), of \(operation.name)")
+                guard let text = name.text, !text.hasPrefix("x-"), usedTags.insert(text).inserted else { continue }
+                if !tags.contains(text) { undeclared.append(("\(text), of \(operation.name)", name.line)) }
             }
             checkResponses(of: operation)
         }
+        guard !tags.isEmpty,
+            count("Tags that are declared", followed: usedTags.count - undeclared.count, lacking: undeclared.count)
+        else { return }
+        for tag in undeclared { group(Self.tag, line: tag.line, tag.name) }
     }
 
     private mutating func checkResponses(of operation: APIOperation) {
@@ -82,27 +87,31 @@ extension APILint {
         guard operation.responses.count == operation.node["responses"]?.members.count ?? 0 else { return }
         let isAnswered = responses.contains { $0.isSuccess || $0.status == "default" }
         if !isAnswered { report(Self.unanswered, line: operation.line, operation.name) }
-        let takesInput = !operation.parameters.isEmpty || operation.requestBody != nil || operation.isProtected
+        // Headers and credentials are refused in the same way by every operation.
+        let takesInput = operation.parameters.contains { $0.place != "header" } || operation.requestBody != nil
         let isProbe = Self.probes.contains(operation.path.split(separator: "/").last?.lowercased() ?? "")
         if isAnswered, takesInput, !isProbe, !responses.contains(where: { !$0.isSuccess }) {
-            report(Self.faultless, line: operation.line, operation.name)
+            group(Self.faultless, line: operation.line, operation.name)
         }
     }
 
     private mutating func checkBody(of response: APIResponse, of operation: APIOperation) {
         guard let content = response.node["content"]?.members, !content.isEmpty else {
             let last = operation.path.split(separator: "/").last.map { $0.lowercased() } ?? ""
-            if operation.method == "GET", response.status == "200", !Self.probes.contains(last) {
-                report(Self.shapeless, line: response.line, "\(operation.name) \(response.status)")
+            // A redirect is the usual result of such an operation.
+            let redirects = operation.responses.contains { $0.status.hasPrefix("30") && $0.status != "304" }
+            if operation.method == "GET", response.status == "200", !Self.probes.contains(last), !redirects {
+                group(Self.shapeless, line: response.line, "\(operation.name) \(response.status)")
             }
             return
         }
-        for form in content where MediaType.isJSON(form.name) {
+        for form in content where MediaType.isJSON(form.name) && response.isSuccess && response.status != "204" {
             guard let value = document.resolved(form.value) else { continue }
             let schema = value["schema"] ?? value["itemSchema"]
             // `true` and `{}` permit everything, which a generator of documents writes where it knows nothing.
             if schema.map({ $0.members.isEmpty }) ?? true {
-                report(Self.shapeless, line: form.line, "\(operation.name) \(response.status) \(form.name)")
+                let name = "\(operation.name) \(response.status) \(form.name)"
+                group(Self.shapeless, line: form.line, name, cause: "schema")
             }
         }
     }

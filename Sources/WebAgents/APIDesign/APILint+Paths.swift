@@ -37,13 +37,20 @@ extension APILint {
             let name = path.name
             let isClosed = name.count { $0 == "{" } == APIOperation.names(in: name).count
             if !name.hasPrefix("/") || name.contains("?") || name.contains("#") || !isClosed {
-                report(Self.form, line: path.line, name)
+                // A query or fragment is a common way to give one path several operations.
+                if name.hasPrefix("/"), isClosed {
+                    group(Self.form, line: path.line, name)
+                } else {
+                    report(Self.form, line: path.line, name)
+                }
             }
             let template = APIOperation.template(name)
             if let other = templates[template] {
                 // With different methods the document is invalid, but every request has one operation.
                 var rule = Self.ambiguous
-                if methods[name, default: []].isDisjoint(with: methods[other, default: []]) { rule.severity = .medium }
+                if methods[name, default: []].isDisjoint(with: methods[other, default: []]) || name.contains("=") {
+                    rule.severity = .medium
+                }
                 report(rule, line: path.line, "\(name) and \(other)")
             }
             templates[template] = name
@@ -51,12 +58,14 @@ extension APILint {
         for operation in document.operations {
             try interrupt.check()
             let own = operation.parameters.filter { $0.place == "path" }
-            let (inPath, described) = (Set(operation.pathNames), Set(own.map(\.name)))
-            for name in operation.pathNames where !described.contains(name) && !operation.hasUnknownParameters {
+            // Gateways add a pattern to the name: `{proxy+}`, `{+path}`, `{name=shelves/*}`.
+            func plain(_ name: String) -> String { name.prefix { $0 != "=" }.filter { $0 != "+" && $0 != "*" } }
+            let (inPath, described) = (Set(operation.pathNames.map(plain)), Set(own.map { plain($0.name) }))
+            for name in operation.pathNames where !described.contains(plain(name)) && !operation.hasUnknownParameters {
                 report(Self.undeclared, line: operation.line, "{\(name)} of \(operation.name)")
             }
             for parameter in own {
-                if !inPath.contains(parameter.name) {
+                if !inPath.contains(plain(parameter.name)) {
                     report(Self.unknown, line: parameter.node.line, "\(parameter.name), not in \(operation.path)")
                 }
                 if !parameter.isRequired { report(Self.optional, line: parameter.node.line, parameter.name) }

@@ -37,7 +37,7 @@ extension APILint {
         }
         for scheme in schemes {
             guard let value = document.resolved(scheme.value), value["in"]?.string == "query" else { continue }
-            report(Self.inAddress, line: scheme.line, "\(scheme.name): \(value["name"]?.text ?? "") in query")
+            group(Self.inAddress, line: scheme.line, "\(scheme.name): \(value["name"]?.text ?? "") in query")
         }
         for requirement in document.root["security"]?.elements ?? [] {
             checkNames(in: requirement, names, "the document")
@@ -50,18 +50,39 @@ extension APILint {
             for parameter in operation.parameters where ["path", "query"].contains(parameter.place) {
                 let name = parameter.name.lowercased().filter(\.isLetter)
                 if Self.secrets.contains(name) {
-                    report(Self.inAddress, line: parameter.node.line, "\(parameter.name) in \(parameter.place)")
+                    let place = "\(parameter.name) in \(parameter.place) of \(operation.path)"
+                    group(Self.inAddress, line: parameter.node.line, place)
                 }
             }
         }
-        let silent = document.operations.filter { $0.security == nil }
-        if !silent.isEmpty, silent.count == document.operations.count, schemes.isEmpty {
-            // Once for a document that leaves the subject out.
-            report(
-                Self.undecided, line: 1, "none of \(Grouped.many(silent.count, "operation")), and no security scheme")
-        } else {
-            for operation in silent { report(Self.undecided, line: operation.line, operation.name) }
+        checkRequirements(hasSchemes: !schemes.isEmpty)
+    }
+
+    /// An operation without a requirement is reported if the document suggests that it needs one. Many APIs are open,
+    /// or leave authentication to a proxy.
+    private mutating func checkRequirements(hasSchemes: Bool) {
+        let silent: [APIOperation] = document.operations.filter { $0.security == nil }
+        let declared: Int = document.operations.count - silent.count
+        _ = count("Operations that state their security", followed: declared, lacking: silent.count)
+        for operation in silent where !Self.isPublic(operation) {
+            let takesCredentials = operation.parameters.contains { $0.name.lowercased() == "authorization" }
+            let refuses = operation.responses.contains { $0.status == "401" }
+            let changesData = !["GET", "HEAD", "OPTIONS"].contains(operation.method)
+            if takesCredentials || refuses || (hasSchemes && (declared == 0 || changesData)) {
+                group(Self.undecided, line: operation.line, operation.name)
+            }
         }
+    }
+
+    /// Whether the path is one that clients call before they have credentials.
+    private static func isPublic(_ operation: APIOperation) -> Bool {
+        let path: String = APIOperation.template(operation.path).lowercased()
+        let words = Set(path.split { !$0.isLetter }.map(String.init))
+            .union(path.split(separator: "/").map { $0.filter(\.isLetter) })
+        return [
+            "login", "logout", "signin", "signup", "register", "registration", "auth", "authenticate", "oauth", "oidc", "saml", "token", "session", "password",
+            "callback", "health", "ping", "version", "wellknown", "public", "setup", "recovery", "verification",
+        ].contains { words.contains($0) }
     }
 
     private mutating func checkNames(in requirement: DocumentNode, _ known: Set<String>, _ place: String) {
@@ -73,5 +94,6 @@ extension APILint {
     private static func isLocal(_ url: String) -> Bool {
         let host = url.dropFirst("http://".count).prefix { $0 != "/" }
         return ["localhost", "127.", "[::1]", "{"].contains { host.hasPrefix($0) } || !host.contains(".")
+            || ["0.0.0.0", "10.", "192.168."].contains { host.hasPrefix($0) } || host.contains(".local")
     }
 }

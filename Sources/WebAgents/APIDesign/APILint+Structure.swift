@@ -107,14 +107,19 @@ extension APILint {
         guard !document.operations.isEmpty else { return }
         try interrupt.check()
         let used = usedComponents()
+        var unused: [Place] = []
         for part in document.reusableParts where !used.contains(part.reference) {
             let section = part.reference.split(separator: "/").dropLast().last ?? ""
             // A part in another file is also used by that file's name.
             guard !section.hasPrefix("security"), !section.hasPrefix("x-"), part.member.value["$ref"] == nil,
                 document.location(of: part.member.line).path == document.name
             else { continue }
-            report(Self.unused, line: part.member.line, String(part.reference.dropFirst(2)))
+            unused.append((String(part.reference.dropFirst(2)), part.member.line))
         }
+        // Many unused components are generated, or published for clients to use.
+        guard count("Components that are used", followed: document.reusableParts.count - unused.count, lacking: unused.count)
+        else { return }
+        for part in unused { group(Self.unused, line: part.line, part.name) }
     }
 
     /// What the paths lead to, directly or through other components.

@@ -10,34 +10,51 @@ struct APILint {
     private(set) var findings: [Finding] = []
     /// What was reported, so that a component that many operations use is a finding once.
     private var reported: Set<String> = []
+    /// How often the document follows each optional practice.
+    private(set) var practices: [(name: String, followed: Int, all: Int)] = []
+    /// The places of the rules that give one finding for the whole document.
+    private(set) var groups: [(rule: Rule, cause: String, places: [Place])] = []
 
-    private init(_ document: APIDocument, limits: Limits, interrupt: Interrupt) {
+    typealias Place = (name: String, line: Int)
+
+    /// Blocks for as long as the document is large.
+    init(_ document: APIDocument, limits: Limits, interrupt: Interrupt) throws(AgentError) {
         self.document = document
         self.limits = limits
         self.interrupt = interrupt
-    }
-
-    /// Blocks for as long as the document is large.
-    static func findings(
-        in document: APIDocument, limits: Limits, interrupt: Interrupt
-    ) throws(AgentError) -> [Finding] {
-        var lint = APILint(document, limits: limits, interrupt: interrupt)
-        lint.checkStructure()
-        try lint.checkReferences()
-        try lint.checkPaths()
-        try lint.checkOperations()
-        try lint.checkSecurity()
-        try lint.checkSchemas()
-        try lint.checkExamples()
-        try lint.checkBodies()
-        try lint.checkPages()
-        try lint.checkNames()
-        return lint.findings
+        checkStructure()
+        try checkReferences()
+        try checkPaths()
+        try checkOperations()
+        try checkSecurity()
+        try checkSchemas()
+        try checkExamples()
+        try checkBodies()
+        try checkPages()
+        try checkNames()
+        findings += groups.compactMap { document.finding($0.rule, at: $0.places, limits: limits) }
     }
 
     mutating func report(_ rule: Rule, line: Int, _ evidence: String) {
         guard reported.insert("\(rule.id) \(line) \(evidence)").inserted else { return }
         findings.append(document.finding(rule, line: line, evidence: evidence, limits: limits))
+    }
+
+    /// Adds a place to the one finding of this rule and cause. For faults that one decision corrects everywhere.
+    mutating func group(_ rule: Rule, line: Int, _ name: String, cause: String = "") {
+        guard reported.insert("\(rule.id) \(line) \(name)").inserted else { return }
+        if let index = groups.firstIndex(where: { $0.rule.id == rule.id && $0.cause == cause }) {
+            groups[index].places.append((name, line))
+        } else {
+            groups.append((rule, cause, [(name, line)]))
+        }
+    }
+
+    /// Counts an optional practice. Returns whether the places that lack it are exceptions: a single one, or about one
+    /// in ten. More are the author's choice.
+    mutating func count(_ practice: String, followed: Int, lacking: Int) -> Bool {
+        if followed + lacking > 0 { practices.append((practice, followed, followed + lacking)) }
+        return lacking <= 1 + followed / 10
     }
 }
 
@@ -49,8 +66,17 @@ struct APILintTool: APIDocumentTool {
 
     func examine(_ document: APIDocument, limits: Limits, interrupt: Interrupt) throws(AgentError) -> Evidence {
         var evidence = document.evidence(name)
-        let findings = try APILint.findings(in: document, limits: limits, interrupt: interrupt)
-        evidence.setFindings(findings, limit: limits.findingsPerTool)
+        let lint = try APILint(document, limits: limits, interrupt: interrupt)
+        evidence.setFindings(lint.findings, limit: limits.findingsPerTool)
+        if !lint.practices.isEmpty {
+            evidence.tables.append(
+                EvidenceTable(
+                    title: "Optional practices",
+                    columns: [.init("Practice"), .init("Followed", isNumber: true), .init("Of", isNumber: true)],
+                    rows: lint.practices.map { [$0.name, Grouped.count($0.followed), Grouped.count($0.all)] },
+                    limit: limits.tableRows))
+        }
+        evidence.tables += lint.groups.compactMap { document.table($0.rule, at: $0.places, limits: limits) }
         evidence.notes = document.notes
         evidence.uncheckedParts = document.uncheckedParts
         evidence.metrics = [
@@ -98,6 +124,28 @@ extension APIDocumentOrigin {
 }
 
 extension APIDocument {
+    /// One finding for all places, located at the first; nil without places.
+    func finding(_ rule: Rule, at places: [APILint.Place], limits: Limits) -> Finding? {
+        guard let first = places.first else { return nil }
+        let names: String = places.prefix(Self.namedPlaces).map(\.name).joined(separator: "; ")
+        let more: String = places.count > Self.namedPlaces ? "; …" : ""
+        let evidence: String = places.count == 1 ? names : "\(Grouped.count(places.count)) places: \(names)\(more)"
+        return finding(rule, line: first.line, evidence: evidence, limits: limits)
+    }
+
+    /// The places of such a finding; nil if its evidence names them all.
+    func table(_ rule: Rule, at places: [APILint.Place], limits: Limits) -> EvidenceTable? {
+        guard places.count > Self.namedPlaces else { return nil }
+        return EvidenceTable(
+            title: rule.title, columns: [.init("Place"), .init("Location")],
+            rows: places.map { place in
+                let name: String = SecretScanner.masked(place.name).shortened(toBytes: limits.evidenceTextBytes)
+                return [name, "\(location(of: place.line))"]
+            }, limit: limits.tableRows)
+    }
+
+    private static let namedPlaces: Int = 4
+
     /// Evidence about the whole document, still without findings.
     func evidence(_ tool: ToolName) -> Evidence {
         let count = max(1, operations.count)

@@ -59,7 +59,7 @@ struct DesignTool: Tool {
         var assembly = APIDocumentAssembly(origin: .text(text, name: Self.fileName), limits: limits)
         try assembly.add(Array(text.utf8), as: "")
         let document = try assembly.document(interrupt)
-        let findings = try APILint.findings(in: document, limits: limits, interrupt: interrupt)
+        let findings = try APILint(document, limits: limits, interrupt: interrupt).findings
         var evidence = document.evidence(name)
         evidence.setFindings(findings, limit: limits.findingsPerTool)
         evidence.artifacts = [artifact]

@@ -145,10 +145,11 @@ extension SchemaChecker {
         }
         if fitting > most {
             let message = "fits \(fitting) of \(forms.count) forms, which must exclude each other"
-            outcome.problems.append(Problem(pointer: pointer, message: message))
+            outcome.problems.append(Problem(pointer: pointer, message: message, isOverlap: true))
         } else if fitting == 0, let reason = nearest?.first {
             let message = "fits none of \(forms.count) forms; nearest: \(reason)"
-            outcome.problems.append(Problem(pointer: pointer, message: message))
+            let isOverlap = nearest?.allSatisfy(\.isOverlap) == true
+            outcome.problems.append(Problem(pointer: pointer, message: message, isOverlap: isOverlap))
         }
     }
 }

@@ -14,6 +14,8 @@ struct SchemaChecker {
         /// Where in the value, as a JSON pointer; empty for the whole.
         var pointer: String
         var message: String
+        /// The value fits several alternatives of a `oneOf`.
+        var isOverlap: Bool = false
 
         var description: String { pointer.isEmpty ? message : "\(pointer) \(message)" }
     }
