@@ -60,6 +60,15 @@ struct DataTable: Sendable {
         columns.filter { $0.kind == .number && $0.summary?.count ?? 0 >= count }
     }
 
+    /// Whether the column is named as the key of this table: `id`, or `order_id` in `orders.csv`.
+    func isOwnKey(_ column: DataColumn) -> Bool {
+        guard DataColumn.isKeyName(column.name) else { return false }
+        let own: String = column.name.lowercased().filter(\.isLetter)
+        let file: String = (name.split(separator: "/").last ?? "").prefix { $0 != "." }.lowercased().filter(\.isLetter)
+        return ["id", "uuid"].contains(own)
+            || (own.hasSuffix("id") && [file + "id", file.dropLast() + "id"].contains(own))
+    }
+
     /// - Parameter field: of the arguments, for the refusal.
     func column(_ name: String, for field: String) throws(AgentError) -> DataColumn {
         if let column = columns.first(where: { $0.name == name }) { return column }
@@ -71,6 +80,23 @@ struct DataTable: Sendable {
 
     func finding(_ rule: Rule, line: Int, evidence: String, limits: Limits) -> Finding {
         rule.finding(in: name, line: line, evidence: evidence, limits: limits)
+    }
+
+    /// One finding for each of up to two occurrences of a fault. More become one finding at the first occurrence.
+    /// - Parameter count: the number of all occurrences, which may exceed the examples.
+    func findings(
+        _ rule: Rule, _ examples: [(line: Int, evidence: String)], count: Int, isLowerBound: Bool = false,
+        limits: Limits
+    ) -> [Finding] {
+        guard count > 2, let first = examples.first else {
+            return examples.map { finding(rule, line: $0.line, evidence: $0.evidence, limits: limits) }
+        }
+        let lines: [String] = Set(examples.map(\.line)).subtracting([first.line]).sorted().prefix(8).map(String.init)
+        let others: String = lines.joined(separator: ", ") + (count > lines.count + 1 ? ", …" : "")
+        let evidence: String =
+            "\(first.evidence); \(isLowerBound ? "at least " : "")\(Grouped.count(count)) in all"
+            + (lines.isEmpty ? "" : ", also on lines \(others)")
+        return [finding(rule, line: first.line, evidence: evidence, limits: limits)]
     }
 }
 
@@ -92,7 +118,7 @@ struct DataColumn: Sendable {
     let frequent: [(text: String, count: Int)]
     /// Values that are not of the column's kind.
     let strays: Examples<(line: Int, text: String)>
-    /// Of numbers, and of dates as seconds since 1970.
+    /// The distribution of numbers, or of dates as seconds since 1970.
     let summary: NumberSummary?
     /// The values of the table's sampled rows, NaN where a row has none. Empty without a `summary`.
     let sample: [Double]
@@ -102,6 +128,14 @@ struct DataColumn: Sendable {
     static func isKeyName(_ name: String) -> Bool {
         let lastWord = name.lowercased().split { $0 == "_" || $0 == " " || $0 == "-" }.last
         return ["id", "key", "uuid"].contains(lastWord ?? "") || name.hasSuffix("Id")
+    }
+
+    /// Whether the name says that the values are labels, not quantities.
+    var isIdentifier: Bool {
+        let lastWord: String = name.lowercased().split { !$0.isLetter }.last.map(String.init) ?? ""
+        return Self.isKeyName(name) || (name.hasSuffix("ID") && name != name.uppercased())
+            || ["code", "no", "zip", "zipcode", "postcode", "fips", "phone", "version", "sku", "isbn", "name", "title"]
+                .contains(lastWord)
     }
 
     /// A value of this column, rounded for reading.

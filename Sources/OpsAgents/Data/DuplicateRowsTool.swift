@@ -19,26 +19,24 @@ struct DuplicateRowsTool: DataTool {
         let table = data.table
         var evidence = data.evidence(name)
         let repeated = table.repeatedRows
-        // Without a column that tells most rows apart, equal rows may be equal observations.
-        let areDistinct = table.columns.contains { 2 * $0.distinct > table.rows - repeated.count }
-        var findings = repeated.items.map {
-            table.finding(Self.row, line: $0.line, evidence: "the same as \($0.original)", limits: data.limits)
+        var findings: [Finding] = []
+        if areIdentifiable(table) {
+            findings = table.findings(
+                Self.row, repeated.items.map { ($0.line, "the same as \($0.original)") }, count: repeated.count,
+                limits: data.limits)
+        } else if repeated.count > 0 {
+            evidence.notes.append("No column identifies the rows, so repeated rows may be equal observations.")
         }
-        if !areDistinct, !findings.isEmpty {
-            findings.removeLast(findings.count - 1)
-            (findings[0].severity, findings[0].certainty) = (.low, .possible)
-            findings[0].evidence += "; \(Grouped.many(repeated.count, "repeat")) in all, but no column identifies the rows"
-        }
-        let keys = keys(of: table)
-        for (name, repeats) in keys {
-            findings += repeats.items.map { item in
-                let evidence = "\(name)\(item.text.map { " = \($0)," } ?? " is the same") as on \(item.original)"
-                return table.finding(Self.key, line: item.line, evidence: evidence, limits: data.limits)
+        for (column, repeats) in keys(of: table) {
+            var rule = Self.key
+            // Any other column may refer to another table.
+            if !table.isOwnKey(column) { rule.severity = .medium }
+            let examples: [(line: Int, evidence: String)] = repeats.items.map { item in
+                (item.line, "\(column.name)\(item.text.map { " = \($0)," } ?? " is the same") as on \(item.original)")
             }
+            findings += table.findings(rule, examples, count: repeats.count, limits: data.limits)
         }
         evidence.setFindings(findings, limit: data.limits.findingsPerTool)
-        if areDistinct { evidence.omit(repeated.omitted, Self.row.severity) }
-        evidence.omit(keys.reduce(0) { $0 + $1.repeats.omitted }, Self.key.severity)
         evidence.metrics = [Metric("duplicate_rows", "repeated rows", Double(repeated.count))]
         evidence.headline = repeated.count == 0 ? "no row is repeated" : Grouped.many(repeated.count, "repeated row")
         if table.comparedRows < table.rows {
@@ -50,16 +48,32 @@ struct DuplicateRowsTool: DataTool {
         return evidence
     }
 
-    /// The columns that are named like a key and are unique in all but a few rows. If one of them has no repeats, it
-    /// is the key, and columns such as `customer_id` refer to other tables.
-    private func keys(of table: DataTable) -> [(name: String, repeats: Examples<Repeat>)] {
-        let keys = table.columns.compactMap { column -> (name: String, repeats: Examples<Repeat>)? in
+    /// Whether two rows are unlikely to be equal by chance: a key, a name or a time tells most rows apart, or several
+    /// measurements do.
+    private func areIdentifiable(_ table: DataTable) -> Bool {
+        let different: Int = table.rows - table.repeatedRows.count
+        let telling: [DataColumn] = table.columns.filter { 2 * $0.distinct > different }
+        if telling.contains(where: { DataColumn.isKeyName($0.name) && 10 * $0.distinct >= 9 * different }) { return true }
+        // A few combinations that occur again and again are categories.
+        guard table.columns.count > 1, table.repeatedRows.count <= different else { return false }
+        return telling.count > 2 || (table.columns.count > 2 && telling.contains { $0.kind != .number })
+            || telling.contains { $0.kind == .date }
+    }
+
+    /// The columns that are named like a key and are unique in all but a few rows. A column such as `customer_id`
+    /// usually refers to another table, so it must be the first column, and no other key may be free of repeats.
+    private func keys(of table: DataTable) -> [(column: DataColumn, repeats: Examples<Repeat>)] {
+        let keys = table.columns.compactMap { column -> (column: DataColumn, repeats: Examples<Repeat>)? in
             guard let repeats = column.repeatedKeys, 20 * column.missing <= table.rows,
                 20 * (repeats.count + table.repeatedRows.count) <= table.comparedRows
             else { return nil }
-            return (column.name, repeats)
+            return (column, repeats)
         }
-        guard keys.contains(where: { $0.repeats.count == 0 }) else { return keys }
-        return keys.filter { ["id", "key", "uuid"].contains($0.name.lowercased()) }
+        let hasUniqueKey: Bool = keys.contains { $0.repeats.count == 0 }
+        return keys.filter { column, repeats in
+            table.isOwnKey(column)
+                || (!hasUniqueKey && column.name == table.columns.first?.name
+                    && repeats.count <= max(2, table.comparedRows / 100))
+        }
     }
 }

@@ -1,28 +1,29 @@
 import AgentRuntime
 import AnalysisKit
 
-/// Numbers that lie far from the others of their column. All are counted; those beyond a gap are findings.
+/// Numbers that lie far from the others of their column. All are counted; those that look like errors are
+/// findings.
 struct OutliersTool: DataTool {
     let name: ToolName = "outliers"
     let summary = "Finds outliers in numeric columns, by interquartile range and median absolute deviation."
 
     private static let rule = Rule(
-        id: "data.outlier", severity: .low, certainty: .possible, title: "A number far from the others",
-        description: "The value may be correct, but it distorts every mean and regression on this column.",
+        id: "data.outlier", severity: .medium, certainty: .possible, title: "A number far from the others",
+        description: "The value looks like a typing error or a placeholder, and distorts every mean of this column.",
         remediation: "Check the outliers against their source; use medians where they are true.")
 
     func examine(_ data: ExaminedData) throws(AgentError) -> Evidence {
         var evidence = data.evidence(name)
-        var findings: [Finding] = []
         var rows: [[String]] = []
         var longTails: [String] = []
         var count = 0
+        var suspects: [(column: DataColumn, values: [Outliers.Isolated])] = []
         let columns = data.table.numeric(atLeast: Outliers.enough)
         for column in columns {
             try data.interrupt.check()
             guard let summary = column.summary else { continue }
             let outliers = summary.outliers
-            if outliers.hasLongTail { longTails.append(column.name) }
+            if outliers.hasLongTail, outliers.count == 0 { longTails.append(column.name) }
             guard outliers.count > 0 else { continue }
             count += outliers.count
             rows.append([
@@ -30,16 +31,9 @@ struct OutliersTool: DataTool {
                 Significant.text(summary.median),
                 outliers.isOfLogarithms ? "logarithms" : "values",
             ])
-            findings += outliers.isolated.map { outlier in
-                var rule = Self.rule
-                if outlier.isExtreme { rule.severity = .medium }
-                return data.table.finding(
-                    rule, line: outlier.line,
-                    evidence: "\(column.name) = \(DataColumn.exact(outlier.value)), median "
-                        + "\(Significant.text(summary.median)), modified z-score "
-                        + Grouped.tenths(outlier.score), limits: data.limits)
-            }
+            if !column.isIdentifier { suspects.append((column, outliers.isolated)) }
         }
+        let findings: [Finding] = self.findings(suspects, in: data.table, data.limits)
         evidence.setFindings(findings, limit: data.limits.findingsPerTool)
         evidence.metrics = [Metric("outliers", "outliers", Double(count))]
         if !longTails.isEmpty {
@@ -49,7 +43,7 @@ struct OutliersTool: DataTool {
         evidence.headline =
             columns.isEmpty
             ? "no column has enough numbers for outlier detection"
-            : findings.isEmpty
+            : count == 0
                 ? "no outliers in \(Grouped.many(columns.count, "column")) of numbers"
                 : "\(Grouped.many(count, "outlier")) in \(Grouped.many(rows.count, "column"))"
         if !rows.isEmpty {
@@ -64,5 +58,25 @@ struct OutliersTool: DataTool {
             ]
         }
         return evidence
+    }
+
+    private func findings(
+        _ outliers: [(column: DataColumn, values: [Outliers.Isolated])], in table: DataTable, _ limits: Limits
+    ) -> [Finding] {
+        let byLine = Dictionary(grouping: outliers.flatMap(\.values), by: \.line)
+        return outliers.flatMap { column, values -> [Finding] in
+            // A row that stands out in several columns is a total or a large member, not a typing error. Rows of JSON
+            // may share a line.
+            let suspects = values.filter {
+                $0.isPlaceholder || ($0.isExtreme && (byLine[$0.line]?.count == 1 || !table.hasOrderedColumns))
+            }
+            let median: String = Significant.text(column.summary?.median ?? 0)
+            let examples: [(line: Int, evidence: String)] = suspects.map { outlier in
+                let value: String = "\(column.name) = \(DataColumn.exact(outlier.value))"
+                return (outlier.line, "\(value), median \(median), next value \(Significant.text(outlier.next))")
+            }
+            let isCut: Bool = examples.count >= Examples<Int>.limit
+            return table.findings(Self.rule, examples, count: examples.count, isLowerBound: isCut, limits: limits)
+        }
     }
 }

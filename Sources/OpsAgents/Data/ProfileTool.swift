@@ -7,8 +7,8 @@ struct ProfileTool: DataTool {
     let summary = "Describes every column of a data set: kind, missing and distinct values, range, quantiles."
 
     private static let missing = Rule(
-        id: "data.missing", severity: .low, certainty: .measured, title: "Many values are missing",
-        description: "What is computed from this column says little about the rows without a value.",
+        id: "data.missing", severity: .low, certainty: .measured, title: "Values are missing",
+        description: "The column is empty or lacks values that its rows need, which suggests a faulty export.",
         remediation: "Find out why the values are missing before you fill them in or leave the rows out.")
     private static let wrongKind = Rule(
         id: "data.wrong-kind", severity: .medium, certainty: .likely, title: "A value of another kind",
@@ -28,30 +28,23 @@ struct ProfileTool: DataTool {
         id: "data.column-name", severity: .medium, certainty: .measured, title: "A column without a name of its own",
         description: "Programs that find columns by name read the wrong one, or none.",
         remediation: "Give every column a name of its own.")
-    private static let constant = Rule(
-        id: "data.constant", severity: .info, certainty: .measured, title: "A column with one value",
-        description: "The column does not distinguish any rows.", remediation: "")
 
     func examine(_ data: ExaminedData) throws(AgentError) -> Evidence {
         let (table, limits) = (data.table, data.limits)
         var evidence = data.evidence(name)
         var findings = columnNames(table, limits)
-        findings += table.uneven.items.map { row in
-            table.finding(
-                Self.uneven, line: row.line, evidence: "\(row.fields) fields instead of \(table.columns.count)",
-                limits: limits)
-        }
-        findings += table.unread.items.map { row in
-            table.finding(Self.unread, line: row.line, evidence: row.text, limits: limits)
-        }
+        findings += table.findings(
+            Self.uneven, table.uneven.items.map { ($0.line, "\($0.fields) fields instead of \(table.columns.count)") },
+            count: table.uneven.count, limits: limits)
+        findings += table.findings(
+            Self.unread, table.unread.items.map { ($0.line, $0.text) }, count: table.unread.count, limits: limits)
+        findings += strays(table, limits) + gaps(table, limits)
         var rows: [[String]] = []
         for column in table.columns {
             try data.interrupt.check()
-            findings += self.findings(column, in: table, limits)
             rows.append(row(column, of: table.rows))
         }
         evidence.setFindings(findings, limit: limits.findingsPerTool)
-        evidence.omit(table.columns.reduce(table.uneven.omitted + table.unread.omitted) { $0 + $1.strays.omitted }, .medium)
         let missing = table.columns.reduce(0) { $0 + $1.missing }
         let values = table.rows * table.columns.count
         let share = values > 0 ? 100 * Double(missing) / Double(values) : 0
@@ -73,7 +66,7 @@ struct ProfileTool: DataTool {
                     .init("Greatest", isNumber: true), .init("Most frequent"),
                 ], rows: rows, limit: limits.tableRows)
         ]
-        evidence.notes = table.notes
+        evidence.notes = table.notes + observations(table, limits)
         if table.quantileRows < table.rows {
             evidence.notes.append(
                 "Quartiles, histograms and outlier scores are approximate, from a random sample of "
@@ -93,36 +86,57 @@ struct ProfileTool: DataTool {
 
     private func columnNames(_ table: DataTable, _ limits: Limits) -> [Finding] {
         var seen: Set<String> = []
-        return table.columns.enumerated().compactMap { place, column in
+        let faults: [(line: Int, evidence: String)] = table.columns.enumerated().compactMap { place, column in
             let isNew = seen.insert(column.name).inserted
             // pandas and R write their row index as a first column without a name.
             guard column.name.isEmpty ? place > 0 : !isNew else { return nil }
-            let evidence = column.name.isEmpty ? "column \(place + 1) has no name" : "\(column.name) stands there twice"
-            return table.finding(Self.columnName, line: table.headerLine, evidence: evidence, limits: limits)
+            let evidence = column.name.isEmpty ? "column \(place + 1) has no name" : "\(column.name) occurs twice"
+            return (table.headerLine, evidence)
+        }
+        return table.findings(Self.columnName, faults, count: faults.count, limits: limits)
+    }
+
+    /// Values of another kind. A row that has them in several columns, such as a second header, is reported once.
+    private func strays(_ table: DataTable, _ limits: Limits) -> [Finding] {
+        var reported: Set<Int> = []
+        return table.columns.flatMap { column -> [Finding] in
+            // Identifiers may contain letters.
+            guard column.kind == .date || !column.isIdentifier else { return [] }
+            let items = column.strays.items.filter { !table.hasOrderedColumns || reported.insert($0.line).inserted }
+            return table.findings(
+                Self.wrongKind, items.map { ($0.line, "\(column.name) = \($0.text) is no \(column.kind)") },
+                count: items.count + column.strays.omitted, limits: limits)
         }
     }
 
-    private func findings(_ column: DataColumn, in table: DataTable, _ limits: Limits) -> [Finding] {
-        var findings = column.strays.items.map { stray in
-            table.finding(
-                Self.wrongKind, line: stray.line,
-                evidence: "\(column.name) = \(stray.text) is no \(column.kind)", limits: limits)
+    /// Missing values that are unlikely to be intended. Most columns with gaps are optional.
+    private func gaps(_ table: DataTable, _ limits: Limits) -> [Finding] {
+        guard table.rows >= 20 else { return [] }
+        var findings: [Finding] = []
+        let empty: [String] = table.columns.filter { $0.kind == .empty }.map(\.name)
+        if !empty.isEmpty, table.hasOrderedColumns {
+            let evidence = "no value in any of \(Grouped.many(table.rows, "row")): \(empty.joined(separator: ", "))"
+            findings.append(table.finding(Self.missing, line: table.firstLine, evidence: evidence, limits: limits))
         }
-        let share = Double(column.missing) / Double(max(1, table.rows))
-        if share >= 0.2 {
-            var rule = Self.missing
-            if share >= 0.5 { rule.severity = .medium }
+        for column in table.columns where column.missing > 0 && column.kind != .empty && table.isOwnKey(column) {
+            let evidence =
+                "\(column.name): \(Grouped.count(column.missing)) of \(Grouped.many(table.rows, "value")) missing, "
+                + "the first here"
             findings.append(
-                table.finding(
-                    rule, line: column.firstMissingLine,
-                    evidence: "\(column.name): \(Grouped.count(column.missing)) of "
-                        + "\(Grouped.many(table.rows, "value")) missing, the first here", limits: limits))
-        } else if column.distinct == 1, table.rows > 1 {
-            let value = column.summary.map { column.shown($0.least) } ?? column.frequent.first?.text ?? ""
-            findings.append(
-                table.finding(Self.constant, line: table.firstLine, evidence: "\(column.name) = \(value)", limits: limits))
+                table.finding(Self.missing, line: column.firstMissingLine, evidence: evidence, limits: limits))
         }
         return findings
+    }
+
+    /// Facts about columns that matter to an analysis but are not faults.
+    private func observations(_ table: DataTable, _ limits: Limits) -> [String] {
+        let sparse: [String] = table.columns.filter { $0.missing > 0 && 5 * $0.missing >= table.rows }.map { column in
+            "\(column.name) (\(100 * column.missing / table.rows) %)"
+        }
+        let constant: [String] = table.columns.filter { $0.distinct == 1 && $0.missing == 0 && table.rows > 1 }.map(\.name)
+        return [("Many values are missing in", sparse), ("All rows have the same value in", constant)]
+            .filter { !$0.1.isEmpty }
+            .map { "\($0.0): \($0.1.joined(separator: ", ").shortened(toBytes: limits.evidenceTextBytes))." }
     }
 
     private func row(_ column: DataColumn, of rows: Int) -> [String] {

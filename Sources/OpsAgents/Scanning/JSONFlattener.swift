@@ -15,7 +15,7 @@ struct JSONFlattener {
 
     /// Every path seen so far, such as `address.city`.
     private(set) var paths: [String] = []
-    /// Of the last object.
+    /// The members of the object that was read last.
     private(set) var members: [Member] = []
     private let pathLimit: Int
     private var known: [UInt64: Int] = [:]

@@ -44,7 +44,7 @@ struct ColumnVotes {
     var numbers = ConventionVotes()
     var dates = ConventionVotes()
     var booleans: Int = 0
-    /// Marks such as `-` or `?`, which stand for a missing number or date.
+    /// Marks such as `-`, `?` or `None`, which stand for a missing number or date.
     var placeholders: Int = 0
     var plainIntegers: Int = 0
     var leadingZeros: Int = 0

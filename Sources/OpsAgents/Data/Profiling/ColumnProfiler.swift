@@ -134,7 +134,7 @@ struct ColumnProfiler {
         let first = text[0]
         guard first | 32 == 110 || first == 35 || first == 60 || first == 92, text.count <= 4 else { return false }
         return text.equals("NA") || text.equalsIgnoringCase("n/a") || text.equals("NaN") || text.equals("nan")
-            || text.equals("NULL") || text.equals("null") || text.equals("None") || text.equals("nil")
+            || text.equals("NULL") || text.equals("null") || text.equals("nil")
             || text.equals("#N/A") || text.equals("<NA>") || text.equals("\\N")
     }
 
@@ -145,7 +145,7 @@ struct ColumnProfiler {
     }
 
     private static func isPlaceholder(_ text: Bytes) -> Bool {
-        guard !Ascii.isLetter(text[0]) else { return false }
+        guard !Ascii.isLetter(text[0]) else { return text.equals("None") || text.equalsIgnoringCase("n.a.") }
         return text.allSatisfy { $0 == "-" || $0 == "." || $0 == "?" } || text.equals("–") || text.equals("—")
     }
 }

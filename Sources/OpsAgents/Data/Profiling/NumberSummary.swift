@@ -61,9 +61,12 @@ struct Outliers: Sendable {
     struct Isolated: Sendable {
         var value: Double
         var line: Int
-        var score: Double
-        /// Far beyond all other values, as a typing error or a sentinel is.
+        /// The nearest value on the other side of the gap.
+        var next: Double
+        /// Far beyond all other values, as a typing error is.
         var isExtreme: Bool
+        /// A value that commonly stands for "unknown", such as -999.
+        var isPlaceholder: Bool
     }
 
     private(set) var count: Int = 0
@@ -107,6 +110,13 @@ struct Outliers: Sendable {
 
     init() {}
 
+    /// Whether an isolated value consists of nines, or is a -1 or a repeated 0 below positive values.
+    private static func isPlaceholder(_ value: Double, next: Double, isRepeated: Bool) -> Bool {
+        if value == -1 || value == 0 { return next > 1 && (value < 0 || isRepeated) }
+        let digits: String = DataColumn.exact(abs(value))
+        return abs(value) >= 99 && digits.allSatisfy { $0 == "9" || $0 == "." } && abs(value) > 2 * abs(next)
+    }
+
     @_optimize(speed)
     fileprivate init(
         _ values: inout [Double], quartiles: [Double], weight: Int, greatest: [(value: Double, line: Int)],
@@ -123,7 +133,19 @@ struct Outliers: Sendable {
             distant = values.count { scale.score($0) > Self.usualScore }
         }
         hasLongTail = distant > allowed
-        guard !hasLongTail else { return }
+        guard !hasLongTail else {
+            // A placeholder may be too frequent to count as an outlier.
+            for extremes in [greatest, least] {
+                let value = extremes[0].value
+                let next = extremes.first { $0.value != value }?.value ?? quartiles[1]
+                guard abs(value) >= 999, Self.isPlaceholder(value, next: next, isRepeated: true) else { continue }
+                isolated += extremes.prefix { $0.value == value }.map {
+                    Isolated(value: value, line: $0.line, next: next, isExtreme: false, isPlaceholder: true)
+                }
+            }
+            count = isolated.count
+            return
+        }
         // The greatest of n normal values has a score of about √(2 ln n), so a fixed bound flags every large column.
         let bound = max(Self.usualScore, (2 * log(Double(values.count * weight))).squareRoot() + 0.5)
         var isCut = false
@@ -137,13 +159,19 @@ struct Outliers: Sendable {
                 if found == scored.count, scored.first == scored.last { return found - 1 }
                 return (0..<min(found, scored.count - 1)).last { distances[$0] > factor * distances[$0 + 1] } ?? -1
             }
-            let lastExtreme = lastBeforeGap(3)
+            let (lastIsolated, lastExtreme) = (lastBeforeGap(scale.gap), lastBeforeGap(isOfLogarithms ? 3 : 4))
             // Beside a column of equal values, every other value is infinitely far away.
             let hasSpread = distances.dropFirst(lastExtreme + 1).first != 0
-            for (rank, (value, line)) in extremes.prefix(lastBeforeGap(scale.gap) + 1).enumerated() {
-                let score = scale.score(scored[rank])
-                let isExtreme = rank <= lastExtreme && score > 10 && hasSpread
-                isolated.append(Isolated(value: value, line: line, score: score, isExtreme: isExtreme))
+            for (rank, (value, line)) in extremes.prefix(lastIsolated + 1).enumerated() {
+                let next = extremes[rank...].first { $0.value != value }?.value ?? quartiles[1]
+                // A tiny amount is far away only as a logarithm.
+                let isExtreme =
+                    rank <= lastExtreme && scale.score(scored[rank]) > 10 && hasSpread && (isUpper || !isOfLogarithms)
+                let isRepeated = extremes.count { $0.value == value } > 2
+                isolated.append(
+                    Isolated(
+                        value: value, line: line, next: next, isExtreme: isExtreme,
+                        isPlaceholder: Self.isPlaceholder(value, next: next, isRepeated: isRepeated)))
             }
             count += found
             if found == extremes.count { isCut = true }

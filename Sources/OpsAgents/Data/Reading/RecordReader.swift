@@ -3,7 +3,7 @@ import AnalysisKit
 
 /// Splits separated values into records (RFC 4180), with any line ending and with spaces around quoted fields.
 struct RecordReader {
-    /// Of the current record; valid until the next call of `next`.
+    /// The fields of the current record. They are valid until the next call of `next`.
     private(set) var fields: [Bytes] = []
     /// The line on which the current record begins, from 1.
     private(set) var line: Int = 0

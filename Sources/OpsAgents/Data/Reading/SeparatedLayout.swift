@@ -70,7 +70,9 @@ struct SeparatedLayout {
             notes.append("Line \(firstRowLine - 1) holds units and was not counted as a row.")
         }
         guard figures > 0 else { return }
-        if figures == header.fields.count(where: { !$0.withBytes(ColumnProfiler.isMissing) }) {
+        if figures == header.fields.count(where: { !$0.withBytes(ColumnProfiler.isMissing) })
+            || Self.isRow(header, above: records[(titles + 1)...])
+        {
             notes.append("The first line contains values, not names, so the columns were numbered.")
             names = names.indices.map { "column \($0 + 1)" }
             firstRowLine = header.line
@@ -127,6 +129,14 @@ struct SeparatedLayout {
         let header = comments + titles
         guard header + 1 < records.count, records[header].figures < records[header].filled else { return comments }
         return header
+    }
+
+    /// Whether each text of a record occurs again below it, as a category does and a column's name does not.
+    private static func isRow(_ record: Record, above rows: ArraySlice<Record>) -> Bool {
+        record.fields.enumerated().allSatisfy { index, field in
+            Record(line: 0, fields: [field]).figures == 1
+                || rows.count { index < $0.fields.count && $0.fields[index] == field } > 1
+        }
     }
 
     /// Short labels such as `kg` or `%` that stand only above numbers.
