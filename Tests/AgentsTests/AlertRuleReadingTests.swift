@@ -45,6 +45,26 @@ struct AlertRuleReadingTests {
     }
 
     @Test(
+        "events and states need no `for`, and a gauge may end in _total",
+        arguments: [
+            ("increase(failures_total[1m]) > 0", []), ("raid_degraded == 1", []), ("up == 0", ["alert.no-for"]),
+            ("queue_length > 50", ["alert.no-for"]), ("pending_requests_total > 50", ["alert.no-for"]),
+        ])
+    func pending(expression: String, expected: [String]) async throws {
+        let text: String = rules(expression).replacing("    for: 5m\n", with: "")
+        #expect(try await evidence(text).findings.map(\.rule) == expected)
+    }
+
+    @Test("alerts that lack the same annotation are one finding")
+    func conventions() async throws {
+        let alerts: [String] = ["A", "B", "C"].map {
+            "  - {alert: \($0), expr: up == 0, for: 5m, labels: {severity: critical}, annotations: {summary: Down}}\n"
+        }
+        let found: [Finding] = try await evidence("groups:\n- name: shop\n  rules:\n" + alerts.joined()).findings
+        #expect(found.map(\.evidence) == ["A: severity critical and no runbook_url; also 2 more: B, C"])
+    }
+
+    @Test(
         "Prometheus's own templates do not make a file a chart",
         arguments: ["{{- if $labels.job }}x{{- end }}", "{{ $value }}: raise .Values.replicas"])
     func annotations(summary: String) async throws {

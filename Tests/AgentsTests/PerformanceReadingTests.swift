@@ -170,5 +170,9 @@ struct PerformanceReadingTests {
         let findings = try await run(QueryLogTool(), in: folder).findings
         #expect(findings.map(\.rule) == ["queries.n-plus-one"])
         #expect(findings.first?.evidence.hasPrefix("12 times in a row: select ") ?? false)
+        try folder.write("app.log", (lines.dropLast() + lines + lines.dropLast()).joined(separator: "\n"))
+        let repeated = try await run(QueryLogTool(), in: folder)
+        #expect(repeated.findings.map(\.evidence) == findings.map(\.evidence))
+        #expect(repeated.headline.hasSuffix("3 redundant sequences"))
     }
 }

@@ -30,6 +30,24 @@ struct AlertRulesTool: Tool {
         }
     }
 
+    /// Replaces the repeats of each convention rule by one finding at its first place: a team decides on it once.
+    private static func folded(_ findings: [Finding], limits: Limits) -> [Finding] {
+        let conventions: [String] = [
+            AlertRules.noRunbook, AlertRules.noSummary, AlertRules.noSeverity, AlertRules.noPending, AlertRules.cause,
+            AlertRules.recordName,
+        ].map(\.id)
+        return findings.filter { !conventions.contains($0.rule) }
+            + conventions.compactMap { rule in
+                let repeats: [Finding] = findings.filter { $0.rule == rule }
+                guard var first = repeats.first, repeats.count > 1 else { return repeats.first }
+                let names: String = repeats.dropFirst().prefix(20).map { $0.evidence.prefix { $0 != " " }.dropLast() }
+                    .joined(separator: ", ")
+                first.evidence = "\(first.evidence.shortened(toBytes: 120)); also \(repeats.count - 1) more: \(names)"
+                    .shortened(toBytes: limits.evidenceTextBytes)
+                return first
+            }
+    }
+
     private func evidence(_ found: RuleFiles, limits: Limits, _ interrupt: Interrupt) throws(AgentError) -> Evidence {
         let rules = found.files.flatMap(\.rules)
         let alerts = rules.filter { $0.kind == .alert }
@@ -41,7 +59,7 @@ struct AlertRulesTool: Tool {
             tool: name, headline: "", coverage: Coverage(examined: rules.count - unjudged, seen: rules.count))
         var findings = found.findings
         for file in found.files { findings += try RuleLint(file, limits: limits).findings(interrupt) }
-        evidence.setFindings(findings, limit: limits.findingsPerTool)
+        evidence.setFindings(Self.folded(findings, limits: limits), limit: limits.findingsPerTool)
         evidence.notes = found.templates.prefix(3).map { "\($0) is a template; render it first." }
         if !found.templates.isEmpty {
             evidence.uncheckedParts.append("rules in \(Grouped.many(found.templates.count, "unrendered template"))")

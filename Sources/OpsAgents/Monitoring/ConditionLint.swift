@@ -8,7 +8,7 @@ enum ConditionLint {
         // `vector(1)` fires always, and is meant to: its silence tells that alerting is broken.
         if !names.isEmpty, !query.hasCondition, !testsPresence(query) {
             problems.append(RuleProblem(rule: AlertRules.noThreshold, evidence: rule.expression.text.onOneLine))
-        } else if rule.pending == nil, !names.isEmpty, !isSlow(query) {
+        } else if rule.pending == nil, !names.isEmpty, !isSlow(query), !detectsEvents(query) {
             problems.append(
                 RuleProblem(rule: AlertRules.noPending, evidence: "\(rule.expression.text.onOneLine) without for"))
         }
@@ -49,12 +49,21 @@ enum ConditionLint {
             }
     }
 
-    /// How busy a machine or process is. Space that runs out is no such thing: it ends in a failure.
+    /// Whether the alert is about an event or a state, such as `increase(failures[1m]) > 0` or `degraded == 1`. Its first
+    /// occurrence counts, and `for` could hide it. Only `up` and probes change with a single failed scrape.
+    private static func detectsEvents(_ query: PromQL) -> Bool {
+        guard !query.selectors.contains(where: { ["up", "probe_success"].contains($0.name) }) else { return false }
+        return query.parts.contains { part in
+            if case .call(let function, _) = part { return ["increase", "changes", "resets"].contains(function.name) }
+            guard case .binary(let comparison) = part else { return false }
+            return [.equal, .notEqual].contains(comparison.sign)
+                || (comparison.sign == .greater && comparison.right.constant == 0)
+        }
+    }
+
+    /// Whether a metric shows how busy a processor is. Memory or space that runs out ends in a failure.
     private static func isCause(_ metric: String) -> Bool {
-        [
-            "node_cpu_", "node_load", "node_memory_", "process_cpu_", "process_resident_memory_", "container_cpu_",
-            "container_memory_", "windows_cpu_", "windows_os_physical_memory_",
-        ].contains(where: metric.hasPrefix)
+        ["node_cpu_", "node_load", "process_cpu_", "container_cpu_", "windows_cpu_"].contains(where: metric.hasPrefix)
     }
 
     private static func problem(_ comparison: PromQLBinary, in query: PromQL, of rule: PrometheusRule) -> RuleProblem? {
@@ -81,11 +90,19 @@ enum ConditionLint {
     /// A counter as it stands, alone or summed.
     private static func rawCounter(_ query: PromQL) -> String? {
         switch query {
-        case .selector(let selector): selector.name.hasSuffix("_total") && selector.range == nil ? selector.name : nil
+        case .selector(let selector): countsEvents(selector.name) && selector.range == nil ? selector.name : nil
         case .aggregate(let aggregate) where ["sum", "max", "min", "avg"].contains(aggregate.name):
             rawCounter(aggregate.operand)
         case .number, .string, .subquery, .call, .aggregate, .binary, .negated: nil
         }
+    }
+
+    /// Many exporters also end gauges in `_total`, so the name must say that events are counted.
+    private static func countsEvents(_ metric: String) -> Bool {
+        metric.hasSuffix("_total")
+            && ["error", "fail", "request", "restart", "timeout", "drop", "reject", "exception", "retries", "evict"]
+                .contains { metric.contains($0) }
+            && !["pending", "current", "active", "queue", "flight"].contains { metric.contains($0) }
     }
 
     /// Limits that are 0 where there is none.

@@ -40,7 +40,7 @@ struct QueryLog {
     private static let queryLines = 100
     /// Lines behind a query that may hold its values.
     private static let detailLines = 4
-    /// Of one line, and of the beginning of a file.
+    /// The size limit for one line, and for the beginning of a file.
     private static let lineBytes = 64 * 1024
     private static let sampleBytes = 256 * 1024
 

@@ -41,14 +41,21 @@ struct QueryLogTool: LogTool {
         var evidence = Evidence(tool: name, headline: "", coverage: log.coverage)
         guard !log.entries.isEmpty else { return evidence }
         let rows = try rows(in: log, sources.interrupt)
-        let findings = rows.compactMap { finding($0, log, sources.limits) }
+        // One loop in the code gives a sequence for every request; the longest stands for all.
+        var sequences: Int = 0
+        var seen: Set<String> = []
+        let findings: [Finding] = rows.sorted { ($1.count, $0.first) < ($0.count, $1.first) }.compactMap { row in
+            guard let finding = finding(row, log, sources.limits) else { return nil }
+            sequences += 1
+            return seen.insert("\(finding.rule) \(log.entries[row.first].shape)").inserted ? finding : nil
+        }
         evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
         evidence.metrics = [Metric("logged_queries", "queries in the log", Double(log.entries.count))]
         let shapes =
             "\(Grouped.many(log.entries.count, "query", "queries")) of \(Grouped.many(Set(log.entries.map(\.shape)).count, "shape"))"
         evidence.headline =
             findings.isEmpty
-            ? "\(shapes), no redundant sequences" : "\(shapes), \(Grouped.many(findings.count, "redundant sequence"))"
+            ? "\(shapes), no redundant sequences" : "\(shapes), \(Grouped.many(sequences, "redundant sequence"))"
         evidence.tables = [table(log, sources.limits)]
         evidence.notes = log.notes
         return evidence
@@ -84,7 +91,7 @@ struct QueryLogTool: LogTool {
             }
             finished += open.values
         }
-        return finished.filter { $0.count >= Self.enough }.sorted { $0.first < $1.first }
+        return finished.filter { $0.count >= Self.enough }
     }
 
     private func isPause(_ before: QueryLog.Entry, _ now: QueryLog.Entry) -> Bool {

@@ -1,7 +1,7 @@
 import AnalysisKit
 
 /// What a named field of a log means, by the names that common servers, proxies and libraries use.
-/// Of two fields of one kind, the one with the lower rank counts.
+/// If two fields have the same kind, the one with the lower rank counts.
 enum LogField: Sendable {
     case duration(DurationUnit?, rank: Int)
     case route(rank: Int)
