@@ -45,6 +45,15 @@ struct DataPrecisionTests {
             ])
     }
 
+    @Test("bounds and rare amounts among zeros are no faults")
+    func deliberateValues() async throws {
+        let rows: [String] = (0..<200).map {
+            "\($0 % 50 == 0 ? "3+" : "\($0 % 3)"),\([7: 12, 8: 30, 9: 4_000][$0] ?? 0)"
+        }
+        #expect(try await evidence(ProfileTool(), "children,loan", rows).findings.isEmpty)
+        #expect(try await evidence(OutliersTool(), "children,loan", rows).findings.isEmpty)
+    }
+
     @Test("a first line whose texts are categories is a row")
     func headless() async throws {
         let result: Evidence = try await evidence(ProfileTool(), "red,1,1", (0..<9).map { "red,\($0),2" })

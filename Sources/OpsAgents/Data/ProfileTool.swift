@@ -102,11 +102,18 @@ struct ProfileTool: DataTool {
         return table.columns.flatMap { column -> [Finding] in
             // Identifiers may contain letters.
             guard column.kind == .date || !column.isIdentifier else { return [] }
+            guard !column.strays.items.allSatisfy({ Self.isBound($0.text) }) else { return [] }
             let items = column.strays.items.filter { !table.hasOrderedColumns || reported.insert($0.line).inserted }
             return table.findings(
                 Self.wrongKind, items.map { ($0.line, "\(column.name) = \($0.text) is no \(column.kind)") },
                 count: items.count + column.strays.omitted, limits: limits)
         }
+    }
+
+    /// Whether a text is a deliberate bound, such as `<5` or `3+`.
+    private static func isBound(_ text: String) -> Bool {
+        let isMarked: Bool = text.hasSuffix("+") || ["<", ">", "≤", "≥"].contains { text.hasPrefix($0) }
+        return isMarked && text.contains(where: \.isNumber) && !text.contains(where: \.isLetter)
     }
 
     /// Missing values that are unlikely to be intended. Most columns with gaps are optional.

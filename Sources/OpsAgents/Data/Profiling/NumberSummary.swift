@@ -162,11 +162,16 @@ struct Outliers: Sendable {
             let (lastIsolated, lastExtreme) = (lastBeforeGap(scale.gap), lastBeforeGap(isOfLogarithms ? 3 : 4))
             // Beside a column of equal values, every other value is infinitely far away.
             let hasSpread = distances.dropFirst(lastExtreme + 1).first != 0
+            // Rare amounts among zeros, and values beyond an already long tail, are part of the distribution.
+            let isCompact =
+                hasSpread && quartiles[1] != 0
+                && scored.dropFirst(lastExtreme + 1).prefix(1).allSatisfy { scale.score($0) <= 10 }
             for (rank, (value, line)) in extremes.prefix(lastIsolated + 1).enumerated() {
-                let next = extremes[rank...].first { $0.value != value }?.value ?? quartiles[1]
+                let next =
+                    extremes.dropFirst(max(rank, lastExtreme) + 1).first { $0.value != value }?.value ?? quartiles[1]
                 // A tiny amount is far away only as a logarithm.
                 let isExtreme =
-                    rank <= lastExtreme && scale.score(scored[rank]) > 10 && hasSpread && (isUpper || !isOfLogarithms)
+                    rank <= lastExtreme && scale.score(scored[rank]) > 10 && isCompact && (isUpper || !isOfLogarithms)
                 let isRepeated = extremes.count { $0.value == value } > 2
                 isolated.append(
                     Isolated(
