@@ -53,6 +53,18 @@ struct APIPrecisionTests {
         #expect(try findings("api.example", paths: [path]).count == count)
     }
 
+    @Test("a required property may come from a schema that extends this one", arguments: [("items", 0), ("other", 1)])
+    func extended(name: String, count: Int) throws {
+        let components: String = """
+            /a: {}
+            components:
+              schemas:
+                Page: {required: [items], properties: {next: {}}}
+                Books: {allOf: [{$ref: '#/components/schemas/Page'}, {properties: {\(name): {}}}]}
+            """
+        #expect(try findings("api.schema.required", paths: [components]).count == count)
+    }
+
     @Test("a gateway's pattern is not part of a parameter's name", arguments: ["name+", "+name", "name=shelves/*"])
     func patterns(name: String) throws {
         let parameter: String = "{name: name, in: path, required: true, schema: {type: string}}"

@@ -29,6 +29,28 @@ struct DeploymentPrecisionTests {
     }
 
     @Test(
+        "a URL with a sample password for localhost is no credential",
+        arguments: [("user:pass@localhost:5432", 0), ("shop:k8Tq2xv9Lm@localhost", 1), ("shop:k8Tq2xv9Lm@db", 1)])
+    func sampleAddress(address: String, count: Int) async throws {
+        let files: [String: String] = ["Dockerfile": "FROM node:22\nENV DATABASE_URL=postgresql://\(address)/shop\n"]
+        #expect(try await findings("dockerfile.secret", files, tool: DockerfileTool()).count == count)
+    }
+
+    @Test(
+        "build environments may run as root",
+        arguments: [("Dockerfile", 1), (".devcontainer/Dockerfile", 0), ("packaging/rpm/Dockerfile", 0)])
+    func buildEnvironment(path: String, count: Int) async throws {
+        #expect(
+            try await findings("dockerfile.root", [path: "FROM debian:13\n"], tool: DockerfileTool()).count == count)
+    }
+
+    @Test("a memory limit is missing only beside services that have one", arguments: [("", 0), (", mem_limit: 1g", 1)])
+    func memoryLimit(limit: String, count: Int) async throws {
+        let files: [String: String] = ["compose.yaml": "services:\n  a: {image: 'a:1'}\n  b: {image: 'b:1'\(limit)}\n"]
+        #expect(try await findings("compose.no-memory-limit", files, tool: ComposeTool()).count == count)
+    }
+
+    @Test(
         "a Secret is reported only if it holds a credential",
         arguments: [
             ("LOG_LEVEL: debug", false), ("region: eu-west-1", false), ("public.key: abcdef", false),

@@ -175,4 +175,18 @@ struct PerformanceReadingTests {
         #expect(repeated.findings.map(\.evidence) == findings.map(\.evidence))
         #expect(repeated.headline.hasSuffix("3 redundant sequences"))
     }
+
+    @Test(
+        "in a colored Rails log, only queries of one request that reach the database are repeats",
+        arguments: [("", "", 1), ("Started GET \"/\" for ::1 at 2026-01-14 10:00:00\n", "", 0), ("", "CACHE ", 0)])
+    func rails(before: String, cache: String, count: Int) async throws {
+        func line(_ prefix: String, _ table: String) -> String {
+            "  \u{1B}[1m\u{1B}[36m\(prefix)Load (0.2ms)\u{1B}[0m  \u{1B}[34mSELECT * FROM \(table) WHERE id = 1\u{1B}[0m\n"
+        }
+        let folder = try TemporaryFolder()
+        let others: [String] = (0..<10).map { line("", "table\($0)") }
+        try folder.write("app.log", others.joined() + String(repeating: before + line(cache, "users"), count: 12))
+        let evidence = try await run(QueryLogTool(), in: folder)
+        #expect(evidence.findings.count == count && evidence.metric("logged_queries") == (cache.isEmpty ? 22 : 10))
+    }
 }

@@ -133,7 +133,7 @@ struct DataColumn: Sendable {
     /// Whether the name says that the values are labels, not quantities.
     var isIdentifier: Bool {
         let lastWord: String = name.lowercased().split { !$0.isLetter }.last.map(String.init) ?? ""
-        return Self.isKeyName(name) || (name.hasSuffix("ID") && name != name.uppercased())
+        return Self.isKeyName(name) || (lastWord == "number" && name.count > lastWord.count) || (name.hasSuffix("ID") && name != name.uppercased())
             || ["code", "no", "zip", "zipcode", "postcode", "fips", "phone", "version", "sku", "isbn", "name", "title"]
                 .contains(lastWord)
     }

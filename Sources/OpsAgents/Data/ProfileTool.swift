@@ -102,7 +102,7 @@ struct ProfileTool: DataTool {
         return table.columns.flatMap { column -> [Finding] in
             // Identifiers may contain letters.
             guard column.kind == .date || !column.isIdentifier else { return [] }
-            guard !column.strays.items.allSatisfy({ Self.isBound($0.text) }) else { return [] }
+            guard !column.strays.items.allSatisfy({ Self.isDeliberate($0.text) }) else { return [] }
             let items = column.strays.items.filter { !table.hasOrderedColumns || reported.insert($0.line).inserted }
             return table.findings(
                 Self.wrongKind, items.map { ($0.line, "\(column.name) = \($0.text) is no \(column.kind)") },
@@ -110,9 +110,10 @@ struct ProfileTool: DataTool {
         }
     }
 
-    /// Whether a text is a deliberate bound, such as `<5` or `3+`.
-    private static func isBound(_ text: String) -> Bool {
-        let isMarked: Bool = text.hasSuffix("+") || ["<", ">", "≤", "≥"].contains { text.hasPrefix($0) }
+    /// Whether a text is a bound or a list of numbers, such as `<5`, `3+` or `2, 7`.
+    private static func isDeliberate(_ text: String) -> Bool {
+        let isMarked: Bool =
+            text.hasSuffix("+") || text.contains(", ") || ["<", ">", "≤", "≥"].contains { text.hasPrefix($0) }
         return isMarked && text.contains(where: \.isNumber) && !text.contains(where: \.isLetter)
     }
 
@@ -120,8 +121,9 @@ struct ProfileTool: DataTool {
     private func gaps(_ table: DataTable, _ limits: Limits) -> [Finding] {
         guard table.rows >= 20 else { return [] }
         var findings: [Finding] = []
-        let empty: [String] = table.columns.filter { $0.kind == .empty }.map(\.name)
-        if !empty.isEmpty, table.hasOrderedColumns {
+        // Numbered columns, such as years or `address3`, and many empty ones belong to a fixed layout.
+        let empty: [String] = table.columns.filter { $0.kind == .empty && $0.name.last?.isNumber != true }.map(\.name)
+        if (1...2).contains(empty.count), table.hasOrderedColumns {
             let evidence = "no value in any of \(Grouped.many(table.rows, "row")): \(empty.joined(separator: ", "))"
             findings.append(table.finding(Self.missing, line: table.firstLine, evidence: evidence, limits: limits))
         }

@@ -51,11 +51,20 @@ enum ClearTextSecret {
         return !placeholders.contains { text.contains($0) }
     }
 
+    /// Whether a text is a URL such as `postgresql://user:pass@localhost/db`, which only satisfies a build or a test.
+    private static func isSampleAddress(_ text: Substring) -> Bool {
+        guard !text.contains(" "), let rest = text.split(separator: "://").dropFirst().first.map(String.init),
+            let (credentials, host) = rest.halves(at: "@"), let (user, password) = credentials.halves(at: ":")
+        else { return false }
+        let isLocal: Bool = ["localhost", "127.0.0.1"].contains(host.prefix { $0 != ":" && $0 != "/" })
+        return isLocal && (user == password || ["pass", "password", "secret", "test", "dummy"].contains(password))
+    }
+
     /// The evidence for a credential, or nil where name and value hold none.
     static func masked(name: String, value: String) -> String? {
         if isTelling(name), isLiteral(value) { return "\(name): [\(value.utf8.count) characters masked]" }
         // A value may be a whole file: the first line with a credential is shown.
-        for line in value.split(separator: "\n") {
+        for line in value.split(separator: "\n") where !isSampleAddress(line) {
             let bytes = Array(line.utf8)
             let secrets = SecretScanner.secrets(in: bytes, range: 0..<bytes.count, unquotedValues: true)
             guard !secrets.isEmpty else { continue }

@@ -83,7 +83,8 @@ struct ComposeFile {
 
     /// Made for a developer's machine or a test, where a simple password and a lost container harm nobody.
     var isForDevelopment: Bool {
-        file.isTest || Self.isForDevelopment(file.path.split(separator: "/").last.map(String.init) ?? "")
+        file.isTest || file.path.contains(".devcontainer/")
+            || Self.isForDevelopment(file.path.split(separator: "/").last.map(String.init) ?? "")
     }
 
     /// `compose.dev.yaml`, `integration-tests`

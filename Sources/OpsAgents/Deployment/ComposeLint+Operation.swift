@@ -27,7 +27,9 @@ extension ComposeLint {
     mutating func checkOperation(of service: ComposeFile.Service) {
         let node = service.node
         if !service.isBuilt, let image = service.image, image.isMoving {
-            add(Self.movingImage, line: node.line(of: "image"))
+            // A variable lets the user choose the version.
+            let isChosen = compose.isForDevelopment || node["image"]?.text?.contains("${") == true
+            if !isChosen { add(Self.movingImage, line: node.line(of: "image")) }
         }
         // What runs once, or only when it is asked for, needs neither. Settings of `extends` stand elsewhere.
         guard !compose.isForDevelopment, !runsOnce(service), node["profiles"] == nil, node["extends"] == nil,
@@ -36,9 +38,14 @@ extension ComposeLint {
         if node["restart"] == nil, node[path: "deploy", "restart_policy"] == nil, node[path: "deploy", "mode"] == nil {
             add(Self.noRestart, line: service.line)
         }
-        if node["mem_limit"] == nil, node[path: "deploy", "resources", "limits", "memory"] == nil {
+        // Most files leave memory to the host. A missing limit is an oversight where other services have one.
+        if !Self.limitsMemory(service), compose.services.contains(where: Self.limitsMemory) {
             add(Self.noMemoryLimit, line: service.line)
         }
+    }
+
+    private static func limitsMemory(_ service: ComposeFile.Service) -> Bool {
+        service.node["mem_limit"] != nil || service.node[path: "deploy", "resources", "limits", "memory"] != nil
     }
 
     private func runsOnce(_ service: ComposeFile.Service) -> Bool {

@@ -46,7 +46,7 @@ extension DockerfileLint {
 
     mutating func checkUser() {
         let stages = dockerfile.finalStages
-        guard let base = stages.first, let last = stages.last else { return }
+        guard let base = stages.first, let last = stages.last, !isBuildEnvironment else { return }
         guard let user = dockerfile.last("USER") else {
             let isSafe = Self.unprivileged.contains { base.image.text.contains($0) } || base.image.text.contains("$")
             if !isSafe, !dropsRoot { add(Self.root, line: last.line) }
@@ -54,6 +54,14 @@ extension DockerfileLint {
         }
         let name = user.text.trimmed.prefix { $0 != ":" }
         if name == "root" || name == "0", !dropsRoot { add(Self.root, line: user.line) }
+    }
+
+    /// Whether the image builds packages or serves a developer, and so is never deployed.
+    private var isBuildEnvironment: Bool {
+        let directories: Set<Substring> = ["deb", "debian", "rpm", "linux"]
+        let path: [Substring] = dockerfile.file.path.split(separator: "/")
+        return ["build", "builder"].contains(dockerfile.stages.last?.name ?? "") || path.contains(".devcontainer")
+            || (path.contains("packaging") && !directories.isDisjoint(with: path))
     }
 
     /// Programs that begin as root to set up their files, and then change the user themselves.

@@ -17,6 +17,21 @@ struct LoggedQueryText {
     ]
     private static let ends = ["commit", "rollback", "begin"].map { Array($0.utf8) }
 
+    /// Copies a line without its ANSI color codes, which Rails writes around each query.
+    static func withoutColors(_ line: Bytes) -> [UInt8] {
+        var (plain, start): ([UInt8], Int) = ([], 0)
+        while let escape = line.position(of: 27, from: start), let end = line.position(of: 109, from: escape) {
+            plain += line.part(start, escape)
+            start = end + 1
+        }
+        return plain + line.part(from: start)
+    }
+
+    /// Whether this is the line with which Rails begins a request: `Started GET "/" for 127.0.0.1 at …`.
+    static func beginsRequest(_ line: [UInt8]) -> Bool {
+        ByteSearch.contains("Started ", in: line) && ByteSearch.contains("\" for ", in: line)
+    }
+
     /// Where a query or the end of a transaction begins; never at the beginning of the line, for that is a script.
     static func start(in line: Bytes) -> Int? {
         var position = 0

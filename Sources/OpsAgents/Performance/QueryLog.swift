@@ -56,21 +56,23 @@ struct QueryLog {
         do throws(AgentError) {
             while let next = try window.nextLine() {
                 line += 1
-                let bytes = next.part(0, min(next.count, Self.lineBytes))
-                if let query = open, line - query.line <= Self.queryLines, LoggedQueryText.continues(ArraySlice(bytes)) {
-                    open?.text += [Ascii.newline] + Array(bytes)
+                let bytes = LoggedQueryText.withoutColors(next.part(0, min(next.count, Self.lineBytes)))
+                if let query = open, line - query.line <= Self.queryLines, LoggedQueryText.continues(bytes[...]) {
+                    open?.text += [Ascii.newline] + bytes
                 } else {
                     if let query = open.take() {
- add(query.text, start: query.start, line: query.line, ops)
- queryEnd = line
- }
+                        add(query.text, start: query.start, line: query.line, ops)
+                        queryEnd = line
+                    }
                     if entries.count == first, line >= Self.sample || position >= Self.sampleBytes { break }
                     isCut = entries.count >= ops.loggedQueries && entries.count - first >= Self.enough
                     if isCut { break }
-                    if let start = LoggedQueryText.start(in: bytes) {
-                        open = (Array(bytes), start, line)
+                    if LoggedQueryText.beginsRequest(bytes) {
+                        transactions[0, default: 0] += 1
+                    } else if let start = bytes.withUnsafeBufferPointer(LoggedQueryText.start) {
+                        open = (bytes, start, line)
                     } else if entries.count > first, line - queryEnd < Self.detailLines {
-                        addDetails(ArraySlice(bytes))
+                        addDetails(bytes[...])
                     }
                 }
                 position += next.count + 1
@@ -104,7 +106,8 @@ struct QueryLog {
             transactions[session, default: 0] += 1
             return
         }
-        guard let query = LoggedQueryText(text, start..<text.count) else { return }
+        // Rails also logs the queries that its cache has answered.
+        guard !ByteSearch.contains("CACHE ", in: prefix), let query = LoggedQueryText(text, start..<text.count) else { return }
         entries.append(
             Entry(
                 file: Int32(files.count), line: Int32(clamping: line),

@@ -130,7 +130,9 @@ extension APILint {
             else { continue }
             if !sizes.isEmpty || !named(Self.positions).isEmpty {
                 paginated += 1
-            } else if let list = unboundedList(of: operation) {
+            } else if operation.path.hasSuffix("s"), operation.node["deprecated"]?.bool != true,
+                let list = unboundedList(of: operation)
+            {
                 openLists.append(("\(operation.name) returns \(list)", operation.line))
             }
         }

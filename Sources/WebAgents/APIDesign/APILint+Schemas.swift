@@ -38,13 +38,22 @@ extension APILint {
     ]
 
     mutating func checkSchemas() throws(AgentError) {
+        // The properties that other schemas add to a schema through `allOf`, by its line.
+        var extensions: [Int: Set<String>] = [:]
+        for schema in document.schemas {
+            let parts: [DocumentNode] = schema.node["allOf"]?.elements ?? []
+            let names: [String] = (parts + [schema.node]).flatMap { $0["properties"]?.members ?? [] }.map(\.name)
+            for parent in parts.compactMap({ $0["$ref"] == nil ? nil : document.target(of: $0) }) {
+                extensions[parent.line, default: []].formUnion(names)
+            }
+        }
         for schema in document.schemas {
             try interrupt.check()
             // What stands beside a reference in version 3.0 is passed over, and often meant as a remark.
             if schema.node["$ref"] != nil, document.dialect == .openAPI30 { continue }
             checkTypes(of: schema)
             checkDialect(of: schema)
-            checkRequired(of: schema)
+            checkRequired(of: schema, extensions: extensions[schema.node.line] ?? [])
             checkValues(of: schema)
             if let pattern = schema.node["pattern"], let text = pattern.string, !Self.hasLargeCount(text),
                 RegularExpression(text, steps: limits.web.patternSteps) == nil
@@ -94,7 +103,7 @@ extension APILint {
             "\(schema.label): \(foreign.joined(separator: ", ")) in version \(document.version)")
     }
 
-    private mutating func checkRequired(of schema: APIDocument.Place) {
+    private mutating func checkRequired(of schema: APIDocument.Place, extensions: Set<String>) {
         let node = schema.node
         // Where schemas are combined, the property may be described in another one.
         let isCombined = schema.isPart || ["allOf", "anyOf", "oneOf", "$ref", "if"].contains { node[$0] != nil }
@@ -103,7 +112,7 @@ extension APILint {
         else { return }
         let names = Set(properties.members.map(\.name))
         for name in node["required"]?.elements ?? [] {
-            if let text = name.string, !names.contains(text) {
+            if let text = name.string, !names.contains(text), !extensions.contains(text) {
                 report(Self.required, line: name.line, "\(schema.label): \(text)")
             }
         }
