@@ -34,6 +34,10 @@ struct DeploymentPrecisionTests {
     func sampleAddress(address: String, count: Int) async throws {
         let files: [String: String] = ["Dockerfile": "FROM node:22\nENV DATABASE_URL=postgresql://\(address)/shop\n"]
         #expect(try await findings("dockerfile.secret", files, tool: DockerfileTool()).count == count)
+        let workflow: String =
+            "on: push\nenv:\n  DATABASE_URL: postgresql://\(address)/shop\njobs: {a: {runs-on: x, steps: [{run: make}]}}\n"
+        #expect(
+            try await findings("ci.secret", [".github/workflows/a.yml": workflow], tool: WorkflowTool()).count == count)
     }
 
     @Test(
@@ -42,6 +46,22 @@ struct DeploymentPrecisionTests {
     func buildEnvironment(path: String, count: Int) async throws {
         #expect(
             try await findings("dockerfile.root", [path: "FROM debian:13\n"], tool: DockerfileTool()).count == count)
+    }
+
+    @Test(
+        "a password for development is a minor finding",
+        arguments: [("shop/deploy", Severity.high), ("shop/dev", .low), ("shop/test-setups/db", .low), ("dev", .high)])
+    func development(directory: String, severity: Severity) async throws {
+        let text: String = "services:\n  db: {image: 'db:1', environment: {DB_PASSWORD: hunter22}}\n"
+        let found: [Finding] = try await findings(
+            "compose.secret", ["\(directory)/compose.yaml": text], tool: ComposeTool())
+        #expect(found.map(\.severity) == [severity])
+    }
+
+    @Test("pip accepts an abbreviated option", arguments: [("", 1), ("--no-cache ", 0), ("--no-cache-dir ", 0)])
+    func pipCache(option: String, count: Int) async throws {
+        let files: [String: String] = ["Dockerfile": "FROM python:3.13\nRUN pip install \(option)flask==3.1.0\n"]
+        #expect(try await findings("dockerfile.package-cache", files, tool: DockerfileTool()).count == count)
     }
 
     @Test("a memory limit is missing only beside services that have one", arguments: [("", 0), (", mem_limit: 1g", 1)])

@@ -52,7 +52,7 @@ enum ClearTextSecret {
     }
 
     /// Whether a text is a URL such as `postgresql://user:pass@localhost/db`, which only satisfies a build or a test.
-    private static func isSampleAddress(_ text: Substring) -> Bool {
+    static func isSampleAddress(_ text: Substring) -> Bool {
         guard !text.contains(" "), let rest = text.split(separator: "://").dropFirst().first.map(String.init),
             let (credentials, host) = rest.halves(at: "@"), let (user, password) = credentials.halves(at: ":")
         else { return false }

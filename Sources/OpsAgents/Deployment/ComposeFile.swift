@@ -83,8 +83,11 @@ struct ComposeFile {
 
     /// Made for a developer's machine or a test, where a simple password and a lost container harm nobody.
     var isForDevelopment: Bool {
-        file.isTest || file.path.contains(".devcontainer/")
-            || Self.isForDevelopment(file.path.split(separator: "/").last.map(String.init) ?? "")
+        let parts: [String] = file.path.split(separator: "/").map(String.init)
+        // The first directory is usually the project's, whatever it is called.
+        let words = parts.dropLast().dropFirst().suffix(2).flatMap { $0.lowercased().split { !$0.isLetter } }
+        return file.isTest || parts.contains(".devcontainer") || Self.isForDevelopment(parts.last ?? "")
+            || words.contains { ["dev", "development", "test", "tests"].contains($0) }
     }
 
     /// `compose.dev.yaml`, `integration-tests`

@@ -78,6 +78,7 @@ extension DockerfileLint {
                 add(Self.packageIndex, line: command.line)
             }
             if let line = pipInstall(command), isShipped, !isCached, !command.has("--no-cache-dir"),
+                !command.has("--no-cache"),
                 !mentions("PIP_NO_CACHE_DIR")
             {
                 add(Self.pipCache, line: line)

@@ -56,6 +56,9 @@ extension WorkflowLint {
     mutating func checkStoredSecrets() {
         let bytes = workflow.file.bytes
         for secret in SecretScanner.secrets(in: bytes, range: 0..<bytes.count, unquotedValues: true) {
+            let start: Int = bytes[..<secret.range.lowerBound].lastIndex(where: Ascii.isSpace).map { $0 + 1 } ?? 0
+            let word: String = String(decoding: bytes[start...].prefix { !Ascii.isSpace($0) }, as: UTF8.self)
+            guard !ClearTextSecret.isSampleAddress(word[...]) else { continue }
             add(Self.stored, line: workflow.file.line(at: secret.range.lowerBound))
         }
     }

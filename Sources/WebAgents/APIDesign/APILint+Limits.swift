@@ -50,11 +50,13 @@ extension APILint {
             guard let schema = operation.requestBody?.jsonSchema else { continue }
             collect(schema, at: "", of: "body of \(operation.name)", into: &fields, depth: 0)
         }
-        if count("Request strings with a maxLength", followed: fields.limitedTexts, lacking: fields.openTexts.count) {
+        if count("Request strings with a maxLength", followed: fields.limitedTexts, lacking: fields.openTexts.count),
+            fields.openTexts.count == 1
+        {
             for place in fields.openTexts { group(Self.text, line: place.line, place.name) }
         }
         if count("Request arrays with a maxItems", followed: fields.limitedLists, lacking: fields.openLists.count),
-            fields.limitedLists > 0
+            fields.limitedLists > 0, fields.openLists.count == 1
         {
             for place in fields.openLists { group(Self.list, line: place.line, place.name) }
         }

@@ -172,7 +172,8 @@ struct Outliers: Sendable {
                 // A tiny amount is far away only as a logarithm.
                 let isExtreme =
                     rank <= lastExtreme && scale.score(scored[rank]) > 10 && isCompact && (isUpper || !isOfLogarithms)
-                let isRepeated = extremes.count { $0.value == value } > 2
+                // Zeros are the end of the scale unless the other values stay far from them.
+                let isRepeated = extremes.count { $0.value == value } > 2 && 2 * next > quartiles[1]
                 isolated.append(
                     Isolated(
                         value: value, line: line, next: next, isExtreme: isExtreme,
