@@ -43,7 +43,7 @@ public struct ResultCoverage: Sendable, Hashable, Decodable {
         checksNotRun = skipped.uncheckedParts
     }
 
-    /// Of a whole run. Its tools read the same target, so the largest count stands for all.
+    /// Combines the coverage of a run. Its tools read the same target, so the largest count is used.
     init(evidence: [Evidence], runs: [ToolRun], notFetched: [String] = []) {
         let inputs: [ResultCoverage] = evidence.compactMap(\.input)
         filesRead = inputs.map(\.filesRead).max() ?? 0

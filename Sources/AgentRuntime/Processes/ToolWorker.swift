@@ -88,7 +88,7 @@ public struct ToolWorker: Sendable {
         }
     }
 
-    /// Of `clock`, which POSIX fixes.
+    /// The resolution of `clock`, which POSIX fixes.
     private static let clocksPerSecond = 1_000_000
 
     /// The kernel counts what the process has used since it began, and ends it at the limit.

@@ -26,7 +26,7 @@ public struct WorkerLimits: Sendable {
     /// For one tool.
     public var toolTime = Duration.seconds(300)
     public var processorSeconds: UInt32 = 120
-    /// Of one process.
+    /// The memory limit for one process.
     public var memoryBytes: UInt = 1 << 30
     /// A process that is told to stop has so long, then it is killed.
     public var patience = Duration.seconds(1)

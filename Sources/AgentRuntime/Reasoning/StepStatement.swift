@@ -6,7 +6,7 @@ public struct StepStatement: Sendable, Hashable {
     public private(set) var steps: [String]
     public let words: String
 
-    /// Of many steps that say the same so many are named.
+    /// How many steps are named when several say the same.
     private static let namedSteps = 5
 
     /// One statement for all steps with the same words, in the order in which they were first said.

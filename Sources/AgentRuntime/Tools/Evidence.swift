@@ -20,7 +20,7 @@ public struct Evidence: Sendable, Hashable {
     public var uncheckedParts: [String] = []
     /// The files that the tool read and skipped. Set for it where it uses the run's `SourceTree` or reads one file.
     public var input: ResultCoverage?
-    /// Of the findings that `.amasignore` or an `amas:ignore` comment removed.
+    /// The ids of the findings that `.amasignore` or an `amas:ignore` comment removed.
     var suppressedIDs: [String] = []
 
     public init(tool: ToolName, headline: String, coverage: Coverage) {
@@ -35,7 +35,7 @@ public struct Evidence: Sendable, Hashable {
         artifacts = []
     }
 
-    /// Of a tool that is for other targets than the one that was given.
+    /// The empty result of a tool that does not apply to the target.
     public static func nothingToDo(_ tool: ToolName) -> Evidence {
         Evidence(tool: tool, headline: "", coverage: Coverage(examined: 0, seen: 0))
     }

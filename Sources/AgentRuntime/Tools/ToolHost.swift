@@ -37,7 +37,7 @@ public struct ToolOutcome: Sendable, Hashable {
     /// Nil where it failed.
     public var evidence: Evidence?
 
-    /// Of a tool that failed.
+    /// Records a tool that failed.
     init(_ tool: ToolName, failure: String, isTemporary: Bool = false, durationSeconds: Double) {
         run = ToolRun(name: tool, ok: false, durationSeconds: durationSeconds, error: failure)
         if isTemporary { run.isTemporary = true }

@@ -3,9 +3,9 @@ import AnalysisKit
 /// What a walk did not read, and why. Part of every report: a count that is not shown reads as "all clean".
 public struct Skipped: Sendable, Hashable {
     private var groups: [SkipReason: ResultCoverage.SkippedGroup] = [:]
-    /// Of the files above the size limit.
+    /// The total size of the files above the size limit.
     var tooLargeBytes = 0
-    /// Of the files left out once the limit on files or bytes was reached.
+    /// The total size of the files left out once the limit on files or bytes was reached.
     public var beyondLimitsBytes = 0
     /// The limit on folder entries ended the walk: nobody knows what else is there.
     var entriesExhausted = false

@@ -99,7 +99,7 @@ extension SourceReader {
         return names.compactMap(\.self).first.map { String(cString: $0) }
     }
 
-    /// Of the entry that was read last, at most `limit` bytes; nil where it is damaged or encrypted.
+    /// Reads up to `limit` bytes of the current entry; nil if it is damaged or encrypted.
     private static func data(of archive: OpaquePointer, limit: Int) -> [UInt8]? {
         var failed = false
         let bytes = [UInt8](unsafeUninitializedCapacity: limit) { buffer, count in

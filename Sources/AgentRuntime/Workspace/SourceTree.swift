@@ -9,9 +9,9 @@ public struct SourceTree: Sendable {
     public var skipped: Skipped
     /// Nil for code that came with the task, and for an archive: the workspace has nothing beside its files.
     public var path: WorkspacePath?
-    /// Of an archive: the folder around all of its files, with a slash. Releases are mostly packed like that.
+    /// The directory that holds all files of an archive, with a trailing slash. Most releases have one.
     public var wrapper = ""
-    /// Of the files that are loaded on demand.
+    /// Caches the files that are loaded on demand.
     var cache: SourceCache?
 
     public init(name: String, files: [SourceFile], skipped: Skipped, path: WorkspacePath? = nil, wrapper: String = "") {

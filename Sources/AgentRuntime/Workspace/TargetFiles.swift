@@ -10,7 +10,7 @@ struct TargetFiles {
     /// The root as the workspace shows it and as the task wrote it, each empty or with a trailing slash. There is none
     /// for archives, URLs and inline input.
     private var roots: [String] = []
-    /// Of a target that is one file.
+    /// The size of the target, if it is a single file.
     private(set) var fileSize: Int?
 
     init(_ target: String?, tree: SourceTree?, workspace: Workspace, limits: Limits) {

@@ -8,7 +8,7 @@ public struct OpenedPath: ~Copyable {
     public let path: WorkspacePath
     public let descriptor: OwnedDescriptor
     public let kind: Kind
-    /// Of a file, in bytes.
+    /// The size of a file, in bytes.
     public let size: Int
 }
 

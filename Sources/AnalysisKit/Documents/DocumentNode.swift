@@ -14,7 +14,7 @@ public struct DocumentNode: Sendable {
 
     public struct Member: Sendable {
         public var name: String
-        /// Of the name.
+        /// The line on which the name stands.
         public var line: Int
         public var value: DocumentNode
 
@@ -45,13 +45,13 @@ public struct DocumentNode: Sendable {
     /// Where a member's name stands; the mapping's own line where it has none of that name.
     public func line(of name: String) -> Int { members.first { $0.name == name }?.line ?? line }
 
-    /// Of a mapping; else empty.
+    /// The members of a mapping; empty for other nodes.
     public var members: [Member] {
         guard case .mapping(let members) = value else { return [] }
         return members
     }
 
-    /// Of a sequence; else empty.
+    /// The elements of a sequence; empty for other nodes.
     public var elements: [DocumentNode] {
         guard case .sequence(let elements) = value else { return [] }
         return elements

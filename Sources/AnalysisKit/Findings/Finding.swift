@@ -17,7 +17,7 @@ public struct Finding: Sendable, Hashable, Codable {
     public var remediation: String
     /// The weakness in the Common Weakness Enumeration, such as `CWE-95`.
     public var cwe: String?
-    /// Of the file that it is in.
+    /// The role of the file that the finding is in.
     public var role: FileRole
     /// Like `id`, but also independent of where the target is located. Empty in results of older versions.
     public var fingerprint: String

@@ -62,7 +62,7 @@ extension Language {
         }
     }
 
-    /// Of relatives the first wins.
+    /// Words that identify each language. Among related languages the first one wins.
     private static let tellingWords: [(Language, [String])] = [
         (.swift, ["func ", "let ", "var ", "import Foundation", " -> ", "guard ", "init(", "try?", "try!", "??"]),
         (.python, ["def ", "import ", "self.", "elif ", "None", "print(", "__name__", "):\n", "except"]),

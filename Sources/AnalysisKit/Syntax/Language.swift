@@ -37,7 +37,7 @@ public enum Language: String, Sendable, Hashable, CaseIterable {
     case cmake = "CMake"
     case markdown = "Markdown"
     case text = "Text"
-    /// Of code that came without a name, and whose words do not tell.
+    /// Code that has no file name and whose language could not be detected.
     case unrecognised = "unrecognised code"
 
     /// A language by the name a person gives it, or by its usual file extension, in any case.

@@ -7,7 +7,7 @@ import JSON
 struct InvestigatedHost: Sendable, Hashable {
     let url: EgressURL
 
-    /// Of a host without a scheme the page is looked for over `https`.
+    /// A host without a scheme is requested over `https`.
     /// - Throws: `invalidInput`, naming the field.
     init(_ arguments: JSONValue, _ limits: Limits) throws(AgentError) {
         func refused(_ message: String) -> AgentError { .invalidInput([FieldError(field: "target", message: message)]) }

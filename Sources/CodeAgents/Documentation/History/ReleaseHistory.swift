@@ -18,7 +18,7 @@ struct ReleaseHistory {
     struct Release {
         /// As tagged; nil for what is not released.
         var version: String?
-        /// Of the tagged commit, or of the newest.
+        /// The time of the tagged commit, or of the newest one.
         var time: Int64
         /// The newest first.
         var commits: [Commit]

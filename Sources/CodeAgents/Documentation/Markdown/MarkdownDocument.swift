@@ -19,7 +19,7 @@ struct MarkdownDocument: Sendable {
         /// The first word behind the opening fence; empty where there is none.
         var language: String
         var code: String
-        /// Of the opening fence.
+        /// The line of the opening fence.
         var line: Int
         /// Told by indentation instead.
         var isFenced: Bool

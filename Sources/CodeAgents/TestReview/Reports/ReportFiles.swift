@@ -13,7 +13,7 @@ struct ReportFiles {
 
     private(set) var tests: [File] = []
     private(set) var coverage: [File] = []
-    /// Of large reports.
+    /// The bytes read from reports that exceed the size limit for source files.
     private var bytesRead = 0
     private var entriesSeen = 0
 

@@ -19,7 +19,7 @@ struct DNSRecord: Sendable, Hashable {
 
     enum Value: Sendable, Hashable {
         case address(IPAddress)
-        /// Of a name server, an alias, or the start of a zone.
+        /// The host name in an NS, CNAME or SOA record.
         case host(String)
         /// The lower preference is tried first.
         case exchange(preference: Int, host: String)

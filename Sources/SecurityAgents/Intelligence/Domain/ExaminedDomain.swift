@@ -10,7 +10,7 @@ struct ExaminedDomain: Sendable {
     let zone: String
     /// False where no zone was found, and `zone` is the name itself.
     let hasZone: Bool
-    /// Of the name itself; those of an alias come behind it.
+    /// The address records of the name. If it is an alias, those of its target follow.
     let addresses: [DNSRecord]
     /// The name servers know the name, perhaps without an address.
     let exists: Bool

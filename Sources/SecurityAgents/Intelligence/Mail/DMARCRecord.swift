@@ -21,7 +21,7 @@ struct DMARCRecord: Sendable {
 
     /// Nil where the record has none, or another word.
     private(set) var policy: Policy?
-    /// Of names below the domain; that of the domain where the record does not say.
+    /// The policy for subdomains. It defaults to the policy of the domain.
     private(set) var subdomainPolicy: Policy?
     /// The share of messages that the policy holds for.
     private(set) var percent = 100

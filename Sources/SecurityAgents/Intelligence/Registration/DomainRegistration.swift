@@ -62,7 +62,7 @@ extension DomainRegistration {
         isSigned = object["secureDNS"]?["delegationSigned"]?.boolValue
     }
 
-    /// Of a jCard (RFC 7095): `["vcard", [["fn", {}, "text", "Example Registrar"], …]]`.
+    /// Reads the name from a jCard (RFC 7095): `["vcard", [["fn", {}, "text", "Example Registrar"], …]]`.
     private static func fullName(_ entity: JSONValue) -> String? {
         let properties = entity["vcardArray"]?.arrayValue?.last?.arrayValue ?? []
         let name = properties.first { $0.arrayValue?.first == "fn" }

@@ -22,7 +22,7 @@ struct LinkGraph: Sendable {
     private(set) var exits: [String: Set<Int>] = [:]
     /// Links to pages that are gone.
     private(set) var dead: [DeadLink] = []
-    /// Of each page that was read.
+    /// The links on each page that was read.
     private var links: [Int: (page: WebPage, links: [SitePage.Link])] = [:]
     private var known: Set<EgressURL>
     private let site: Endpoint
