@@ -11,13 +11,13 @@ struct TOMLDocument {
     private var keyLines: [String: Int] = [:]
 
     init(_ file: SourceFile) throws(AgentError) {
-        if let line = Self.invalidHeader(in: file) {
-            throw .unreadable(path: file.path, reason: "is not valid TOML (line \(line))")
+        if let offset = TOMLSyntax.firstError(in: file.bytes) {
+            throw .unreadable(path: file.path, reason: "is not valid TOML (line \(file.line(at: offset)))")
         }
         let json: String
         do {
             json = try TOMLTable(string: String(decoding: file.bytes, as: UTF8.self))
-                .convert(to: .json, options: [.allowUnicodeStrings])
+                .convert(to: .json, options: [.allowUnicodeStrings, .quoteInfinitesAndNaNs])
         } catch {
             let line = (error as? TOMLParseError)?.source.begin.line ?? 1
             throw .unreadable(path: file.path, reason: "is not valid TOML (line \(line))")
@@ -45,21 +45,6 @@ struct TOMLDocument {
                 key = String(key[..<dot])
             }
         }
-    }
-
-    /// The line of a table header that does not start with a key, as in the template `[{{ name }}]`. The parser
-    /// aborts on one. Such a line is a header, and not part of an array or a string, if the text before it is complete.
-    private static func invalidHeader(in file: SourceFile) -> Int? {
-        let suspects = Manifest.lines(of: file).filter { line in
-            let text = line.text.trimmed.utf8
-            guard text.first == Ascii.openBracket else { return false }
-            let key = text.dropFirst(text.starts(with: "[[".utf8) ? 2 : 1).first { !Ascii.isSpace($0) } ?? 0
-            return !(key < 128 && Ascii.isName(key)) && !"-\"'".utf8.contains(key)
-        }
-        return suspects.prefix(50).first { line in
-            let before = file.bytes[..<Int(file.lineStarts[line.number - 1])]
-            return (try? TOMLTable(string: String(decoding: before, as: UTF8.self))) != nil
-        }?.number
     }
 
     private static func unquoted(_ key: Substring) -> String { key.filter { !" \t\"'".contains($0) } }
