@@ -1,19 +1,22 @@
-import AgentRuntime
-import AnalysisKit
+public import AgentRuntime
+public import AnalysisKit
 
 /// Separates the code that a project ships from its tests, examples and build tools.
-struct ReviewScope {
+public struct ReviewScope {
     private let prefix: String
     /// False if the target is itself a directory of tests or examples; then they are what the user wants reviewed.
     private let hasProductCode: Bool
+    /// The directories that have a manifest, and those that are Python packages, each with a trailing slash.
+    private let packages: Set<String>
+    private let pythonPackages: Set<String>
 
     private static let toolDirectories: Set<Substring> = [
         "scripts", "script", "bin", "build", "ci", "hack", "dev", "misc", "xtask", "extras", "buildSrc", "release",
+        "extra", "tools", "tool", "contrib", "devtools", "tooling", "build-logic", "website",
     ]
     private static let nestedToolDirectories: Set<String> = [
         "bench", "benches", "benchmark", "benchmarks", "perf", "fuzz", "fuzzing", "packaging", "profiling", "sandbox",
-        "playground", "migrations",
-        "testing", "testutil", "testutils", "mocks",
+        "playground", "migrations", "testing", "testutil", "testutils", "mocks", "jmh", "stories",
     ]
     private static let toolFiles: Set<Substring> = [
         "setup.py", "conf.py", "noxfile.py", "conftest.py", "manage.py", "fabfile.py", "versioneer.py", "build.rs",
@@ -21,13 +24,24 @@ struct ReviewScope {
         "install-sh", "depcomp", "config.guess", "config.sub", "Package.swift",
     ]
 
-    init(_ tree: SourceTree) {
+    public init(_ tree: SourceTree) {
         prefix = tree.folderPrefix
         hasProductCode = tree.files.contains { $0.role == .product }
+        packages = Set(tree.files.filter { SourceTree.manifests.contains($0.fileName) }.map { $0.ancestors[0] })
+        pythonPackages = Set(tree.files.filter { $0.fileName == "__init__.py" }.map { $0.ancestors[0] })
+    }
+
+    /// The path of a file below the target.
+    public func relativePath(of file: SourceFile) -> Substring { file.path.dropFirst(prefix.count) }
+
+    /// The nearest directory above a file that has a manifest, or else the target; with a trailing slash.
+    func package(of path: String) -> String {
+        path.indices.reversed().lazy.filter { path[$0] == "/" }.map { String(path[...$0]) }
+            .first(where: packages.contains) ?? prefix
     }
 
     /// True for product code, and for whatever else the target consists of if it has none.
-    func isReviewed(_ file: SourceFile) -> Bool {
+    public func isReviewed(_ file: SourceFile) -> Bool {
         switch file.role {
         case .product: true
         case .test, .example, .documentation: !hasProductCode
@@ -36,17 +50,31 @@ struct ReviewScope {
     }
 
     /// True for reviewed code that reaches users, unlike build scripts and benchmarks, which only developers run.
-    func isShipped(_ file: SourceFile) -> Bool {
+    public func isShipped(_ file: SourceFile) -> Bool {
         guard isReviewed(file) else { return false }
-        let parts = file.path.dropFirst(prefix.count).split(separator: "/")
+        let parts = relativePath(of: file).split(separator: "/")
         guard let name = parts.last else { return true }
         if Self.toolFiles.contains(name) || name.contains(".config.") || name.contains(".conf.")
-            || name.hasSuffix(".gemspec")
+            || name.hasSuffix(".gemspec") || name.hasSuffix(".rake") || name.contains("Benchmark")
+            || name.contains(".stories.")
         {
             return false
         }
-        if parts.count > 1, Self.toolDirectories.contains(parts[0]) { return false }
-        return !parts.dropLast().contains { $0.hasPrefix(".") || Self.nestedToolDirectories.contains($0.lowercased()) }
+        for root in [prefix, package(of: file.path)] {
+            let below = file.path.dropFirst(root.count).split(separator: "/")
+            guard below.count > 1, Self.toolDirectories.contains(below[0]) else { continue }
+            if !pythonPackages.contains("\(root)\(below[0])/") { return false }
+        }
+        if parts.count > 1, parts[0].hasPrefix("test-") { return false }
+        // A script of this size among a site's assets is a copy of a library.
+        if file.language == .javascript, file.size > 100_000,
+            parts.contains(where: { ["static", "assets", "public"].contains($0) })
+        {
+            return false
+        }
+        return !parts.dropLast().contains {
+            $0.hasPrefix(".") || $0.hasSuffix("Testing") || Self.nestedToolDirectories.contains($0.lowercased())
+        }
     }
 }
 

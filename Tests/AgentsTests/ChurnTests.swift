@@ -83,7 +83,7 @@ struct ChurnTests {
 
     @Test(
         "the file that changes most is a hot-spot, files that are gone are not shown",
-        .enabled(if: GitLog.program != nil))
+        .enabled(if: ChildProcess.git != nil))
     func hotSpot() async throws {
         let folder = try TemporaryFolder()
         try repository(folder)
@@ -100,7 +100,7 @@ struct ChurnTests {
         #expect(part.metric("commits") == 1)
     }
 
-    @Test("paths are those of the root, also where the work tree lies below it", .enabled(if: GitLog.program != nil))
+    @Test("paths are those of the root, also where the work tree lies below it", .enabled(if: ChildProcess.git != nil))
     func nested() async throws {
         let folder = try TemporaryFolder()
         try folder.makeFolders(["code"])
@@ -111,7 +111,7 @@ struct ChurnTests {
             ])
     }
 
-    @Test("a repository's own configuration starts no program", .enabled(if: GitLog.program != nil))
+    @Test("a repository's own configuration starts no program", .enabled(if: ChildProcess.git != nil))
     func hostileConfiguration() async throws {
         let folder = try TemporaryFolder()
         try repository(folder)
@@ -148,7 +148,7 @@ struct ChurnTests {
 
     @Test(
         "a repository without commits has no history, a broken one is this tool's failure",
-        .enabled(if: GitLog.program != nil))
+        .enabled(if: ChildProcess.git != nil))
     func emptyRepository() async throws {
         let folder = try TemporaryFolder()
         try folder.write("a.py", "x = 1\n")

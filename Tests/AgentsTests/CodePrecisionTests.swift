@@ -34,6 +34,16 @@ struct CodePrecisionTests {
         ("a.py", "def f(b):\n    q('SELECT a FROM t '\n      'WHERE b = {}'.format(b))", .high),
         ("a.go", "func f(c C) { q(\"SELECT a FROM t WHERE b = '\" + c.config.Name + \"'\") }", nil),
         ("a.ts", "const rows = await sql`SELECT a FROM t WHERE b = ${b}`;", nil),
+        ("a.js", "function f(sqlAge) { q('SELECT a FROM t WHERE b < ' + sqlAge); }", .info),
+        ("a.js", "function f(sqlAge) { q(`SELECT a FROM t WHERE b < '${sqlAge}'`); }", .high),
+        ("a.py", "def f(b):\n    b = escape(b)\n    q(f\"SELECT a FROM t WHERE b = '{b}'\")", nil),
+        ("a.py", "def f(b):\n    b = b.strip()\n    q(f\"SELECT a FROM t WHERE b = '{b}'\")", .high),
+        (
+            "a.py", "def f(b):\n    if c:\n        b = 'x'\n    else:\n        q(f\"SELECT a FROM t WHERE b = '{b}'\")",
+            .high
+        ),
+        ("a.php", "<?php q(\"UPDATE t SET a = '\" . Token::make() . \"'\");", .medium),
+        ("a.js", "function f(tableName) { q(`SELECT a FROM catalog WHERE name = '${tableName}'`); }", .info),
         ("a.php", "<?php q('SELECT a FROM t WHERE b = ' . $_GET['b']);", .high),
     ]
 
@@ -59,6 +69,10 @@ struct CodePrecisionTests {
         ("a.php", "<?php unserialize($a, ['allowed_classes' => false]);", nil),
         ("a.rs", "#[cfg(test)]\nmod tests { fn f() { c.danger_accept_invalid_certs(true); } }", .info),
         ("a.swift", "let a = try !f()", nil), ("a.sh", "curl -s https://x.example | python3 read.py", nil),
+        ("a.py", "def put(f, v):\n    pickle.dump(v, f)\ndef get(path):\n    pickle.load(open(path))", .info),
+        ("a.go", "func f() { c := dial(&tls.Config{InsecureSkipVerify: true}); show(c.PeerCertificates) }", .info),
+        ("a.py", "def f(self):\n    os.system('ls ' + self.directory)", .medium),
+        ("app/cli.py", "def f(c):\n    os.system('ls ' + c)", .medium),
         ("a.sh", "curl -s https://x.example | python3 -m json.tool", nil),
     ]
 
@@ -71,16 +85,16 @@ struct CodePrecisionTests {
     @Test("informational findings are counted, and listed for small targets or on request")
     func informational() async throws {
         let folder = try TemporaryFolder()
-        try folder.write("a.py", "# TODO one\n# FIXME two\n")
+        try folder.write("a.py", "# TODO one\n# FIXME leaks\n")
         var limits = Limits()
         limits.code.smallTargetFiles = 1
         #expect(try await run(MarkersTool(), in: folder, limits: limits).findings.count == 2)
-        try folder.write("b.py", "x = 1\n")
+        try folder.write("b.py", "# FIXME rename\n")
         let large = try await run(MarkersTool(), in: folder, limits: limits)
         #expect(large.findings.map(\.rule) == ["marker.fixme"] && large.metric("todo_comments") == 1)
-        #expect(large.notes.first?.contains("include_info: 1 informational finding") == true)
+        #expect(large.notes.first?.contains("include_info: 2 informational findings") == true)
         let all = try await run(MarkersTool(), ["target": ".", "include_info": true], in: folder, limits: limits)
-        #expect(all.findings.count == 2 && all.notes.isEmpty)
+        #expect(all.findings.count == 3 && all.notes.isEmpty)
     }
 
     @Test("beyond the limit on findings the most severe are kept and the others counted")
@@ -105,6 +119,11 @@ struct CodePrecisionTests {
             ("a.py", "u = 'amqp://app:\(random)@localhost/'", nil),
             ("a.py", "u = 'amqp://app:$PW_1@mq.corp.net/'", nil),
             ("a.py", "u = 'amqp://app:\(random)@mq.corp.net/'", .high),
+            ("a.py", "u = 'sms://Account:AuthToken@Sender'", nil),
+            ("servertest/key.pem", "\(header)\nMIIEvQ\n", .info), ("t/unit/key.pem", "\(header)\nMIIEvQ\n", .info),
+            ("a.py", "SAMPLE_KEY = '''\n\(header)\nMIIEvQ\n'''", .info),
+            ("a.rb", "help <<~MD\n  api_key: '\(random)'\n  MD\n", .info),
+            ("a.ini", "a = AccountKey=" + "Eby8vdM02xNOcqFl\(random)\(random)\(random)\(random)", nil),
             ("a.yaml", "token: https://login.corp.net/oauth2/v1", nil),
             ("a.json", "{\"password\": \"Contraseña\"}", nil),
             ("a.yaml", "a: ${DB_PASSWORD:?Variable not set}", nil), ("a.ini", "PublicKeyToken=\(random)", nil),
@@ -140,6 +159,7 @@ struct CodePrecisionTests {
             e = "0.2"
             [package.metadata.dependencies]
             f = "*"
+            g = [1979-05-27, 1979-05-27 07:32:00.5+01:00, 07:32:00, 1e-3, -inf, 0xF_F, '''it's''', "\\""] # ]
             """
         let found = try Manifest.dependencies(in: file("Cargo.toml", cargo), interrupt: Interrupt())
         #expect(
@@ -150,6 +170,8 @@ struct CodePrecisionTests {
         "a manifest with a syntax error is named as unchecked",
         arguments: [
             "[{{ name }}]\n", "[tool.{{ name }}]\n", "[\n", "[[\n", "a = [1,,]\n", "a = {=}\n", "= 1\n", "a = \u{1}",
+            "a = [}]\n", "a = [1, }\n", "a = 1979-05-27T\n", "a = 1979-05-27T07:x\n", "\u{E9} = 1\n", "a = 1 \u{E9}\n",
+            String(repeating: "a.", count: 500) + "a = 1\n", "a = " + String(repeating: "[", count: 500),
         ])
     func invalidTOML(text: String) async throws {
         let evidence = try await examine(DependenciesTool(), ["pyproject.toml": text])
@@ -170,11 +192,11 @@ struct CodePrecisionTests {
 
     @Test("files beyond the duplication index are still compared with those in it")
     func duplicationIndex() async throws {
-        func code(_ name: String) -> String { (0..<20).map { "if (\(name)\($0) > b) { call\($0)(a, b); }\n" }.joined() }
+        func code(_ name: String) -> String { (0..<30).map { "if (\(name)\($0) > b) { call\($0)(a, b); }\n" }.joined() }
         let files = ["a.js": code("x"), "b.js": code("y"), "c.js": code("x"), "d.js": code("y")]
         #expect(try await examine(DuplicationTool(), files, includesInfo: false).findings.count == 2)
         var limits = Limits()
-        limits.code.duplicateIndexTokens = 400
+        limits.code.duplicateIndexTokens = 600
         let bounded = try await examine(DuplicationTool(), files, limits: limits)
         #expect(bounded.findings.map(\.location.path) == ["c.js"])
         #expect(bounded.uncheckedParts == ["duplication among 3 files beyond the size of the index"])

@@ -25,7 +25,7 @@ struct DocumentationAgentTests {
 
     @Test(
         "every planted fault is found where it stands, and nothing else is called one",
-        .enabled(if: GitLog.program != nil))
+        .enabled(if: ChildProcess.git != nil))
     func planted() async throws {
         let folder = try TemporaryFolder()
         let planted = try folder.write(DocumentationFaults.cart)

@@ -68,11 +68,47 @@ struct TestingPrecisionTests {
         #expect(evidence.uncheckedParts == ["tests and untested functions in Ruby (1 file)"])
     }
 
+    @Test(
+        "a test without an assertion is listed if it was meant to have one",
+        arguments: [
+            ("test_a():\n    pass", true), ("test_a():\n    print(f())", true), ("test_a():\n    total = f()", true),
+            ("test_a():\n    f()\n    # assert g()", true), ("test_returns_sum():\n    f()", true),
+            ("test_a():\n    f()\n    assert True", true), ("test_a():\n    f()", false),
+            ("test_a():\n    f() == 3", true), ("test_a():\n    f(n=g())", false),
+            ("test_does_not_raise():\n    total = f()", false),
+        ])
+    func intended(test: String, isListed: Bool) async throws {
+        let evidence = try await examine(InventoryTool(), ["test_a.py": "def \(test)\n"])
+        #expect(evidence.findings.map(\.severity) == [isListed ? .low : .info])
+    }
+
+    @Test(
+        "a skip that is tracked, or of a test that is run on request, is informational",
+        arguments: [("broken", .low), ("run manually", .info), ("https://bugs.example/1", .info)]
+            as [(String, Severity)])
+    func skipped(reason: String, severity: Severity) async throws {
+        let text = "@pytest.mark.skip(reason='\(reason)')\ndef test_a():\n    assert f()\n"
+        #expect(try await examine(InventoryTool(), ["test_a.py": text]).findings.map(\.severity) == [severity])
+    }
+
+    @Test("tests beside the target count without git, but those of another project do not")
+    func siblingTests() async throws {
+        let files = [
+            "shop/src/a.py": "def f(): pass\n", "shop/tests/test_a.py": "def test_a():\n    assert f()\n",
+            "blog/src/b.py": "def g(): pass\n",
+        ]
+        #expect(try await examine(InventoryTool(), files, target: "shop/src").findings.isEmpty)
+        #expect(try await examine(InventoryTool(), files, target: "blog").findings.map(\.rule) == ["test.none"])
+    }
+
     @Test("a function that tests can reach indirectly is not called untested")
     func reached() async throws {
+        let logic = "\n    if a: b()\n    if c: d()"
         let files = [
             "a.py":
-                "def outer():\n    inner()\ndef inner(): pass\n@app.get('/')\ndef route(): pass\ndef lost(): pass\n",
+                "def outer():\n    inner()\ndef inner(): …\n@app.get('/')\ndef route(): …\ndef shown(): …\n"
+                .replacing("…", with: logic) + "def lost(): \(logic)\ndef trivial(): pass\n",
+            "page.html": "{{ shown() }}\n",
             "tests/test_a.py": "def test_a():\n    assert outer()\n",
         ]
         let findings = try await examine(UntestedTool(), files, includesInfo: false).findings
@@ -116,6 +152,11 @@ struct DocumentationPrecisionTests {
             ("docs/tutorial.md", "```sh\npython app.py\nnpm run dev\n```", 0), ("CHANGELOG.md", "[a](old.md)", 0),
             ("site/a.md", "[a](../route/)", 0), ("site/a.md", "[a](gone.md)", 1),
             ("README.md", "[a](manual/a.md)", 0), ("README.md", "```sh\n> find .\nops/gone.py\n```", 0),
+            ("site/a.md", "=== \"Java\"\n\n    ```java\n    f();\n    ```\n\nMore.", 0),
+            ("README.md", "<h1 align=\"center\">Shop</h1>\n\n[a](#shop)", 0), ("README.md", "![a](IMG_URL/a.png)", 0),
+            (".github/PULL_REQUEST_TEMPLATE.md", "[a](gone.md)", 0), (".github/SECURITY.md", "[a](gone.md)", 1),
+            ("README.md", "[a](a.md) [b](b.md) [a](a.md)", 2), ("README.md", "[a](a) [b](b) [c](c) [d](d)", 1),
+            ("README.md", "```sh\ngit clone x\nwget https://x.example/get.sh\n./get.sh\n```", 0),
             ("README.md", "> ```log\n> text\n\nMore.", 0),
         ])
     func roots(path: String, text: String, count: Int) async throws {
@@ -144,19 +185,21 @@ struct DocumentationPrecisionTests {
         #expect(on.notes.first?.contains("127.0.0.1") == true)
     }
 
-    @Test("internal packages, framework hooks and overloads need no comment")
+    @Test("only a symbol that the documents mention needs a comment, unless it is internal, a hook or an overload")
     func missing() async throws {
         let body = String(repeating: "\n    f();", count: 6)
         let files = [
-            "internal/a/a.go": "package a\nfunc Hidden() {\(body)}\n",
-            "b/b.go": "package b\nfunc Shown() {\(body)}\nfunc Short() {}\n",
-            "c.py": "@app.get('/')\ndef route():\(body)", "src/main.rs": "pub struct Options2;\n",
+            "internal/a/a.go": "package a\nfunc HiddenOne() {\(body)}\n",
+            "b/b.go": "package b\nfunc ShownOne() {\(body)}\nfunc ShortOne() {}\nfunc OtherOne() {\(body)}\n"
+                + "// Known is documented.\nfunc Known() {}\n",
+            "README.md": "Call HiddenOne, ShownOne, ShortOne, get_page or E.runAll with RunMode.\n",
+            "c.py": "@app.get('/')\ndef get_page():\(body)", "src/main.rs": "pub struct RunMode;\n",
             "d.rb": "def f; end\n",
             "E.java":
-                "/** E. */\npublic class E {\n/** Runs. */\npublic void run() {}\npublic void run(int n) {\(body)}\n}\n",
+                "/** E. */\npublic class E {\n/** Runs. */\npublic void runAll() {}\npublic void runAll(int n) {\(body)}\n}\n",
         ]
         let evidence = try await examine(CoverageTool(), files, includesInfo: false)
-        #expect(evidence.findings.map(\.title) == ["Shown has no documentation"])
+        #expect(evidence.findings.map(\.title) == ["ShownOne has no documentation"])
         #expect(evidence.uncheckedParts == ["doc comments in Ruby (1 file)"])
     }
 }

@@ -7,6 +7,9 @@ import Glibc
 /// The child gets exactly the given environment, no input, no descriptor but its output, and a process group of its
 /// own, which is killed whole when a bound is reached or the work is interrupted.
 public enum ChildProcess {
+    /// The path of git, if it is installed. `PATH` is not searched.
+    public static var git: String? { ["/usr/bin/git", "/usr/local/bin/git", "/bin/git"].first { access($0, X_OK) == 0 } }
+
     public struct Output: Sendable {
         public var bytes: [UInt8]
         /// The exit status, or nil where the child was killed for having written enough.

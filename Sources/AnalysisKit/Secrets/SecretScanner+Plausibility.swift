@@ -15,7 +15,8 @@ extension SecretScanner {
         case SecretPattern.privateKey.id: hasKeyMaterial(bytes[(secret.range.lowerBound + secret.publicPrefix)...])
         case SecretPattern.urlPassword.id: isRemotePassword(secret.range, in: bytes)
         case SecretPattern.assigned.id: isCredentialValue(secret.range, in: bytes)
-        default: true
+        // The key of Azure's storage emulator is published.
+        default: !bytes[secret.range].dropFirst(secret.publicPrefix).starts(with: "Eby8vdM02xNOcqFl".utf8)
         }
     }
 
@@ -39,7 +40,10 @@ extension SecretScanner {
         let host = String(decoding: hostBytes, as: UTF8.self).lowercased()
         let isLocal =
             ["localhost", "127.0.0.1", "0.0.0.0", "host", "hostname", ""].contains(host) || host.contains("example")
-        let isVariable = password.first.map { "$%[*".contains($0) } == true
+        // `$TOKEN`, or a description such as `AuthToken` or `API_KEY`.
+        let isVariable =
+            password.first.map { "$%[*".contains($0) } == true
+            || ["token", "key", "pass", "pwd"].contains { password.hasSuffix($0) }
         return !isLocal && !isVariable && !defaultPasswords.contains(password) && !bytes[range].elementsEqual(user)
     }
 

@@ -3,11 +3,11 @@ import AnalysisKit
 extension CallRule {
     static let swift: [CallRule] = [
         CallRule(
-            "swift.force-try", [.swift], "try !", .low, cwe: 248, "Forced try",
+            "swift.force-try", [.swift], "try !", .info, cwe: 248, "Forced try",
             "An error here crashes the process.", fix: "Handle the error or propagate it to the caller.", inTests: false
         ),
         CallRule(
-            "swift.force-cast", [.swift], "as !", .low, cwe: 704, "Forced cast",
+            "swift.force-cast", [.swift], "as !", .info, cwe: 704, "Forced cast",
             "A value of another type here crashes the process.", fix: "Use a conditional cast and handle the failure.",
             inTests: false),
         CallRule(

@@ -25,7 +25,7 @@ struct CallSite {
             case 95: code(call)
             case 120: buffer(call)
             case 134: format(call)
-            case 295: isOptIn ? .info : call.rule.severity
+            case 295: isOptIn || isProbe ? .info : call.rule.severity
             case 327 where call.rule.severity == .low: protectsPassword ? .medium : .info
             case 502: deserialisation(call)
             default: call.rule.severity
@@ -39,7 +39,7 @@ struct CallSite {
     /// A command that is passed whole is the caller's choice; one that is assembled from values invites injection.
     static func severity(ofCommand value: ValueOrigins.Value) -> Severity? {
         guard value.origin >= .unknown else { return nil }
-        return value.origin == .untrusted || value.isBuilt ? .high : .medium
+        return value.origin == .untrusted || (value.isBuilt && value.isExposed) ? .high : .medium
     }
 
     private func command(_ call: CallRule) -> Severity? {
@@ -59,7 +59,10 @@ struct CallSite {
         // An argument array involves no shell.
         if view.file.language == .java, view.symbol(script.lowerBound) == .new { return nil }
         if view.file.language == .ruby, arguments.count > 1 { return nil }
-        return Self.severity(ofCommand: origins.value(of: script))
+        let value = origins.value(of: script)
+        // The values of a command-line tool mostly come from a user who has a shell already.
+        let isCommandLine = view.file.path.split { "/.".contains($0) }.contains { ["cli", "commands"].contains($0) }
+        return Self.severity(ofCommand: value).map { isCommandLine && value.origin == .unknown ? max($0, .medium) : $0 }
     }
 
     private func code(_ call: CallRule) -> Severity? {
@@ -92,7 +95,12 @@ struct CallSite {
         let head = view.text(start..<min(pattern.lowerBound, start + 8))
         let isHook = ["readObject", "readExternal", "unserialize"].contains(where: { head.contains($0) })
         let isCopy = arguments.first?.contains { ["dump", "dumps", "serialize"].contains(view.text($0)) } == true
-        return isHook || isCopy ? .info : call.rule.severity
+        let isOwnFile =
+            ["Marshal.dump", "pickle.dump", "(serialize(", " serialize("].contains {
+                ByteSearch.contains($0, in: view.file.bytes)
+            }
+            && precedingNames(80).contains { name in ["file", "path", "cache"].contains { name.contains($0) } }
+        return isHook || isCopy || isOwnFile ? .info : call.rule.severity
     }
 
     private func buffer(_ call: CallRule) -> Severity? {
@@ -134,6 +142,15 @@ struct CallSite {
         // An earlier use of the same option is no setting.
         let option = view.text(pattern.lowerBound).lowercased()
         return mentions.contains { $0 != option } || (!mentions.isEmpty && names.contains("if"))
+    }
+
+    /// A health check sends nothing secret, and code that reads the peer's certificate judges it itself.
+    private var isProbe: Bool {
+        let readers: [String] = ["PeerCertificate", "VerifyConnection"]
+        return view.file.fileName.lowercased().contains("healthcheck")
+            || (pattern.upperBound..<min(view.count, pattern.upperBound + 200)).contains { position in
+                view.isName(position) && readers.contains { view.text(position).contains($0) }
+            }
     }
 
     /// MD5 and SHA-1 are fine for checksums and cache keys, and many protocols prescribe them.

@@ -21,7 +21,7 @@ struct ChurnTool: SourceTool {
             evidence.uncheckedParts = ["change history (the target is not in a git work tree)"]
             return evidence
         }
-        guard let program = GitLog.program else {
+        guard let program = ChildProcess.git else {
             evidence.uncheckedParts = ["change history (git is not installed)"]
             return evidence
         }

@@ -31,7 +31,8 @@ public struct DangerousCallsTool: SourceTool {
                 if file.language == .unrecognised { rule.certainty = .possible }
                 findings.add(
                     matters && !file.hasWaiver(at: offset) ? rule.severity : .info,
-                    file.finding(rule, at: offset, limits: sources.limits))
+                    file.finding(rule, at: offset, limits: sources.limits), in: file,
+                    group: rule.severity == .low || rule.certainty == .possible ? "" : file.path)
             }
         }
         var evidence = sources.evidence(name)

@@ -20,6 +20,8 @@ struct DependenciesTool: SourceTool {
         var findings = FindingCollector(sources)
         var project = ProjectDependencies(sources)
         let scope = ReviewScope(sources.tree)
+        // A Python library reads its requirements in `setup.py`.
+        let libraries = Set(sources.files.filter { $0.fileName == "setup.py" }.map { $0.ancestors[0] })
         var rows: [[String]] = []
         var count = 0
         var manifests = 0
@@ -30,7 +32,8 @@ struct DependenciesTool: SourceTool {
             manifests += 1
             count += dependencies.count
             let isLocked = project.lockFile(for: file, first.ecosystem) != nil
-            let isShipped = scope.isShipped(file)
+            let isLibrary = Manifest.isRequirements(file) && libraries.contains(scope.package(of: file.path))
+            let matters = scope.isShipped(file) && needsPins(file) && !isLibrary
             for dependency in dependencies {
                 if rows.count < sources.limits.tableRows {
                     let requirement = SecretScanner.masked(dependency.requirement)
@@ -45,7 +48,9 @@ struct DependenciesTool: SourceTool {
                     return finding
                 }
                 if dependency.pin == .none, !isLocked, !dependency.isPeer {
-                    findings.add(isShipped && needsPins(file) ? Self.open.severity : .info, finding(Self.open))
+                    findings.add(
+                        matters ? Self.open.severity : .info, finding(Self.open), in: file,
+                        group: file.path)
                 }
                 if dependency.isFetchedInPlain { findings.add(finding(Self.plain)) }
             }

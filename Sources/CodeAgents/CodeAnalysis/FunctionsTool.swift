@@ -61,7 +61,7 @@ struct FunctionsTool: SourceTool {
         if let languages = sources.files.unsupportedLanguages(FunctionFinder.covers) {
             evidence.uncheckedParts = ["function length and complexity in \(languages)"]
         }
-        findings.store(in: &evidence, info: "large functions that are tests, build scripts, flat switches or data")
+        findings.store(in: &evidence, info: "functions below twice the limit, tests, build scripts and flat switches")
         describe(totals, in: &evidence)
         return evidence
     }
@@ -73,8 +73,10 @@ struct FunctionsTool: SourceTool {
         let givenLines = sources.arguments["max_function_lines"]?.integerValue.map(Int.init)
         let complexityLimit = max(1, givenComplexity ?? sources.limits.code.functionComplexity)
         let lineLimit = max(1, givenLines ?? sources.limits.code.functionLines)
-        func severity(_ value: Int, over limit: Int) -> Severity {
-            value > 2 * limit ? .medium : value > limit ? .low : .info
+        // A large project has many functions just above a limit that it did not choose.
+        func severity(_ value: Int, over limit: Int, isGiven: Bool) -> Severity {
+            let least = isGiven || sources.isSmall ? limit : 2 * limit
+            return value > least + limit ? .medium : value > least ? .low : .info
         }
         var rules: [Rule] = []
         if metrics.complexity > complexityLimit {
@@ -82,7 +84,9 @@ struct FunctionsTool: SourceTool {
             let arms = givenComplexity == nil ? max(0, metrics.cases - 1) : 0
             rules.append(
                 Rule(
-                    id: "function.complex", severity: severity(metrics.complexity - arms, over: complexityLimit),
+                    id: "function.complex",
+                    severity: severity(
+                        metrics.complexity - arms, over: complexityLimit, isGiven: givenComplexity != nil),
                     certainty: .measured, title: "\(metrics.name) has a complexity of \(metrics.complexity)",
                     description: "Cyclomatic complexity is 1 plus the number of decision points; the limit is "
                         + "\(complexityLimit). Code with this many paths is hard to test and to follow.",
@@ -90,12 +94,14 @@ struct FunctionsTool: SourceTool {
                     cwe: "CWE-1121"))
         }
         if metrics.lines > lineLimit {
-            // One finding is enough for a function, and one without branches is a list of data.
-            let isMinor = rules.contains { $0.severity != .info } || metrics.complexity - metrics.cases < 4
+            // One finding is enough for a function, and one with few branches is a list of data or markup.
+            let isMinor =
+                rules.contains { $0.severity != .info } || (metrics.complexity - metrics.cases) * 20 < metrics.lines
             let lines = givenLines != nil ? metrics.lines : isMinor ? 0 : ownCodeLines(of: functions, in: file)
             rules.append(
                 Rule(
-                    id: "function.long", severity: severity(lines, over: lineLimit), certainty: .measured,
+                    id: "function.long", severity: severity(lines, over: lineLimit, isGiven: givenLines != nil),
+                    certainty: .measured,
                     title: "\(metrics.name) is \(Grouped.count(metrics.lines)) lines long",
                     description:
                         "From line \(metrics.firstLine) to \(metrics.lastLine); \(lineLimit) lines is the limit.",

@@ -19,10 +19,6 @@ struct GitLog {
     /// The output was cut at its limit: older commits are missing.
     var isCut = false
 
-    private static let programs = ["/usr/bin/git", "/usr/local/bin/git", "/bin/git"]
-
-    static var program: String? { programs.first { access($0, X_OK) == 0 } }
-
     /// The top of the work tree that holds a path, looked for no higher than the workspace root.
     ///
     /// Only a real `.git` folder counts: a file or link there names a place elsewhere.

@@ -11,6 +11,11 @@ struct MarkersTool: SourceTool {
         ("TODO", .info), ("FIXME", .low), ("HACK", .low), ("XXX", .info), ("BUG", .low),
     ]
 
+    /// The authors know of their own notes, so a large project is only reminded of those that admit a defect.
+    private static let defects: [String] = [
+        "secur", "unsafe", "inject", "crash", "panic", "leak", "deadlock", " race", "overflow", "corrupt", "data loss",
+    ]
+
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var findings = FindingCollector(sources)
         let scope = ReviewScope(sources.tree)
@@ -25,8 +30,10 @@ struct MarkersTool: SourceTool {
                         id: "marker.\(mark.word.lowercased())", severity: mark.severity, certainty: .measured,
                         title: "\(mark.word) in a comment", description: "The comment marks unfinished work.",
                         remediation: "Finish the work, or move it to the issue tracker.", cwe: "CWE-546")
+                    let note = bytes[offset..<token.end].prefix(200).map(Ascii.lowercased)
+                    let isDefect = Self.defects.contains { ByteSearch.contains($0, in: note) }
                     findings.add(
-                        scope.isShipped(file) ? rule.severity : .info,
+                        (isDefect || sources.isSmall) && scope.isShipped(file) ? rule.severity : .info,
                         file.finding(rule, at: offset, limits: sources.limits))
                 }
             }

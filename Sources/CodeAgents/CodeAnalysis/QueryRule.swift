@@ -16,8 +16,10 @@ enum QueryRule {
         /// The end of the statement up to here, in lower case.
         var before: String
         var isQuoted: Bool
-        var origin: ValueOrigins.Origin
+        var value: ValueOrigins.Value
         var offset: Int
+        /// The inserted expression as it is written.
+        var expression: String
     }
 
     private static let formatters: Set<String> = ["Sprintf", "sprintf", "snprintf", "format", "Format", "asprintf"]
@@ -26,6 +28,9 @@ enum QueryRule {
         "FromSql", "FromSqlInterpolated", "ExecuteSql", "ExecuteSqlAsync", "ExecuteSqlInterpolated",
         "ExecuteSqlInterpolatedAsync", "SqlQuery",
     ]
+
+    /// Endings of variables that name a database object, as in a query of the catalogue.
+    private static let schemaWords: [String] = ["table", "schema", "trigger", "column", "indexname", "constraint", "database", "dbname"]
 
     static func matches(_ origins: ValueOrigins) -> [(rule: Rule, offset: Int)] {
         let view = origins.view
@@ -38,8 +43,8 @@ enum QueryRule {
             }
             var statement = Statement(origins: origins)
             end = statement.read(from: position)
-            let rated = statement.insertions.filter { $0.origin >= .unknown }.map { insertion in
-                (severity: severity(of: insertion, in: view.file.language), offset: insertion.offset, insertion.origin)
+            let rated = statement.insertions.filter { $0.value.origin >= .unknown }.map { insertion in
+                (severity: severity(of: insertion, in: view.file.language), offset: insertion.offset, insertion.value.origin)
             }
             guard let worst = rated.min(by: { $0.severity < $1.severity }) else { continue }
             var rule = Self.rule
@@ -56,12 +61,18 @@ enum QueryRule {
     private static func severity(of insertion: Insertion, in language: Language) -> Severity {
         // A shell script runs with its user's own arguments.
         if language == .shell { return .info }
-        if insertion.origin == .untrusted || insertion.isQuoted { return .high }
+        if insertion.value.origin == .untrusted { return .high }
+        let expression = insertion.expression.lowercased().filter(\.isLetter)
+        if schemaWords.contains(where: { expression.hasSuffix($0) || expression.hasSuffix($0 + "name") }) { return .info }
+        let worst: Severity = insertion.value.isExposed ? .high : .medium
+        if insertion.isQuoted { return worst }
+        // A name such as `sqlInterval` holds a part of a statement, not a value.
+        if ["sql", "clause", "expr", "subquery"].contains(where: { expression.contains($0) }) { return .info }
         // Swift's database libraries bind interpolated values.
         if language == .swift { return .info }
         guard ["=", "<", ">", " like"].contains(where: { insertion.before.trimmed.hasSuffix($0) }) else { return .info }
         // In a statically typed language an unquoted value is probably a number.
-        return [.java, .csharp, .go, .rust, .kotlin, .c, .cpp].contains(language) ? .medium : .high
+        return [.java, .csharp, .go, .rust, .kotlin, .c, .cpp].contains(language) ? .medium : worst
     }
 
     /// Collects the values that a chain of literals, concatenations and format arguments inserts.
@@ -98,7 +109,7 @@ enum QueryRule {
             var index = 0
             for piece in pieces where !piece.isEmpty {
                 guard view.tokens[piece.lowerBound].isString else {
-                    insert(origins.value(of: piece).origin, at: view.tokens[piece.lowerBound].start)
+                    insert(view.text(piece), origins.value(of: piece), at: view.tokens[piece.lowerBound].start)
                     continue
                 }
                 let isInterpolated = view.kind(piece.lowerBound) == .interpolation
@@ -106,11 +117,8 @@ enum QueryRule {
                 let template = TextTemplate(view, at: piece.lowerBound, syntax)
                 for slot in template.slots.prefix(100) {
                     append(slot.before)
-                    let origin =
-                        isInterpolated
-                        ? origins.value(of: slot.content, at: start).origin
-                        : origin(of: slot, number: index, syntax, format.arguments, at: start)
-                    insert(origin, at: slot.offset)
+                    let value = isInterpolated ? origins.value(of: slot.content, at: start) : value(of: slot, number: index, syntax, format.arguments, at: start)
+                    insert(String(slot.content), value, at: slot.offset)
                     index += 1
                 }
                 append(template.tail)
@@ -123,25 +131,27 @@ enum QueryRule {
             text = String((text + piece.suffix(40).lowercased()).suffix(40))
         }
 
-        private mutating func insert(_ origin: ValueOrigins.Origin, at offset: Int) {
-            insertions.append(Insertion(before: text, isQuoted: isQuoted, origin: origin, offset: offset))
+        private mutating func insert(_ expression: String, _ value: ValueOrigins.Value, at offset: Int) {
+            insertions.append(
+                Insertion(before: text, isQuoted: isQuoted, value: value, offset: offset, expression: expression))
             text += "x"
         }
 
-        private func origin(
+        private func value(
             of slot: TextTemplate.Slot, number: Int, _ syntax: TextTemplate.Syntax, _ arguments: [Range<Int>], at: Int
-        ) -> ValueOrigins.Origin {
+        ) -> ValueOrigins.Value {
             var index = number
             if syntax == .percent {
-                guard ["s", "v", "r"].contains(slot.content) else { return .escaped }
+                guard ["s", "v", "r"].contains(slot.content) else { return ValueOrigins.Value(origin: .escaped) }
             } else if case let name = String(slot.content.prefix { $0 != ":" && $0 != "!" }), !name.isEmpty {
                 guard let position = Int(name) else {
                     let named = arguments.first { origins.view.text($0.lowerBound) == name }
-                    return (named.map(origins.value) ?? origins.value(of: name, at: at)).origin
+                    return named.map(origins.value) ?? origins.value(of: name, at: at)
                 }
                 index = position
             }
-            return arguments.indices.contains(index) ? origins.value(of: arguments[index]).origin : .unknown
+            guard arguments.indices.contains(index) else { return ValueOrigins.Value(origin: .unknown, hasInput: true) }
+            return origins.value(of: arguments[index])
         }
 
         /// The format operator, method or function that is applied to a chain, with its arguments.

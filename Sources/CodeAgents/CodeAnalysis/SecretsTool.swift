@@ -9,6 +9,11 @@ public struct SecretsTool: SourceTool {
     public let name: ToolName = "secrets"
     public let summary = "Finds credentials in source and configuration; shows them masked."
 
+    private static let sampleWords: [String] = [
+        "test", "fixture", "mock", "dummy", "fake", "sample", "example", "demo", "localhost", "snakeoil", "develop",
+        "dev.", "dev/", "dev-", "dev_", "insecure",
+    ]
+
     public func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var findings = FindingCollector(sources)
         var credentials = 0
@@ -53,17 +58,31 @@ public struct SecretsTool: SourceTool {
         // A token in its issuer's format may be live wherever it is. Anyone can make up the other kinds.
         if secret.isIssued { return rule.severity }
         guard !isSample, !isInDocumentation(offset, of: file) else { return .info }
+        // The name of the file, or of the variable that holds a key, may say that it is made up.
+        let isKey = rule.id == "secret.private-key"
+        let label = isKey ? file.bytes[..<offset].suffix(100).split(separator: Ascii.newline).suffix(2).joined() : nil
+        let names = (scope.relativePath(of: file) + " " + (label.map { String(decoding: $0, as: UTF8.self) } ?? ""))
+            .lowercased().replacing("latest", with: "")
+        if Self.sampleWords.contains(where: { names.contains($0) }) { return isKey ? .info : max(rule.severity, .medium) }
         guard rule.id == SecretPattern.assigned.id else { return rule.severity }
-        // A short value is more often a default for local use than a leak.
-        let isShort = secret.range.count < 16
-        return !isShort ? rule.severity : scope.isShipped(file) ? max(rule.severity, .medium) : .info
+        // A short or made-up value is more often a default for local use than a leak.
+        let isLeak = secret.range.count >= 16 && Self.looksGenerated(file.bytes[secret.range])
+        return isLeak ? rule.severity : scope.isShipped(file) ? max(rule.severity, .medium) : .info
     }
 
-    /// In a doc comment or a docstring. Other comments count, because code is disabled with its credentials in it.
+    /// Whether a value mixes digits and letters as a generator does, unlike a word that is followed by a number.
+    public static func looksGenerated(_ value: ArraySlice<UInt8>) -> Bool {
+        value.count >= 10 && Set(value).count >= 8 && value.contains(where: Ascii.isLetter)
+            && zip(value, value.dropFirst()).count { Ascii.isDigit($0) != Ascii.isDigit($1) } >= 2
+    }
+
+    /// In a doc comment, a docstring or a Markdown string. Other comments count, because code is disabled with its
+    /// credentials in it.
     private func isInDocumentation(_ offset: Int, of file: SourceFile) -> Bool {
         let index = file.firstToken(from: offset + 1) - 1
         guard index >= 0, case let token = file.tokens[index], token.end > offset else { return false }
         let start = file.bytes[token.start...]
+        if token.isString, case let text = file.text(token), text.contains("```") || text.hasSuffix(" MD") { return true }
         let marks: [String] =
             token.kind == .comment ? ["///", "//!", "/**"] : file.isFirstOnLine(token) ? ["\"\"\""] : []
         return marks.contains { start.starts(with: $0.utf8) }

@@ -16,6 +16,11 @@ final class ValueOrigins {
         var origin = Origin.constant
         /// The value includes literal text.
         var hasText = false
+        /// The value depends on a parameter or another variable that is set elsewhere, not only on calls and fields.
+        var hasInput = false
+
+        /// Whether someone other than the program is known or likely to choose the value.
+        var isExposed: Bool { origin == .untrusted || (origin == .unknown && hasInput) }
 
         /// Literal text joined with something that is neither constant nor escaped.
         var isBuilt: Bool { hasText && origin >= .unknown }
@@ -23,6 +28,7 @@ final class ValueOrigins {
         mutating func merge(_ other: Value) {
             origin = max(origin, other.origin)
             hasText = hasText || other.hasText
+            hasInput = hasInput || other.hasInput
         }
     }
 
@@ -52,9 +58,10 @@ final class ValueOrigins {
         }
         + ["query", "body", "params", "cookies"].map { "req.\($0)" }
     private static let escapingWords = ["quot", "escap", "sanit", "purif", "placeholder", "shellwords", "encodeuri"]
-    private static let numericFunctions: Set<String> = [
+    /// Functions that return a number, a digest or a placeholder.
+    private static let harmlessFunctions: Set<String> = [
         "int", "float", "len", "parseInt", "parseFloat", "Number", "intval", "Itoa", "Atoi", "to_i", "nameof", "sizeof",
-        "length", "Length", "Count",
+        "length", "Length", "Count", "md5", "sha1", "hexdigest", "password_hash", "parameter",
     ]
     /// Objects whose fields the operator sets.
     private static let settings: Set<String> = ["config", "cfg", "conf", "settings"]
@@ -84,7 +91,7 @@ final class ValueOrigins {
     }
 
     private func value(of range: Range<Int>, in code: CodeView, at position: Int, depth: Int) -> Value {
-        guard depth <= Self.deepestLookup else { return Value(origin: .unknown) }
+        guard depth <= Self.deepestLookup else { return Value(origin: .unknown, hasInput: true) }
         var result = Value(origin: range.count > Self.longestExpression ? .unknown : .constant)
         let end = min(range.upperBound, range.lowerBound + Self.longestExpression)
         var start = range.lowerBound
@@ -122,12 +129,13 @@ final class ValueOrigins {
         for index in range {
             if code.kind(index) == .interpolation {
                 for slot in TextTemplate(code, at: index, .interpolated).slots.prefix(20) {
-                    result.origin = max(result.origin, value(of: slot.content, at: position, depth: depth + 1).origin)
+                    let value = value(of: slot.content, at: position, depth: depth + 1)
+                    result.merge(Value(origin: value.origin, hasInput: value.hasInput))
                 }
             } else if code.isName(index), !code.isMember(index), code.symbol(index + 1) != .equals {
                 let value = reference(at: index, in: code, at: position, depth: depth)
-                result.origin = max(result.origin, value.origin)
-                result.hasText = result.hasText || (value.hasText && names.count == 1)
+                result.merge(
+                    Value(origin: value.origin, hasText: value.hasText && names.count == 1, hasInput: value.hasInput))
             }
         }
         return result
@@ -135,7 +143,7 @@ final class ValueOrigins {
 
     private static func isEscaping(_ name: String) -> Bool {
         let lowercased = name.lowercased()
-        return numericFunctions.contains(name)
+        return harmlessFunctions.contains(name)
             || (escapingWords.contains(where: { lowercased.contains($0) }) && !lowercased.hasPrefix("un")
                 && !lowercased.contains("quota"))
     }
@@ -161,6 +169,9 @@ final class ValueOrigins {
         let owners = (index..<last).map { code.text($0).lowercased() }
         if !Self.settings.isDisjoint(with: owners) { return Value(origin: .escaped) }
         var value = lookUp(name, at: position, depth: depth)
+        if last > index, ["self", "this", "$this"].contains(name) || name.first?.isUppercase == true {
+            value.hasInput = false
+        }
         // A field can be assigned anywhere; a method of a constant returns a constant.
         if last > index, code.symbol(last + 1) != .openParenthesis { value.origin = max(value.origin, .unknown) }
         return value
@@ -172,16 +183,31 @@ final class ValueOrigins {
         let earlier = all[..<all.partitionPoint { $0.position >= position }].suffix(Self.assignmentsPerName)
         var candidates = earlier.filter { $0.position >= start }
         if candidates.isEmpty, all.count <= Self.assignmentsPerName, all.allSatisfy(\.isShared) { candidates = all }
-        var result = Value(origin: candidates.isEmpty || isParameter(name, ofFunctionAt: start) ? .unknown : .constant)
+        // After `name = escape(name)` the earlier values no longer count.
+        let latest = candidates.lastIndex { replacesValue($0, before: position) }
+        if let latest { candidates.removeFirst(latest) }
+        let isPassedIn = latest == nil && isParameter(name, ofFunctionAt: start)
+        var result = candidates.isEmpty || isPassedIn ? Value(origin: .unknown, hasInput: true) : Value()
         for assignment in candidates {
             let range = assignment.value..<view.expressionEnd(from: assignment.value)
             // An empty list or buffer is filled later.
             let isContainer = [.openBracket, .openBrace, .new].contains(view.symbol(range.lowerBound))
-            let value = value(of: range, in: view, at: assignment.position, depth: depth + 1)
-            result.merge(
-                Value(origin: isContainer ? max(value.origin, .unknown) : value.origin, hasText: value.hasText))
+            result.merge(value(of: range, in: view, at: assignment.position, depth: depth + 1))
+            if isContainer { result.merge(Value(origin: .unknown, hasInput: true)) }
         }
         return result
+    }
+
+    /// Whether an assignment is a statement of its own that, judging by indentation, always runs before a position.
+    private func replacesValue(_ assignment: Assignment, before position: Int) -> Bool {
+        let name = assignment.position - 1
+        guard view.symbol(assignment.position) == .equals, view.isName(name), view.newlineBefore(name),
+            (1...Self.longestExpression).contains(position - name)
+        else { return false }
+        let column = view.indentation(name)
+        return view.line(name) < view.line(position)
+            && (name...position).allSatisfy { !view.newlineBefore($0) || view.indentation($0) >= column }
+            && view.expressionEnd(from: assignment.value) <= position
     }
 
     private func isParameter(_ name: String, ofFunctionAt start: Int) -> Bool {

@@ -36,14 +36,17 @@ struct CoverageTool: SourceTool {
         }
         var findings = FindingCollector(sources)
         let libraries = Set(files.filter { $0.fileName == "lib.rs" }.map { $0.ancestors[0] })
+        let advertised = try AdvertisedNames(sources)
         var areas: [String: Area] = [:]
         var all = Area()
         for file in files {
             try sources.interrupt.check()
             let symbols = PublicSymbolFinder.symbols(in: file)
-            let isInterface = scope.isShipped(file) && !Self.isInternal(file, libraries: libraries)
             let short = Set(FunctionFinder.functions(in: file).filter { $0.lines <= Self.shortLines }.map(\.name))
             let documented = Set(symbols.filter { $0.documentation != nil }.map(\.qualifiedName))
+            // A file without any doc comment follows a project's habit, which the coverage table shows.
+            let isInterface =
+                scope.isShipped(file) && !documented.isEmpty && !Self.isInternal(file, libraries: libraries)
             let area = SourceArea.name(of: file)
             var seen: Set<String> = []
             for var symbol in symbols {
@@ -53,7 +56,8 @@ struct CoverageTool: SourceTool {
                     !seen.insert(symbol.qualifiedName).inserted || documented.contains(symbol.qualifiedName)
                 let isShort = symbol.kind == .function && short.contains(symbol.name)
                 let needsComment =
-                    isInterface && !isOverload && !isShort && !isSelfExplanatory(symbol, in: file, heritage)
+                    isInterface && !isOverload && !isShort && advertised.contains(symbol)
+                    && !isSelfExplanatory(symbol, in: file, heritage)
                 report(symbol, in: file, needsComment: needsComment, to: &findings, sources.limits)
                 // Nobody writes documentation twice.
                 guard symbol.kind != .initialiser, !symbol.traits.contains(.inherited) else { continue }
@@ -69,7 +73,7 @@ struct CoverageTool: SourceTool {
             }
             return evidence
         }
-        findings.store(in: &evidence, info: "undocumented symbols that are internal or explain themselves")
+        findings.store(in: &evidence, info: "undocumented symbols that no document mentions, or that explain themselves")
         evidence.headline = "\(all.percent) % of \(Grouped.many(all.symbols, "public symbol")) are documented"
         evidence.metrics = [
             Metric("public_symbols", "public symbols", Double(all.symbols)),
@@ -145,7 +149,8 @@ struct CoverageTool: SourceTool {
         guard let text = symbol.documentation else {
             // A value's name and type say most of it; what is inherited is explained where it comes from.
             let isPlain = symbol.kind == .value || symbol.kind == .initialiser || symbol.traits.contains(.inherited)
-            if !isPlain { findings.add(needsComment ? Self.missing.severity : .info, finding(Self.missing)) }
+            guard !isPlain else { return }
+            findings.add(needsComment ? Self.missing.severity : .info, finding(Self.missing), in: file, group: "")
             return
         }
         let names: [String] = symbol.parameters.flatMap { [$0.name, $0.label ?? ""] }

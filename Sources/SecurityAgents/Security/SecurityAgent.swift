@@ -16,8 +16,10 @@ extension AgentDeclaration {
             taskTypes: ["security_scan", "security_audit", "vulnerability_assessment"],
             tools: [
                 TLSTool(), HeadersTool(), PortsTool(), SecretsTool(), DangerousCallsTool(), AdvisoriesTool(),
-                DockerfileTool(concerns: [.security]), ComposeTool(concerns: [.security]),
-                KubernetesTool(concerns: [.security]), WorkflowTool(concerns: [.security]),
+                DeploymentReviewTool(linter: DockerfileTool(concerns: [.security])),
+                DeploymentReviewTool(linter: ComposeTool(concerns: [.security])),
+                DeploymentReviewTool(linter: KubernetesTool(concerns: [.security])),
+                DeploymentReviewTool(linter: WorkflowTool(concerns: [.security])),
             ],
             prompt: """
                 You are a security engineer who reports to the people that must mend what you find. You are given what \

@@ -103,6 +103,9 @@ struct CommandCheck {
     private mutating func noteMade(_ words: [String]) {
         guard let program = words.first else { return }
         if Self.makers.contains(program) { made.formUnion(words.dropFirst().map(Self.plainName)) }
+        if program == "wget" || program == "curl" {
+            made.formUnion(words.filter { $0.contains("://") }.compactMap { $0.split(separator: "/").last.map(String.init) })
+        }
         if program == "git", words.count > 1, words[1] == "clone" { made.insert("git") }
         for (place, word) in words.enumerated() where [">", "-o", "--output", "-O", "--out"].contains(word) {
             if place + 1 < words.count { made.insert(Self.plainName(words[place + 1])) }

@@ -47,9 +47,7 @@ struct FrontPage {
     var showsUsage: Bool { hasHeading(Self.usage) || document.codeBlocks.count > 1 || linksToManual }
 
     private var linksToManual: Bool {
-        document.links.contains { link in
-            ["docs", "wiki", "documentation", "guide"].contains(where: { link.destination.contains($0) })
-        }
+        !document.links.isEmpty && ["docs", "wiki", "documentation", "guide", "website"].contains { text.contains($0) }
     }
 
     var namesLicence: Bool { text.contains("licence") || text.contains("license") || text.contains("copyright") }

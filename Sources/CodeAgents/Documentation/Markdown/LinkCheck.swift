@@ -61,7 +61,12 @@ struct LinkCheck {
             }
             // A site generator has its own routes; only a link to a document can be judged.
             let isRoute = !target.hasSuffix(".md") && isInSite(folder)
-            let isUncertain = isRoute || project.mayBeFilledLater(place.path, from: place.folder)
+            // `IMG_URL/a.png` and `link-to-image` are filled in later.
+            let first = target.prefix { $0 != "/" }
+            let isPlaceholder =
+                ["url", "link"].contains { first.lowercased().split { !$0.isLetter }.contains($0) }
+                && !first.contains(".")
+            let isUncertain = isRoute || isPlaceholder || project.mayBeFilledLater(place.path, from: place.folder)
             return isUncertain ? Self.informational(Self.deadFile) : Self.deadFile
         case .present:
             guard !fragment.isEmpty, let known = anchors(of: place.path, from: place.folder) else { return nil }
@@ -81,6 +86,8 @@ struct LinkCheck {
         "astro.config.mjs", "next.config.js", "next.config.mjs", ".eleventy.js", "eleventy.config.js",
     ]
 
+    private static let siteDirectories = ["/templates", "/content", "/pages", "/_posts", "/site", "/website", "/blog"]
+
     /// Whether the documents of a directory are the source of a generated site.
     private mutating func isInSite(_ folder: String) -> Bool {
         if let known = sites[folder] { return known }
@@ -88,6 +95,7 @@ struct LinkCheck {
             folder != project.top
             && ProjectFolder.directories(from: folder, to: project.top).contains { directory in
                 Self.siteMarkers.contains { project.presence(of: $0, from: directory) == .present }
+                    || (directory != project.top && Self.siteDirectories.contains { directory.hasSuffix($0) })
             }
         sites[folder] = isSite
         return isSite

@@ -63,7 +63,8 @@ struct MarkdownReader {
         // The parser does not say whether there is a fence: the text at its column does.
         let opening = lineText(line).dropFirst(max(0, Int(cmark_node_get_start_column(node)) - 1))
         let fence = opening.prefix { $0 == "`" || $0 == "~" }
-        let isFenced = fence.count >= 3
+        // An indented block keeps such a line as its content, as in the tabs and notes of MkDocs.
+        let isFenced = fence.count >= 3 && !(information.isEmpty && code.prefix { $0 != "\n" }.hasSuffix(opening))
         let last = Int(cmark_node_get_end_line(node))
         let closing = lineText(last).drop { $0 == " " || $0 == ">" || $0 == "\t" }
         let isEnded = last > line && closing.hasPrefix(fence) && closing.allSatisfy { $0 == fence.first || $0 == " " }
@@ -87,8 +88,13 @@ struct MarkdownReader {
     /// Links, images and names in tags.
     private mutating func addHTML(_ html: String, line: Int) {
         guard !html.hasPrefix("<!--") else { return }
-        if Self.words(outsideTagsOf: html) > 3 { document.paragraphs.append(line) }
+        if Self.text(outsideTagsOf: html).split(whereSeparator: \.isWhitespace).count > 3 {
+            document.paragraphs.append(line)
+        }
         for (place, text) in html.split(separator: "\n", omittingEmptySubsequences: false).enumerated() {
+            if let heading = text.firstRange(of: "<h"), text[heading.upperBound...].first?.isNumber == true {
+                document.anchors.insert(MarkdownAnchor.key(Self.text(outsideTagsOf: String(text))))
+            }
             for attribute in ["href=", "src=", "id=", "name="] {
                 for value in Self.values(of: attribute, in: text) {
                     if attribute == "href=" || attribute == "src=" {
@@ -101,14 +107,14 @@ struct MarkdownReader {
         }
     }
 
-    private static func words(outsideTagsOf html: String) -> Int {
+    private static func text(outsideTagsOf html: String) -> String {
         var isInTag = false
         let text = html.map { character -> Character in
             if character == "<" { isInTag = true }
             defer { if character == ">" { isInTag = false } }
             return isInTag ? " " : character
         }
-        return String(text).split(whereSeparator: \.isWhitespace).count
+        return String(text)
     }
 
     /// The quoted values of an attribute.

@@ -39,29 +39,39 @@ struct MarkdownTool: SourceTool {
         let project = ProjectFolder(sources.tree)
         if project == nil { evidence.uncheckedParts.append("links to files, and commands (the target is an archive)") }
         var links = project.map { LinkCheck(project: $0, limits: limits) }
+        let scope = ReviewScope(sources.tree)
         var counts = (links: 0, blocks: 0)
         for file in read {
             try sources.interrupt.check()
             let document = MarkdownDocument(file.bytes)
             counts = (counts.links + document.links.count, counts.blocks + document.codeBlocks.count)
-            for link in document.links {
-                guard let rule = links?.problem(link, in: file.path, document) else { continue }
+            let broken = document.links.compactMap { link in
+                links?.problem(link, in: file.path, document).map { (link: link, rule: $0) }
+            }
+            let isRead = !file.isHistory && !isBoilerplate(scope.relativePath(of: file))
+            for (link, rule) in broken {
                 var finding = file.finding(rule, line: link.line, limits: limits)
                 finding.evidence = "\(SecretScanner.masked(link.destination)) in: \(finding.evidence)".shortened(
                     toBytes: limits.evidenceTextBytes)
-                findings.add(file.isHistory ? .info : finding.severity, finding)
+                // Many dead links in one document mostly have one cause, such as a move.
+                let group = broken.count > 3 ? file.path : link.destination
+                findings.add(isRead ? finding.severity : .info, finding, in: file, group: group)
             }
             for block in document.codeBlocks {
                 if !block.isClosed {
-                    findings.add(file.finding(Self.openFence, line: block.line, limits: limits))
+                    findings.add(
+                        isRead ? Self.openFence.severity : .info,
+                        file.finding(Self.openFence, line: block.line, limits: limits), in: file, group: file.path)
                 } else if block.isFenced, block.language.isEmpty, CodeText.isCode(block.code) {
                     var finding = file.finding(Self.plainFence, line: block.line + 1, limits: limits)
                     finding.location.line = block.line
                     findings.add(finding)
                 }
             }
-            guard let project, !file.isHistory else { continue }
-            for finding in commands(of: document, in: file, project, limits) { findings.add(finding) }
+            guard let project, isRead else { continue }
+            for finding in commands(of: document, in: file, project, limits) {
+                findings.add(finding.severity, finding, in: file, group: finding.title)
+            }
         }
         findings.store(in: &evidence, info: "code without a language, and links and commands that may work elsewhere")
         evidence.metrics = [
@@ -77,6 +87,13 @@ struct MarkdownTool: SourceTool {
             evidence.uncheckedParts.append("\(Grouped.many(left, "Markdown document")) above the size limit")
         }
         return evidence
+    }
+
+    /// A template, or a text for a tool in a hidden directory. Its links are meant for another place.
+    private func isBoilerplate(_ path: Substring) -> Bool {
+        let parts = path.lowercased().split(separator: "/")
+        let isHidden = parts.dropLast().contains { $0.hasPrefix(".") } && parts.dropLast() != [".github"]
+        return isHidden || parts.last?.hasSuffix("template.md") == true
     }
 
     private func commands(
@@ -100,10 +117,7 @@ struct MarkdownTool: SourceTool {
     private func isAboutProject(
         _ problem: CommandCheck.Problem, in file: SourceFile, _ document: MarkdownDocument, _ project: ProjectFolder
     ) -> Bool {
-        let name = file.fileName.lowercased()
-        let isForContributors = ["readme", "contribut", "develop", "build", "hacking", "releas"].contains(where: {
-            name.hasPrefix($0)
-        })
+        let isForContributors = FrontPage.isNamed(file.path) || file.isForContributors
         guard let path = problem.path else { return isForContributors }
         let parts = path.split(separator: "/").filter { $0 != "." }
         let isPlaceholder = parts.contains { part in
@@ -120,6 +134,12 @@ struct MarkdownTool: SourceTool {
 extension SourceFile {
     /// A Markdown document of the project itself.
     var isDocument: Bool { isMarkdown && !isTest && role != .vendored && role != .generated }
+
+    /// A guide for those who work on the project, rather than for its users.
+    var isForContributors: Bool {
+        ["contribut", "develop", "build", "hacking", "releas", "agents.", "claude.", "architecture"]
+            .contains(where: { fileName.lowercased().hasPrefix($0) })
+    }
 
     /// A record of past releases, whose links and commands were right at the time.
     var isHistory: Bool {

@@ -80,7 +80,7 @@ struct Assertions {
         return .calls(Array(calls))
     }
 
-    private static func isAssertionName(_ name: ArraySlice<UInt8>) -> Bool {
+    static func isAssertionName(_ name: ArraySlice<UInt8>) -> Bool {
         name.indices.contains { start in
             let isFirst = start == name.startIndex
             guard isFirst || name[start] &- 65 < 26 || name[start - 1] == UInt8(ascii: "_") else { return false }

@@ -31,15 +31,6 @@ struct InventoryTool: SourceTool {
         var skipped = 0
     }
 
-    /// Words in the name or the comments of a test that is meant to pass as long as nothing goes wrong.
-    private static let smokeWords: [String] = [
-        "notthrow", "notraise", "notcrash", "notpanic", "notfail", "noterror", "ntthrow", "ntraise", "ntcrash",
-        "ntpanic",
-        "ntfail", "noerror", "noexception", "nopanic", "nocrash", "without", "smoke", "compile", "race", "leak", "hang",
-        "deadlock", "concurren", "import", "load", "bench", "perf", "stress", "regression", "issue", "noop",
-        "succe", "valid", "allow", "accept", "ignore", "fuzz", "safe", "empty", "twice", "null", "nil", "none",
-    ]
-
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = sources.evidence(name)
         if let languages = sources.files.unsupportedLanguages(PublicSymbolFinder.covers) {
@@ -49,7 +40,7 @@ struct InventoryTool: SourceTool {
         var findings = FindingCollector(sources)
         var tallies: [TestCase.Framework: Tally] = [:]
         var assertions = Assertions()
-        var suspects: [(finding: Finding, calls: [UInt64])] = []
+        var suspects: [(finding: Finding, file: SourceFile, calls: [UInt64])] = []
         for file in sources.files where PublicSymbolFinder.covers(file.language) && file.role != .vendored {
             try sources.interrupt.check()
             // Rust keeps unit tests beside the code.
@@ -70,37 +61,29 @@ struct InventoryTool: SourceTool {
                     finding.title = "\(test.name.shortened(toBytes: 120)) \(rule.title)"
                     return finding
                 }
-                // Cargo's `#[ignore]` marks tests that are run on request.
-                if test.isSkipped { findings.add(test.framework == .cargo ? .info : .low, finding(Self.skipped)) }
+                let intent = TestIntent(test: test, view: view)
+                if test.isSkipped {
+                    findings.add(
+                        intent.isSkippedOnPurpose ? .info : .low, finding(Self.skipped), in: file, group: file.path)
+                }
                 if test.isFocused { findings.add(finding(Self.focused)) }
                 guard !test.isSkipped, !test.isGroup, !test.hasExpectation,
                     suspects.count < sources.limits.findingsPerTool,
                     case .calls(let calls) = Assertions.summary(of: test.body, in: view)
                 else { continue }
                 var suspect = finding(Self.empty)
-                if isSmokeTest(test, view) { suspect.severity = .info }
-                suspects.append((suspect, calls))
+                if !intent.lacksIntendedAssertion { suspect.severity = .info }
+                suspects.append((suspect, file, calls))
             }
         }
         guard !tallies.isEmpty else { return try withoutTests(evidence, sources) }
         assertions.resolve()
-        for suspect in suspects where !assertions.isAsserting(suspect.calls) { findings.add(suspect.finding) }
-        findings.store(in: &evidence, info: "smoke tests, and tests that run on request")
+        for (finding, file, calls) in suspects where !assertions.isAsserting(calls) {
+            findings.add(finding.severity, finding, in: file, group: file.path)
+        }
+        findings.store(in: &evidence, info: "smoke tests, and tests that are skipped on purpose")
         describe(tallies, in: &evidence, sources.limits)
         return evidence
-    }
-
-    private func isSmokeTest(_ test: TestCase, _ view: CodeView) -> Bool {
-        guard !test.body.isEmpty else { return false }
-        let file = view.file
-        let end = view.tokens[test.body.upperBound - 1].end
-        let comments = file.tokens[file.firstToken(from: test.offset)...].prefix { $0.start < end }
-            .filter { $0.kind == .comment }.map(file.text)
-        let docstring = view.kind(test.body.lowerBound) == .string ? [view.text(test.body.lowerBound)] : []
-        let text = ([test.name] + comments + docstring).joined().lowercased().filter(\.isLetter)
-        // A Rust test without an assertion mostly checks that its code compiles.
-        return Self.smokeWords.contains(where: { text.contains($0) })
-            || (file.language == .rust && !test.body.contains { view.text($0).hasPrefix("assert") })
     }
 
     private func withoutTests(_ evidence: Evidence, _ sources: Sources) throws(AgentError) -> Evidence {

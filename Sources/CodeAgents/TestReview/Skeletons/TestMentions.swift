@@ -9,24 +9,41 @@ struct TestMentions {
     /// The languages in which there are tests; TypeScript counts as JavaScript.
     private var languages: Set<Language> = []
 
+    private static let callers: [String] = [
+        ".vue", ".svelte", ".astro", ".html", ".tmpl", ".tpl", ".jinja", ".j2", ".jsp", ".xml", ".toml", ".cfg",
+    ]
+
     /// Those of the target; where it has no tests, also those of its work tree: the tests of a part are often elsewhere.
     init(around sources: Sources) throws(AgentError) {
         let outside: [SourceFile] = try sources.files.contains(where: Self.holdsTests) ? [] : Self.testsOutside(sources)
         inTests = NameCounts(files: sources.files.count + outside.count)
         inProduct = NameCounts(files: sources.files.count)
-        for file in sources.files + outside where file.language.isProgramming {
+        for file in sources.files + outside {
             try sources.interrupt.check()
+            guard file.language.isProgramming else {
+                // Templates and configuration call functions, too.
+                if Self.callers.contains(where: { file.path.hasSuffix($0) }), file.role == .product {
+                    take(0..<file.bytes.count, of: file.bytes, isTest: false)
+                }
+                continue
+            }
             let tests = file.isTest ? 0 : file.inlineTestsOffset ?? .max
             if tests < .max { languages.insert(Self.family(file.language)) }
             take(file, testsFrom: tests)
         }
     }
 
-    /// The test files in the rest of the target's work tree.
+    /// The test files in the rest of the target's work tree or, without git, beside the target in its project.
     static func testsOutside(_ sources: Sources) throws(AgentError) -> [SourceFile] {
-        guard let path = sources.tree.path, let top = GitLog.workTree(of: path), top != path.real,
+        guard let path = sources.tree.path, let project = ProjectFolder(sources.tree),
             let workspace = try? Workspace(roots: [path.root])
         else { return [] }
+        let withTests = project.directories.first { directory in
+            ["test", "tests", "Tests", "spec", "__tests__"].contains {
+                project.presence(of: $0, from: directory) == .present
+            }
+        }
+        guard let top = GitLog.workTree(of: path) ?? withTests, top != path.real else { return [] }
         return try SourceReader.read(top, in: workspace, limits: sources.limits, interrupt: sources.interrupt).files
             .filter(holdsTests)
     }
@@ -41,22 +58,29 @@ struct TestMentions {
 
     func hasTests(in language: Language) -> Bool { languages.contains(Self.family(language)) }
 
-    func contains(_ name: String) -> Bool { inTests.count(ByteHash.of(name)) > 0 }
+    func contains(_ name: String) -> Bool { inTests.count(Self.hash(name)) > 0 }
 
     /// Whether other code refers to a declared name, so that tests may reach it indirectly.
-    func isUsedByProduct(_ name: String) -> Bool { inProduct.count(ByteHash.of(name)) > 1 }
+    func isUsedByProduct(_ name: String) -> Bool { inProduct.count(Self.hash(name)) > 1 }
+
+    /// Names are counted without the `$` that JavaScript allows in them.
+    private static func hash(_ name: String) -> UInt64 { ByteHash.of(String(name.split(separator: "$").last ?? "")) }
 
     private mutating func take(_ file: SourceFile, testsFrom tests: Int) {
         let bytes = file.bytes
         for token in file.tokens where token.kind == .name || token.isString {
-            var hash = ByteHash.start
-            for position in token.start...token.end {
-                if position < token.end, Ascii.isName(bytes[position]) {
-                    hash = ByteHash.add(bytes[position], to: hash)
-                } else if hash != ByteHash.start {
-                    if token.start >= tests { inTests.add(hash) } else { inProduct.add(hash) }
-                    hash = ByteHash.start
-                }
+            take(token.start..<token.end, of: bytes, isTest: token.start >= tests)
+        }
+    }
+
+    private mutating func take(_ range: Range<Int>, of bytes: [UInt8], isTest: Bool) {
+        var hash = ByteHash.start
+        for position in range.lowerBound...range.upperBound {
+            if position < range.upperBound, Ascii.isName(bytes[position]) {
+                hash = ByteHash.add(bytes[position], to: hash)
+            } else if hash != ByteHash.start {
+                if isTest { inTests.add(hash) } else { inProduct.add(hash) }
+                hash = ByteHash.start
             }
         }
     }

@@ -58,7 +58,7 @@ struct UntestedTool: SourceTool {
             evidence.coverage = Coverage(examined: 0, seen: 0)
             return evidence
         }
-        findings.store(in: &evidence, info: "functions that no test names but other code may call")
+        findings.store(in: &evidence, info: "functions that no test names but that are trivial, or that other code may call")
         evidence.metrics = [
             Metric("public_functions", "public functions", Double(counts.functions)),
             Metric("unnamed_functions", "public functions that no test names", Double(counts.untested)),
@@ -87,21 +87,27 @@ struct UntestedTool: SourceTool {
     ) {
         let named = Set(all.filter { $0.kind == .function && mentions.contains($0.name) }.map(\.container))
         let subclasses = Set(all.filter(\.hasSupertype).map(\.qualifiedName))
+        // A function with fewer than two branches has little to get wrong.
+        let withLogic = Set(FunctionFinder.functions(in: file).filter { $0.complexity > 2 }.map(\.name))
+        let typesWithLogic = Set(unnamed.filter { withLogic.contains($0.name) }.map(\.container))
         var told: Set<String> = []
         for symbol in unnamed {
             let types = symbol.container.split(separator: ".").map(String.init)
             let isUnknownType =
                 !types.isEmpty && !types.contains(where: mentions.contains) && !named.contains(symbol.container)
             if isUnknownType, !told.insert(symbol.container).inserted { continue }
-            // Tests can reach a function without naming it: through other code, a framework, a base class or a doctest.
+            // Tests can reach a function without naming it: through other code, a framework, an interface or a doctest.
             let mayBeReached =
                 mentions.isUsedByProduct(symbol.name) || subclasses.contains(symbol.container)
+                || (isUnknownType && types.contains(where: mentions.isUsedByProduct))
                 || !symbol.traits.isDisjoint(with: [.annotated, .defaultExport, .requirement, .deprecated])
-                || ["```", ">>>"].contains { symbol.documentation?.contains($0) == true }
+                || ["```", ">>>", "implements"].contains { symbol.documentation?.contains($0) == true }
             var rule = isUnknownType ? Self.type : Self.function
             rule.title = "\(isUnknownType ? symbol.container : symbol.qualifiedName) \(rule.title)"
+            let hasLogic = isUnknownType ? typesWithLogic.contains(symbol.container) : withLogic.contains(symbol.name)
             findings.add(
-                matters && !mayBeReached ? rule.severity : .info, file.finding(rule, at: symbol.offset, limits: limits))
+                matters && hasLogic && !mayBeReached ? rule.severity : .info,
+                file.finding(rule, at: symbol.offset, limits: limits), in: file, group: file.ancestors[0])
         }
     }
 
