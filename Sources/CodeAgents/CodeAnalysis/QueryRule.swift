@@ -62,12 +62,14 @@ enum QueryRule {
         // A shell script runs with its user's own arguments.
         if language == .shell { return .info }
         if insertion.value.origin == .untrusted { return .high }
-        let expression = insertion.expression.lowercased().filter(\.isLetter)
+        // `tableName.toLowerCase()` is judged by `tableName`.
+        let parts = insertion.expression.lowercased().split(separator: ".").filter { !$0.hasSuffix("()") }
+        let expression = parts.joined().filter(\.isLetter)
         if schemaWords.contains(where: { expression.hasSuffix($0) || expression.hasSuffix($0 + "name") }) { return .info }
         let worst: Severity = insertion.value.isExposed ? .high : .medium
         if insertion.isQuoted { return worst }
         // A name such as `sqlInterval` holds a part of a statement, not a value.
-        if ["sql", "clause", "expr", "subquery"].contains(where: { expression.contains($0) }) { return .info }
+        if ["sql", "clause", "expr", "subquery"].contains(where: { insertion.expression.lowercased().contains($0) }) { return .info }
         // Swift's database libraries bind interpolated values.
         if language == .swift { return .info }
         guard ["=", "<", ">", " like"].contains(where: { insertion.before.trimmed.hasSuffix($0) }) else { return .info }

@@ -67,7 +67,9 @@ public struct SecretsTool: SourceTool {
         guard rule.id == SecretPattern.assigned.id else { return rule.severity }
         // A short or made-up value is more often a default for local use than a leak.
         let isLeak = secret.range.count >= 16 && Self.looksGenerated(file.bytes[secret.range])
-        return isLeak ? rule.severity : scope.isShipped(file) ? max(rule.severity, .medium) : .info
+        // The rules for Compose files judge their guessable passwords.
+        let matters = scope.isShipped(file) && !file.fileName.contains("compose.")
+        return isLeak ? rule.severity : matters ? max(rule.severity, .medium) : .info
     }
 
     /// Whether a value mixes digits and letters as a generator does, unlike a word that is followed by a number.

@@ -51,6 +51,8 @@ struct DeploymentReviewTool: SourceTool {
                 finding.rule.hasPrefix("kubernetes.") || !words.isDisjoint(with: ["prod", "production"])
             return isDeployed && !isWorkflow ? max(finding.severity, .medium) : .info
         }
+        // Hardening beyond Kubernetes' defaults is left to the deployment agent.
+        if finding.rule.hasPrefix("kubernetes."), finding.severity == .low { return .info }
         // These can only be exploited after a third party has been compromised.
         let isIndirect: Bool = finding.rule == "ci.unpinned-action" || finding.rule.hasSuffix(".piped-download")
         return isIndirect ? max(finding.severity, .medium) : finding.severity

@@ -11,7 +11,7 @@ struct TestIntent {
         "ntpanic", "ntfail", "noerror", "noexception", "nopanic", "nocrash", "without", "smoke", "compile", "race",
         "leak", "hang", "deadlock", "concurren", "import", "load", "bench", "perf", "stress", "regression", "issue",
         "noop", "succe", "valid", "allow", "accept", "ignore", "fuzz", "safe", "empty", "twice", "null", "nil", "none",
-        "type", "dummy", "example", "debug", "void",
+        "type", "dummy", "example", "debug", "void", "implements", "satisfies", "compatib",
     ]
     /// Words by which a name promises a particular result.
     private static let promises: [String] = ["return", "equal", "contain", "throws", "raises", "reject"]
