@@ -72,6 +72,7 @@ struct CodePrecisionTests {
         ("a.py", "def put(f, v):\n    pickle.dump(v, f)\ndef get(path):\n    pickle.load(open(path))", .info),
         ("a.go", "func f() { c := dial(&tls.Config{InsecureSkipVerify: true}); show(c.PeerCertificates) }", .info),
         ("a.py", "def f(self):\n    os.system('ls ' + self.directory)", .medium),
+        ("a.js", "e.innerHTML = icon || 'none';", .info),
         ("app/cli.py", "def f(c):\n    os.system('ls ' + c)", .medium),
         ("a.sh", "curl -s https://x.example | python3 -m json.tool", nil),
     ]
@@ -124,6 +125,8 @@ struct CodePrecisionTests {
             ("a.py", "SAMPLE_KEY = '''\n\(header)\nMIIEvQ\n'''", .info),
             ("a.rb", "help <<~MD\n  api_key: '\(random)'\n  MD\n", .info),
             ("a.ini", "a = AccountKey=" + "Eby8vdM02xNOcqFl\(random)\(random)\(random)\(random)", nil),
+            ("a.yaml", "url: redis://default:shopfront@cache:6379", .info),
+            ("a.yaml", "url: redis://default:shopfront@cache.corp.net", .high),
             ("a.yaml", "token: https://login.corp.net/oauth2/v1", nil),
             ("a.json", "{\"password\": \"Contraseña\"}", nil),
             ("a.yaml", "a: ${DB_PASSWORD:?Variable not set}", nil), ("a.ini", "PublicKeyToken=\(random)", nil),

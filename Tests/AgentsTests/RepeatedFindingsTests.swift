@@ -43,6 +43,16 @@ struct RepeatedFindingsTests {
         #expect(findings.filter { $0.rule == "compose.secret" }.map(\.severity) == [severity])
     }
 
+    @Test(
+        "a published database port matters in a Compose file that is deployed",
+        arguments: [("", .info), ("    restart: always\n", .medium)] as [(String, Severity)])
+    func stores(policy: String, severity: Severity) async throws {
+        let text = "services:\n  db:\n    image: redis:7\n    ports: ['6379:6379']\n\(policy)"
+        let tool = DeploymentReviewTool(linter: ComposeTool(concerns: [.security]))
+        let findings = try await examine(tool, ["compose.yaml": text]).findings
+        #expect(findings.filter { $0.rule == "compose.open-store" }.map(\.severity) == [severity])
+    }
+
     @Test("unpinned actions are one finding of medium severity")
     func actions() async throws {
         let text = """

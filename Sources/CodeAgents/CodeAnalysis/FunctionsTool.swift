@@ -37,6 +37,7 @@ struct FunctionsTool: SourceTool {
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         let scope = ReviewScope(sources.tree)
         var findings = FindingCollector(sources)
+        let hasOwnLimit = ["max_complexity", "max_function_lines"].contains { sources.arguments[$0] != nil }
         var totals = Totals()
         var coverage = Coverage(examined: 0, seen: 0)
         for file in sources.files where file.language.isProgramming {
@@ -51,9 +52,11 @@ struct FunctionsTool: SourceTool {
             for index in functions.indices {
                 for rule in rules(for: functions[index...], in: file, sources) {
                     let line = functions[index].firstLine
+                    let severity = scope.isShipped(file) && line < tests ? rule.severity : .info
+                    // The worst functions are listed one by one, as are all above a limit that the task sets.
                     findings.add(
-                        scope.isShipped(file) && line < tests ? rule.severity : .info,
-                        file.finding(rule, line: line, limits: sources.limits))
+                        severity, file.finding(rule, line: line, limits: sources.limits), in: file,
+                        group: severity == .low && !hasOwnLimit ? "" : "\(file.path):\(line)")
                 }
             }
         }

@@ -64,6 +64,11 @@ public struct SecretsTool: SourceTool {
         let names = (scope.relativePath(of: file) + " " + (label.map { String(decoding: $0, as: UTF8.self) } ?? ""))
             .lowercased().replacing("latest", with: "")
         if Self.sampleWords.contains(where: { names.contains($0) }) { return isKey ? .info : max(rule.severity, .medium) }
+        if rule.id == "secret.url-password", !Self.looksGenerated(file.bytes[secret.range]) {
+            // A host without a domain is a service of a local set-up.
+            let host = file.bytes[secret.range.upperBound...].dropFirst().prefix { Ascii.isName($0) || ".-".utf8.contains($0) }
+            if !host.contains(UInt8(ascii: ".")) { return .info }
+        }
         guard rule.id == SecretPattern.assigned.id else { return rule.severity }
         // A short or made-up value is more often a default for local use than a leak.
         let isLeak = secret.range.count >= 16 && Self.looksGenerated(file.bytes[secret.range])

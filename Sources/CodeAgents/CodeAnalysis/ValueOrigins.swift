@@ -103,7 +103,14 @@ final class ValueOrigins {
             }
             // The condition of `a ? b : c` and of `b if a else c` is not part of the value.
             let isCondition = next < end && [.question, .else].contains(code.symbol(next)) && code.spaceBefore(next)
-            if !isCondition { result.merge(operand(start..<next, in: code, at: position, depth: depth)) }
+            if !isCondition {
+                var value = operand(start..<next, in: code, at: position, depth: depth)
+                // The default in `a || "none"` is not joined with the value.
+                if value.origin == .constant, [.orOr, .coalesce, .or].contains(code.symbol(start - 1)) {
+                    value.hasText = false
+                }
+                result.merge(value)
+            }
             next += 1
             start = next
         }

@@ -57,7 +57,7 @@ struct CoverageTool: SourceTool {
                 let isShort = symbol.kind == .function && short.contains(symbol.name)
                 let needsComment =
                     isInterface && !isOverload && !isShort && advertised.contains(symbol)
-                    && !isSelfExplanatory(symbol, in: file, heritage)
+                    && !isSelfExplanatory(symbol, in: file, heritage) && !followsComment(symbol, in: file)
                 report(symbol, in: file, needsComment: needsComment, to: &findings, sources.limits)
                 // Nobody writes documentation twice.
                 guard symbol.kind != .initialiser, !symbol.traits.contains(.inherited) else { continue }
@@ -118,6 +118,12 @@ struct CoverageTool: SourceTool {
         }
     }
 
+    /// A plain comment directly before a declaration explains it, although no tool extracts it.
+    private func followsComment(_ symbol: PublicSymbol, in file: SourceFile) -> Bool {
+        let first = file.firstToken(from: Int(file.lineStarts[file.line(at: symbol.offset) - 1]))
+        return first > 0 && file.tokens[first - 1].kind == .comment
+    }
+
     /// Framework hooks, components, errors and option types, for which a comment would repeat the declaration.
     private func isSelfExplanatory(_ symbol: PublicSymbol, in file: SourceFile, _ heritage: Heritage) -> Bool {
         if !symbol.traits.isDisjoint(with: [.annotated, .deprecated]) { return true }
@@ -171,7 +177,7 @@ struct CoverageTool: SourceTool {
         outdated.evidence =
             ("\(unknown.joined(separator: ", ")) is explained; the parameters are "
             + symbol.parameters.map(\.name).joined(separator: ", ")).shortened(toBytes: limits.evidenceTextBytes)
-        findings.add(outdated)
+        findings.add(["@private", "@api private", "@internal"].contains { text.contains($0) } ? .info : outdated.severity, outdated)
     }
 }
 

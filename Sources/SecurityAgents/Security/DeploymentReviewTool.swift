@@ -51,6 +51,13 @@ struct DeploymentReviewTool: SourceTool {
                 finding.rule.hasPrefix("kubernetes.") || !words.isDisjoint(with: ["prod", "production"])
             return isDeployed && !isWorkflow ? max(finding.severity, .medium) : .info
         }
+        func mentions(_ words: String...) -> Bool { words.contains { ByteSearch.contains($0, in: file.bytes) } }
+        // Stores that nothing depends on and nothing restarts are started by hand, for a program on the host.
+        if finding.rule == "compose.open-store", !mentions("restart", "depends_on", "deploy:", "build:") {
+            return .info
+        }
+        // These supervisors start as root and then change the user.
+        if finding.rule == "dockerfile.root", mentions("s6-overlay", "linuxserver/", "gosu", "su-exec") { return .info }
         // Hardening beyond Kubernetes' defaults is left to the deployment agent.
         if finding.rule.hasPrefix("kubernetes."), finding.severity == .low { return .info }
         // These can only be exploited after a third party has been compromised.
