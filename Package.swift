@@ -129,6 +129,9 @@ let package = Package(
         // Services
         room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams]),
         room(
+            "Integrations", imports: ["AnalysisKit", "CCmark", "COpenSSL", "Egress", "JSON", "TextEncoding"],
+            also: optimizedForSize),
+        room(
             "AgentRuntime",
             imports: ["AnalysisKit", "CArchive", "CPlatform", "Egress", "JSON", "TextEncoding", "Threads"]),
         room(
@@ -155,7 +158,8 @@ let package = Package(
         room("Inputs", imports: agentBase + ["ClusterState", "Storage", "Telemetry", "Threads"]),
         room("OpsAgents", imports: agentBase + ["CExpat", yams], also: optimizedForSize),
         room(
-            "WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", yams], also: optimizedForSize),
+            "WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", "Integrations", yams],
+            also: optimizedForSize),
         room(
             "SecurityAgents",
             imports: agentBase + ["CodeAgents", "OpsAgents", "WebAgents", "COpenSSL", "CPlatform", "CResolver"],
@@ -286,6 +290,7 @@ let package = Package(
             name: "DrillTests",
             dependencies: ["amas-drill", "LoopbackClient", "Programs", "RaftSimulation", "TestSupport"] + nio,
             swiftSettings: settings),
+        tests(of: "Integrations", with: ["AnalysisKit", "CCmark", "COpenSSL", "Egress", "JSON", "TextEncoding"]),
         tests(of: "Learning"),
         tests(of: "Programs"),
         .testTarget(name: "BenchTests", dependencies: ["amas-bench", "TestSupport"], swiftSettings: settings),
@@ -297,7 +302,8 @@ let package = Package(
         .testTarget(
             name: "AgentsTests",
             dependencies: agentBase + agentModules + [
-                "CArchive", "CCmark", "LoopbackServer", "PlantedFaults", "TestSupport", "faulty-worker", logging,
+                "CArchive", "CCmark", "Integrations", "LoopbackServer", "PlantedFaults", "TestSupport", "faulty-worker",
+                logging,
             ],
             swiftSettings: settings),
         tests(

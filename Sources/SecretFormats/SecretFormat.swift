@@ -16,6 +16,8 @@ public struct SecretFormat: Sendable {
     @frozen
     public enum Alphabet: Sendable {
         case upperAndDigits, hexadecimal, letters, url, base64
+        /// `url` with `.` and `=`, for tokens of several parts.
+        case compound
 
         @inlinable
         public func contains(_ byte: UInt8) -> Bool {
@@ -27,6 +29,7 @@ public struct SecretFormat: Sendable {
             case .letters: isDigit || isLetter
             case .url: isDigit || isLetter || byte == 95 || byte == 45
             case .base64: isDigit || isLetter || byte == 43 || byte == 47 || byte == 61
+            case .compound: isDigit || isLetter || byte == 95 || byte == 45 || byte == 46 || byte == 61
             }
         }
     }
@@ -47,6 +50,8 @@ public struct SecretFormat: Sendable {
         SecretFormat("github-token", "GitHub token", "gho_", .letters, 36...255),
         SecretFormat("github-token", "GitHub token", "ghu_", .letters, 36...255),
         SecretFormat("github-token", "GitHub token", "ghs_", .letters, 36...255),
+        // An installation token: the app's id, an underscore and a JSON Web Token.
+        SecretFormat("github-token", "GitHub token", "ghs_", .compound, 60...4_096),
         SecretFormat("github-token", "GitHub token", "ghr_", .letters, 36...255),
         SecretFormat("github-token", "GitHub token", "github_pat_", .url, 40...255),
         SecretFormat("gitlab-token", "GitLab token", "glpat-", .url, 20...255),
@@ -55,6 +60,14 @@ public struct SecretFormat: Sendable {
         SecretFormat("slack-token", "Slack token", "xoxa-", .url, 20...255),
         SecretFormat("slack-token", "Slack token", "xoxr-", .url, 20...255),
         SecretFormat("slack-token", "Slack token", "xapp-", .url, 20...255),
+        SecretFormat("slack-token", "Slack token", "xoxe-", .url, 20...1_024),
+        SecretFormat("slack-token", "Slack token", "xoxe.xoxb-", .url, 20...1_024),
+        SecretFormat("slack-token", "Slack token", "xoxe.xoxp-", .url, 20...1_024),
+        SecretFormat("notion-token", "Notion token", "ntn_", .letters, 40...255),
+        SecretFormat("notion-token", "Notion token", "secret_", .letters, 43...43),
+        SecretFormat("atlassian-token", "Atlassian API token", "ATATT3xFfGF0", .compound, 40...1_024),
+        SecretFormat("n8n-key", "n8n API key", "n8n_api_", .hexadecimal, 40...255),
+        SecretFormat("webhook-secret", "Webhook signing secret", "whsec_", .base64, 32...255),
         SecretFormat("google-api-key", "Google API key", "AIza", .url, 35...35),
         SecretFormat("stripe-key", "Stripe secret key", "sk_live_", .letters, 16...255),
         SecretFormat("stripe-key", "Stripe restricted key", "rk_live_", .letters, 16...255),

@@ -1,3 +1,4 @@
+import Integrations
 import JSON
 import PlantedFaults
 import TestSupport

@@ -1,3 +1,5 @@
+import Integrations
+
 @testable import WebAgents
 
 /// Objects in the form in which their platforms answer or send them.

@@ -1,4 +1,5 @@
 import Glibc
+import Integrations
 import JSON
 import LoopbackServer
 import Testing

@@ -87,7 +87,7 @@ public struct SecretScanner {
         for pattern in SecretPattern.byFirstByte[Int(byte)] {
             guard matches(pattern.prefix, at: position) else { continue }
             let start = position + pattern.prefix.count
-            let end = end(of: pattern.alphabet, from: start)
+            let end = end(of: pattern.alphabet, from: start, atMost: pattern.length.upperBound + 1)
             guard pattern.length.contains(end - start), !isPlaceholder(start..<end), entropy(start..<end) > 2.5 else {
                 continue
             }
@@ -158,9 +158,9 @@ public struct SecretScanner {
         return true
     }
 
-    private func end(of alphabet: SecretFormat.Alphabet, from start: Int) -> Int {
+    private func end(of alphabet: SecretFormat.Alphabet, from start: Int, atMost count: Int = .max) -> Int {
         var end = start
-        while end < range.upperBound, alphabet.contains(bytes[end]) { end += 1 }
+        while end < range.upperBound, end - start < count, alphabet.contains(bytes[end]) { end += 1 }
         return end
     }
 

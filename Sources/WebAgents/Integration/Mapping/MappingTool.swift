@@ -1,6 +1,7 @@
 import AgentRuntime
 import AnalysisKit
 import FoundationEssentials
+import Integrations
 import JSON
 
 /// Translates an object of one platform into the request that makes it on another.
@@ -77,7 +78,7 @@ struct MappingTool: Tool {
     }
 
     private func evidence(
-        _ draft: RequestDraft, _ request: PlatformRequest, _ artifact: Artifact, named name: String, _ limits: Limits
+        _ draft: RequestDraft, _ request: MappedRequest, _ artifact: Artifact, named name: String, _ limits: Limits
     ) -> Evidence {
         let (object, target) = (draft.object, draft.target)
         let (all, lost) = (object.fields.count, draft.lost)

@@ -1,4 +1,5 @@
 import AnalysisKit
+import Integrations
 
 extension PlatformObject {
     static func layout(of node: DocumentNode, _ platform: IntegrationPlatform) -> Layout {

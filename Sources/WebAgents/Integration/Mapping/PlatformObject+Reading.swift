@@ -1,4 +1,5 @@
 import AnalysisKit
+import Integrations
 import TextEncoding
 
 extension PlatformObject {

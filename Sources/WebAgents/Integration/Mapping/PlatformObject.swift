@@ -1,5 +1,6 @@
 import AgentRuntime
 import AnalysisKit
+import Integrations
 
 /// What a field of an object means, whatever its platform calls it.
 enum FieldMeaning: String, Sendable, Hashable {

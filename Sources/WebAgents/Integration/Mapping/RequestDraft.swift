@@ -1,4 +1,5 @@
 import AnalysisKit
+import Integrations
 import JSON
 
 /// A request that makes the same object on another platform, while it is put together.

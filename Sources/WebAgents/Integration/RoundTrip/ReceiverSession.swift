@@ -2,6 +2,7 @@ import AgentRuntime
 import AnalysisKit
 import Egress
 import FoundationEssentials
+import Integrations
 
 /// One round of requests, and what came of it.
 struct ReceiverSession {

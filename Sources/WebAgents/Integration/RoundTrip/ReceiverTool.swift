@@ -1,6 +1,7 @@
 import AgentRuntime
 import AnalysisKit
 import Egress
+import Integrations
 import JSON
 
 /// How a receiver of webhooks treats genuine, repeated, forged and old events.

@@ -1,4 +1,5 @@
 import AnalysisKit
+import Integrations
 
 /// What a receiver of webhooks is tried with, in this order.
 enum ReceiverTrial: CaseIterable, Sendable {

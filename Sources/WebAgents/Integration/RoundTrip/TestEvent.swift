@@ -1,6 +1,7 @@
 import AgentRuntime
 import Egress
 import FoundationEssentials
+import Integrations
 import JSON
 
 /// An event as a platform sends it, made to try a receiver. What it is about does not exist.

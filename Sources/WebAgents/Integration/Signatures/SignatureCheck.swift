@@ -1,6 +1,7 @@
 import AgentRuntime
 import AnalysisKit
 import Egress
+import Integrations
 
 /// Whether a recorded request is signed as its platform does it, and if not, why.
 ///

@@ -1,4 +1,5 @@
 import AnalysisKit
+import Integrations
 import TextEncoding
 
 /// Tries what commonly goes wrong with a signature, until one mistake explains it.

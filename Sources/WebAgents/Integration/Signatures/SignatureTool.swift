@@ -2,6 +2,7 @@ import AgentRuntime
 import AnalysisKit
 import Egress
 import FoundationEssentials
+import Integrations
 import JSON
 
 /// Whether a recorded request of a platform is genuine, and if not, why.

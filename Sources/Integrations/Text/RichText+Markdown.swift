@@ -3,7 +3,7 @@ import CCmark
 extension RichText {
     /// Blocks for as long as the text is large: for tool threads.
     /// - Parameter text: at most `Limits.markdownBytes`, for the parser cannot be interrupted.
-    init(markdown text: String) {
+    public init(markdown text: String) {
         let bytes = Array(text.utf8)
         guard !bytes.isEmpty else { return }
         let root = bytes.withUnsafeBufferPointer { buffer in
@@ -26,7 +26,7 @@ extension RichText {
     }
 
     /// As GitHub reads it.
-    var markdown: String {
+    public var markdown: String {
         written { block, number in
             let indent = String(repeating: "    ", count: block.depth)
             let words = block.runs.map(Self.markdown).joined()

@@ -1,9 +1,9 @@
-import AnalysisKit
-import JSON
+public import AnalysisKit
+public import JSON
 
 extension RichText {
     /// Blocks as Notion's API answers them.
-    init(notion nodes: [DocumentNode]) {
+    public init(notion nodes: [DocumentNode]) {
         self.init(Self.notionBlocks(nodes, depth: 0))
     }
 
@@ -33,7 +33,7 @@ extension RichText {
     }
 
     /// An array of rich text objects.
-    static func notionRuns(_ nodes: [DocumentNode]) -> [Run] {
+    public static func notionRuns(_ nodes: [DocumentNode]) -> [Run] {
         nodes.compactMap { node in
             guard let text = node["plain_text"]?.text ?? node[path: "text", "content"]?.text, !text.isEmpty else {
                 return nil
@@ -52,12 +52,12 @@ extension RichText {
     // MARK: Writing
 
     /// The limit of one text object.
-    private static let notionTextUnits = 2_000
+    static let notionTextUnits = 2_000
 
     /// Blocks for `children`. One request takes lists inside lists of one level.
-    var notion: [JSONValue] { tree(depth: 1).map(Self.notion) }
+    public var notion: [JSONValue] { tree(depth: 1).map(Self.notion) }
 
-    private static func notion(_ branch: Branch) -> JSONValue {
+    static func notion(_ branch: Branch) -> JSONValue {
         let block = branch.block
         var content: [String: JSONValue] = ["rich_text": .array(notionText(block.runs))]
         let type: String
@@ -82,7 +82,7 @@ extension RichText {
     }
 
     /// Rich text objects, each within its limit.
-    static func notionText(_ runs: [Run]) -> [JSONValue] {
+    public static func notionText(_ runs: [Run]) -> [JSONValue] {
         runs.flatMap { run -> [JSONValue] in
             pieces(of: run.text, atMost: notionTextUnits).map { piece in
                 var text: [String: JSONValue] = ["content": .string(piece)]

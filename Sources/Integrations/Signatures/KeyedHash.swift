@@ -2,11 +2,11 @@ import COpenSSL
 import FoundationEssentials
 
 /// The keyed hash (HMAC, RFC 2104) by which platforms sign their requests.
-enum KeyedHash {
-    enum Algorithm: CaseIterable, Sendable {
+public enum KeyedHash {
+    public enum Algorithm: CaseIterable, Sendable {
         case sha1, sha256, sha384, sha512
 
-        var title: String {
+        public var title: String {
             switch self {
             case .sha1: "HMAC-SHA-1"
             case .sha256: "HMAC-SHA-256"
@@ -16,7 +16,7 @@ enum KeyedHash {
         }
 
         /// Of its result, in bytes.
-        var length: Int {
+        public var length: Int {
             switch self {
             case .sha1: 20
             case .sha256: 32
@@ -35,7 +35,7 @@ enum KeyedHash {
         }
     }
 
-    static func code(_ algorithm: Algorithm = .sha256, key: [UInt8], _ message: [UInt8]) -> [UInt8] {
+    public static func code(_ algorithm: Algorithm = .sha256, key: [UInt8], _ message: [UInt8]) -> [UInt8] {
         var code = [UInt8](repeating: 0, count: 64)
         var length: UInt32 = 0
         let result = HMAC(algorithm.digest, key, Int32(key.count), message, message.count, &code, &length)
@@ -44,16 +44,16 @@ enum KeyedHash {
     }
 
     /// In a time that does not tell where they differ.
-    static func areEqual(_ left: [UInt8], _ right: [UInt8]) -> Bool {
+    public static func areEqual(_ left: [UInt8], _ right: [UInt8]) -> Bool {
         left.count == right.count && CRYPTO_memcmp(left, right, left.count) == 0
     }
 
     // MARK: As text
 
-    static func base64(_ bytes: [UInt8]) -> String { Data(bytes).base64EncodedString() }
+    public static func base64(_ bytes: [UInt8]) -> String { Data(bytes).base64EncodedString() }
 
     /// Nil for what is not base64.
-    static func bytes(base64 text: String) -> [UInt8]? {
+    public static func bytes(base64 text: String) -> [UInt8]? {
         Data(base64Encoded: text).flatMap { $0.isEmpty ? nil : Array($0) }
     }
 }

@@ -2,7 +2,7 @@ import TextEncoding
 
 extension RichText {
     /// Slack's own notation, `mrkdwn`: one star for bold, links as `<address|words>`.
-    init(slack text: String) {
+    public init(slack text: String) {
         let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }
         var found: [Block] = []
         var paragraph: [Run] = []
@@ -54,38 +54,68 @@ extension RichText {
         return nil
     }
 
-    var slack: String {
-        written { block, number in
+    public var slack: String { slackParts.joined() }
+
+    var slackParts: [String] {
+        parts { block, number in
             let indent = String(repeating: "    ", count: block.depth)
             let words = block.runs.map(Self.slack).joined()
             return switch block.kind {
             case .paragraph: words
-            case .heading: Self.marked(Self.slackPlain(block.text), ["*"])
+            case .heading: Self.marked(Self.slackLiteral(block.text), ["*"])
             case .quote:
                 words.split(separator: "\n", omittingEmptySubsequences: false).map { "> \($0)" }
                     .joined(separator: "\n")
             case .bullet: "\(indent)• \(words)"
             case .number: "\(indent)\(number). \(words)"
             case .task(let isDone): "\(indent)\(isDone ? "☑" : "☐") \(words)"
-            case .code: "```\n\(Self.slackPlain(block.text))\n```"
+            case .code: "```\n\(Self.slackLiteral(block.text, isCode: true))\n```"
             case .line: "———"
             }
         }
     }
 
-    private static func slack(_ run: Run) -> String {
+    static func slack(_ run: Run) -> String {
         let style = run.style
         var marks: [String] = []
         if style.isBold { marks.append("*") }
         if style.isItalic { marks.append("_") }
         if style.isStruck { marks.append("~") }
         if style.isCode { marks.append("`") }
-        var text = slackPlain(run.text)
+        var text = slackLiteral(run.text, isCode: style.isCode)
         // Slack knows no relative links.
-        if let link = style.link, link.contains(":") { text = "<\(slackPlain(link))|\(text)>" }
+        if let link = style.link, isWebAddress(link) {
+            text = "<\(slackPlain(link).replacing("|", with: "%7C"))|\(text)>"
+        }
         return marked(text, marks)
     }
 
     /// The three signs that Slack reserves.
-    static func slackPlain(_ text: String) -> String { SafeMarkup.text(text) }
+    public static func slackPlain(_ text: String) -> String {
+        // By scalar: a combining mark after a sign must not hide it.
+        var safe = ""
+        for scalar in text.unicodeScalars {
+            switch scalar {
+            case "&": safe += "&amp;"
+            case "<": safe += "&lt;"
+            case ">": safe += "&gt;"
+            default: safe.unicodeScalars.append(scalar)
+            }
+        }
+        return safe
+    }
+
+    /// `mrkdwn` cannot escape its formatting marks, so similar characters replace those that could take effect.
+    private static func slackLiteral(_ text: String, isCode: Bool = false) -> String {
+        let substitutes: [Unicode.Scalar: Unicode.Scalar] = ["*": "∗", "_": "ˍ", "~": "∼"]
+        let scalars = Array(text.unicodeScalars)
+        var safe = ""
+        for (index, scalar) in scalars.enumerated() {
+            let neighbors = [index - 1, index + 1].filter(scalars.indices.contains).map { scalars[$0] }
+            let isInert =
+                isCode || neighbors.count == 2 && (neighbors == [" ", " "] || neighbors.allSatisfy(\.isAlphanumeric))
+            safe.unicodeScalars.append(scalar == "`" ? "ˋ" : isInert ? scalar : substitutes[scalar] ?? scalar)
+        }
+        return slackPlain(safe)
+    }
 }

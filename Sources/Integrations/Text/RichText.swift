@@ -1,35 +1,41 @@
 import TextEncoding
 
 /// Text with the forms that issues, messages and pages share: the middle between the notations of two platforms.
-struct RichText: Sendable, Hashable {
-    struct Style: Sendable, Hashable {
+public struct RichText: Sendable, Hashable {
+    public struct Style: Sendable, Hashable {
         var isBold = false
         var isItalic = false
         var isStruck = false
         var isCode = false
         var link: String?
+
+        public init(isBold: Bool = false, link: String? = nil) { (self.isBold, self.link) = (isBold, link) }
     }
 
     /// Text of one style.
-    struct Run: Sendable, Hashable {
-        var text: String
-        var style = Style()
+    public struct Run: Sendable, Hashable {
+        public var text: String
+        var style: Style
+
+        public init(text: String, style: Style = Style()) { (self.text, self.style) = (text, style) }
     }
 
-    enum Kind: Sendable, Hashable {
+    public enum Kind: Sendable, Hashable {
         case paragraph, quote, line, bullet, number
         case heading(Int)
         case task(isDone: Bool)
         case code(language: String)
     }
 
-    struct Block: Sendable, Hashable {
+    public struct Block: Sendable, Hashable {
         var kind: Kind
         var runs: [Run]
         /// Lists around the item, from 0; of other blocks always 0.
         var depth = 0
 
-        var text: String { runs.map(\.text).joined() }
+        public init(kind: Kind, runs: [Run]) { (self.kind, self.runs) = (kind, runs) }
+
+        public var text: String { runs.map(\.text).joined() }
 
         var isItem: Bool {
             switch kind {
@@ -45,22 +51,22 @@ struct RichText: Sendable, Hashable {
         var branches: [Branch]
     }
 
-    var blocks: [Block] = []
+    public var blocks: [Block] = []
 
-    init(_ blocks: [Block] = []) { self.blocks = blocks }
+    public init(_ blocks: [Block] = []) { self.blocks = blocks }
 
     /// Paragraphs between empty lines.
-    init(plain text: String) {
+    public init(plain text: String) {
         let lines = text.split(omittingEmptySubsequences: false) { $0 == "\n" || $0 == "\r\n" }
         blocks = lines.split { $0.trimmed.isEmpty }.map { lines in
             Block(kind: .paragraph, runs: [Run(text: lines.joined(separator: "\n"))])
         }
     }
 
-    var isEmpty: Bool { blocks.isEmpty }
+    public var isEmpty: Bool { blocks.isEmpty }
 
     /// Without any form.
-    var plain: String {
+    public var plain: String {
         written { block, number in
             switch block.kind {
             case .bullet: "- \(block.text)"
@@ -73,15 +79,18 @@ struct RichText: Sendable, Hashable {
     }
 
     /// The first line with words in it.
-    var firstLine: String {
+    public var firstLine: String {
         let lines = blocks.lazy.flatMap { $0.text.split(separator: "\n") }.map(\.trimmed)
         return lines.first { !$0.isEmpty } ?? ""
     }
 
     /// Blocks between empty lines, the items of a list on lines that follow each other.
     /// - Parameter write: takes a block, and its number in its list.
-    func written(_ write: (Block, Int) -> String) -> String {
-        var text = ""
+    func written(_ write: (Block, Int) -> String) -> String { parts(write).joined() }
+
+    /// The text of each block, after the line breaks that separate it from the previous one.
+    func parts(_ write: (Block, Int) -> String) -> [String] {
+        var parts: [String] = []
         // By depth: a list inside an item has numbers of its own.
         var numbers: [Int] = []
         var last: Block?
@@ -93,11 +102,11 @@ struct RichText: Sendable, Hashable {
             } else {
                 numbers = []
             }
-            if let last { text += last.isItem && block.isItem ? "\n" : "\n\n" }
-            text += write(block, block.isItem ? numbers[block.depth] : 0)
+            let separator = last.map { $0.isItem && block.isItem ? "\n" : "\n\n" } ?? ""
+            parts.append(separator + write(block, block.isItem ? numbers[block.depth] : 0))
             last = block
         }
-        return text
+        return parts
     }
 
     /// The blocks with the items that lie deeper inside those before them.
@@ -132,11 +141,13 @@ struct RichText: Sendable, Hashable {
     }
 
     /// Pieces of at most so many UTF-16 units, as platforms count them.
-    static func pieces(of text: String, atMost limit: Int) -> [String] {
+    public static func pieces(of text: String, atMost limit: Int) -> [String] {
         guard text.utf16.count > limit else { return text.isEmpty ? [] : [text] }
         var pieces: [String] = []
         var (piece, count) = ("", 0)
-        for character in text {
+        // One character can have any number of combining marks.
+        let characters = text.lazy.flatMap { $0.utf16.count > limit ? $0.unicodeScalars.map(Character.init) : [$0] }
+        for character in characters {
             let units = character.utf16.count
             if count + units > limit, !piece.isEmpty {
                 pieces.append(piece)

@@ -1,9 +1,10 @@
 import AgentRuntime
 import AnalysisKit
+import Integrations
 import JSON
 
 /// A request by which a platform makes an object, in the form that its documentation describes.
-struct PlatformRequest {
+struct MappedRequest {
     /// `issue`, `message`, …
     var kind: String
     /// Of the platform's API; all of them are sent by POST.
@@ -12,7 +13,7 @@ struct PlatformRequest {
 }
 
 extension RequestDraft {
-    mutating func request() -> PlatformRequest {
+    mutating func request() -> MappedRequest {
         switch target {
         case .github: githubIssue()
         case .slack: slackMessage()
@@ -23,7 +24,7 @@ extension RequestDraft {
         }
     }
 
-    private mutating func githubIssue() -> PlatformRequest {
+    private mutating func githubIssue() -> MappedRequest {
         var body: [String: JSONValue] = ["title": .string(title(as: "title", atMost: 256))]
         let text = text(as: "body")
         if !text.isEmpty { body["body"] = .string(fitted(text.markdown, as: "body", atMost: 65_536)) }
@@ -32,11 +33,11 @@ extension RequestDraft {
         if object.platform == .github, let people = take(.assignees, as: "assignees") {
             body["assignees"] = .array(people.values.map { .string($0) })
         }
-        return PlatformRequest(
+        return MappedRequest(
             kind: "issue", path: "/repos/\(destination ?? "{owner}/{repo}")/issues", body: JSONValue(members: body))
     }
 
-    private mutating func slackMessage() -> PlatformRequest {
+    private mutating func slackMessage() -> MappedRequest {
         let title = title(as: "header", atMost: 150)
         var blocks: [JSONValue] = [["type": "header", "text": ["type": "plain_text", "text": .string(title)]]]
         let sections = RichText.pieces(of: text(as: "section").slack, atMost: 3_000)
@@ -56,10 +57,10 @@ extension RequestDraft {
         } else {
             lacks("channel", "parameters.destination names it")
         }
-        return PlatformRequest(kind: "message", path: "/api/chat.postMessage", body: JSONValue(members: body))
+        return MappedRequest(kind: "message", path: "/api/chat.postMessage", body: JSONValue(members: body))
     }
 
-    private mutating func notionPage() -> PlatformRequest {
+    private mutating func notionPage() -> MappedRequest {
         let title = title(as: "title", atMost: 2_000)
         var text = text(as: "children")
         let details = details(as: "children", atMost: 30).map { detail in
@@ -85,10 +86,10 @@ extension RequestDraft {
         } else {
             lacks("parent", "parameters.destination names a page, or 'data_source:ID'")
         }
-        return PlatformRequest(kind: "page", path: "/v1/pages", body: JSONValue(members: body))
+        return MappedRequest(kind: "page", path: "/v1/pages", body: JSONValue(members: body))
     }
 
-    private mutating func jiraIssue() -> PlatformRequest {
+    private mutating func jiraIssue() -> MappedRequest {
         var fields: [String: JSONValue] = [
             "summary": .string(title(as: "fields.summary", atMost: 255)),
             "description": text(as: "fields.description").jira,
@@ -113,10 +114,10 @@ extension RequestDraft {
         } else {
             lacks("fields.project", "parameters.destination names its key")
         }
-        return PlatformRequest(kind: "issue", path: "/rest/api/3/issue", body: ["fields": JSONValue(members: fields)])
+        return MappedRequest(kind: "issue", path: "/rest/api/3/issue", body: ["fields": JSONValue(members: fields)])
     }
 
-    private mutating func salesforceLead() -> PlatformRequest {
+    private mutating func salesforceLead() -> MappedRequest {
         var body: [String: JSONValue] = [:]
         let names: [(FieldMeaning, String, Int)] = [
             (.firstName, "FirstName", 40), (.lastName, "LastName", 80), (.company, "Company", 255),
@@ -147,15 +148,15 @@ extension RequestDraft {
             let words = text.joined(separator: "\n\n")
             body["Description"] = .string(fitted(words, as: "Description", atMost: 32_000))
         }
-        return PlatformRequest(kind: "lead", path: "/services/data/v62.0/sobjects/Lead", body: JSONValue(members: body))
+        return MappedRequest(kind: "lead", path: "/services/data/v62.0/sobjects/Lead", body: JSONValue(members: body))
     }
 
     /// The Webhook node takes any JSON.
-    private mutating func workflowCall() -> PlatformRequest {
+    private mutating func workflowCall() -> MappedRequest {
         let body: JSONValue = [
             "platform": .string(object.platform.rawValue), "kind": .string(object.kind),
             "fields": JSONValue(members: allFields()),
         ]
-        return PlatformRequest(kind: "event", path: "/webhook/\(destination ?? "{path}")", body: body)
+        return MappedRequest(kind: "event", path: "/webhook/\(destination ?? "{path}")", body: body)
     }
 }

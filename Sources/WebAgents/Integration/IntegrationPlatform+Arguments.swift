@@ -1,22 +1,8 @@
 import AnalysisKit
+@_exported public import enum Integrations.IntegrationPlatform
 import JSON
 
-/// The platforms with which AMAS exchanges events and objects.
-enum IntegrationPlatform: String, CaseIterable, Sendable {
-    case github, slack, n8n, notion, jira, salesforce
-
-    /// As people write it.
-    var title: String {
-        switch self {
-        case .github: "GitHub"
-        case .slack: "Slack"
-        case .n8n: "n8n"
-        case .notion: "Notion"
-        case .jira: "Jira"
-        case .salesforce: "Salesforce"
-        }
-    }
-
+extension IntegrationPlatform {
     /// The one that an argument names; nil where it is not given.
     /// - Throws: `invalidInput`.
     static func named(_ name: String, in arguments: JSONValue) throws(AgentError) -> IntegrationPlatform? {

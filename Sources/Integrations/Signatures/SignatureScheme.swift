@@ -2,11 +2,11 @@ import Egress
 import TextEncoding
 
 /// How a platform signs its requests, by its documentation.
-struct SignatureScheme: Sendable {
-    enum Notation: Sendable { case hexadecimal, base64 }
+public struct SignatureScheme: Sendable {
+    public enum Notation: Sendable { case hexadecimal, base64 }
 
     /// What is signed.
-    enum Content: Sendable {
+    public enum Content: Sendable {
         case body
         /// `v0:TIME:BODY`
         case versionTimeBody
@@ -15,26 +15,26 @@ struct SignatureScheme: Sendable {
     }
 
     /// The header with the signature.
-    var header: String
+    public var header: String
     /// What stands there before the code.
-    var prefix: String
-    var notation = Notation.hexadecimal
-    var content = Content.body
+    public var prefix: String
+    public var notation = Notation.hexadecimal
+    public var content = Content.body
     /// The header with the time of sending, in seconds since 1970.
-    var timeHeader: String?
+    public var timeHeader: String?
     /// The header that names the event, the same in every delivery of it.
-    var identifierHeader: String?
+    public var identifierHeader: String?
 
     /// How far time of sending and time of arrival may lie apart.
-    static let toleranceSeconds = 300.0
+    public static let toleranceSeconds = 300.0
 
     /// The headers without which nothing can be checked.
-    var neededHeaders: [String] {
+    public var neededHeaders: [String] {
         [header, timeHeader, content == .identifierTimeBody ? identifierHeader : nil].compactMap(\.self)
     }
 
     /// The signed text up to the body.
-    func preamble(identifier: String, time: String) -> [UInt8] {
+    public func preamble(identifier: String, time: String) -> [UInt8] {
         switch content {
         case .body: []
         case .versionTimeBody: Array("v0:\(time):".utf8)
@@ -43,19 +43,19 @@ struct SignatureScheme: Sendable {
     }
 
     /// The value of the header.
-    func text(of code: [UInt8]) -> String {
+    public func text(of code: [UInt8]) -> String {
         prefix + (notation == .base64 ? KeyedHash.base64(code) : Hexadecimal.text(code))
     }
 
     /// The code in the value of the header; nil where that is written otherwise.
-    func code(in text: String) -> [UInt8]? {
+    public func code(in text: String) -> [UInt8]? {
         guard text.hasPrefix(prefix) else { return nil }
         let code = String(text.dropFirst(prefix.count))
         return notation == .base64 ? KeyedHash.bytes(base64: code) : Hexadecimal.bytes(code)
     }
 
     /// The key that a secret stands for: that of Standard Webhooks is base64 behind `whsec_`.
-    static func key(of secret: String) -> [UInt8] {
+    public static func key(of secret: String) -> [UInt8] {
         guard secret.hasPrefix("whsec_"), let key = KeyedHash.bytes(base64: String(secret.dropFirst(6))) else {
             return Array(secret.utf8)
         }
@@ -65,7 +65,7 @@ struct SignatureScheme: Sendable {
 
 extension IntegrationPlatform {
     /// Nil for Salesforce, whose outbound messages are not signed.
-    var signatureScheme: SignatureScheme? {
+    public var signatureScheme: SignatureScheme? {
         switch self {
         case .github:
             SignatureScheme(header: "X-Hub-Signature-256", prefix: "sha256=", identifierHeader: "X-GitHub-Delivery")

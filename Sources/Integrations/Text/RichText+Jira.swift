@@ -1,9 +1,9 @@
-import AnalysisKit
-import JSON
+public import AnalysisKit
+public import JSON
 
 extension RichText {
     /// The Atlassian Document Format, in which version 3 of Jira's API answers texts.
-    init(jira document: DocumentNode) {
+    public init(jira document: DocumentNode) {
         self.init(Self.jiraBlocks(document["content"]?.elements ?? [], kind: .paragraph, depth: 0))
     }
 
@@ -74,7 +74,7 @@ extension RichText {
 
     // MARK: Writing
 
-    var jira: JSONValue { ["type": "doc", "version": 1, "content": .array(Self.jira(tree(depth: 5)))] }
+    public var jira: JSONValue { ["type": "doc", "version": 1, "content": .array(Self.jira(tree(depth: 5)))] }
 
     private static func jira(_ branches: [Branch]) -> [JSONValue] {
         var nodes: [JSONValue] = []
