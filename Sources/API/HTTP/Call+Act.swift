@@ -58,6 +58,7 @@ extension Command.OneOf_Body {
         case .providerSwitched(let command): "provider/\(command.providerID)"
         case .feedbackGiven(let command): "task/\(command.taskID)"
         case .secretChanged(let command): "secret/\(command.name)"
+        case .documentsChanged(let command): command.changes.first.map { "\($0.collection)/\($0.id)" } ?? ""
         case .settingsChanged: "cluster/settings"
         case .memberAdded(let command): "member/\(command.nodeID)"
         case .membersRemoved(let command): "member/\(command.nodeIds.map { "\($0)" }.joined(separator: ","))"

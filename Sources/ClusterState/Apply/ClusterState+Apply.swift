@@ -134,6 +134,9 @@ extension ClusterState {
         case .modelCheckpoint(let command): return apply(command)
         case .secretChanged(let command): return apply(command)
         case .commitPinned(let command): return apply(command)
+        case .documentsChanged(let command):
+            let key = command.hasIdempotency ? command.idempotency : nil
+            return once(under: key, making: command.changes.first?.id ?? "") { $0.apply(command) }
         case .membersFounded(let command): return apply(command)
         case .memberAdded(let command): return apply(command)
         case .membersRemoved(let command): return apply(command)

@@ -37,6 +37,7 @@ extension ClusterState {
         guard command.generation <= UInt32(UInt16.max) else { return .rejected(.invalid(field: "generation")) }
         guard command.generation > UInt32(generation) else { return .rejected(.stale) }
         changeCluster { $0.generation = command.generation }
+        pauseAutomation()
         return .done(count: 1)
     }
 

@@ -22,6 +22,7 @@ extension ClusterState {
         let offset = EventOffset(index: position.index, ordinal: UInt32(entry.events.count))
         indexes.eventAdded(byteCount: tables.events.put(record, at: offset, &entry.changes))
         entry.events.append(Event(offset: offset, record: record, result: result))
+        queueTaskEvent(record, at: offset)
     }
 
     mutating func emit(_ kind: EventKind, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) {

@@ -7,20 +7,23 @@ extension ClusterState {
     public static var inputsSince: UInt32 { 8 }
 
     mutating func apply(_ command: SecretChanged) -> Outcome {
-        if let field = problem(with: command) { return .rejected(.invalid(field: field)) }
+        if let rejection = rejection(of: command) { return .rejected(rejection) }
         let key = BytesKey([entry.tenant.utf8, command.name.utf8])
-        let known = tables.secrets[key]
-        guard command.observedRevision == known?.revision ?? 0 else { return .rejected(.stale) }
         guard command.hasRecord else {
             return .done(count: tables.secrets.remove(key, &entry.changes) == nil ? 0 : 1)
-        }
-        guard known != nil || tables.secrets.count < limits.secrets else {
-            return .rejected(.tooMany(limit: UInt64(limits.secrets)))
         }
         var record = command.record
         (record.revision, record.updatedWall) = (currentRevision.rawValue, entry.wallTime)
         tables.secrets.put(record, at: key, &entry.changes)
         return .done(count: 1)
+    }
+
+    func rejection(of command: SecretChanged) -> Rejection? {
+        if let field = problem(with: command) { return .invalid(field: field) }
+        let known = tables.secrets[BytesKey([entry.tenant.utf8, command.name.utf8])]
+        guard command.observedRevision == known?.revision ?? 0 else { return .stale }
+        let fits = !command.hasRecord || known != nil || tables.secrets.count < limits.secrets
+        return fits ? nil : .tooMany(limit: UInt64(limits.secrets))
     }
 
     private func problem(with command: SecretChanged) -> String? {

@@ -36,7 +36,7 @@ extension ClusterState {
         return spec
     }
 
-    private mutating func accept(_ spec: TaskSpec, as key: TaskKey, _ dependencies: Dependencies) -> Revision {
+    mutating func accept(_ spec: TaskSpec, as key: TaskKey, _ dependencies: Dependencies) -> Revision {
         var record = TaskRecord()
         record.status = .pending
         record.held = !spec.autoExecute
@@ -50,6 +50,7 @@ extension ClusterState {
         putSpec(spec, at: key, of: &record)
         touch(&record)
         emitCreated(key, record, spec)
+        scheduleStart(of: key, spec)
         startRun(&record, at: key, spec, dependencies)
         return currentRevision
     }
@@ -131,7 +132,9 @@ extension ClusterState {
     func admissionRejection(reserving bytes: UInt64) -> Rejection? {
         let settings = settings
         let used = indexes.reservedBytes + indexes.pinnedBytes
-        if used + bytes > settings.admissionLimitBytes || UInt64(indexes.outbox.count) >= settings.admissionLimitTasks {
+        if used + bytes > settings.admissionLimitBytes || UInt64(indexes.outbox.count) >= settings.admissionLimitTasks
+            || indexes.documents.liveBytes > limits.liveDocumentBytes
+        {
             return .overloaded(retryAfterSeconds: limits.overloadRetrySeconds)
         }
         return nil

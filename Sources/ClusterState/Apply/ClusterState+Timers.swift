@@ -40,6 +40,8 @@ extension ClusterState {
             putTask(record, at: key)
         case .credentialExpiry(let key):
             removeCredential(key)
+        case .documentExpiry(let key):
+            removeDocument(key)
         }
         precondition(
             indexes.timers.count <= before,

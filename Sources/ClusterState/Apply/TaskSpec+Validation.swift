@@ -23,6 +23,7 @@ extension TaskSpec {
         {
             return .invalid(field: "inputs")
         }
+        if hasAutomation, !automation.isBounded(limits) { return .invalid(field: "automation") }
         let parametersBytes = version >= ClusterState.inputsSince ? limits.largeParametersBytes : limits.parametersBytes
         if let rejection = Self.rejection(parameters, "parameters", parametersBytes) { return rejection }
         if let rejection = Self.rejection(prediction, "prediction", limits.predictionBytes) { return rejection }

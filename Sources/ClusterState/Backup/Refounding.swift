@@ -32,6 +32,7 @@ public struct Refounding: Sendable {
         let backup = state.revision
         state.begin(index: state.index.next, term: term, envelope: nil)
         state.changeCluster { $0.generation = UInt32(generation) }
+        state.pauseAutomation()
         for former in state.nodes { state.forgetNode(former.id) }
         for (key, _) in state.tables.members.rows { state.tables.members.remove(key, &state.entry.changes) }
         state.tables.members.put(record(folder), at: NumberKey(node.rawValue), &state.entry.changes)

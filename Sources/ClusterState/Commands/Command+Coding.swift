@@ -30,6 +30,9 @@ extension Command {
 
     private var bodyVersion: UInt32 {
         switch body {
+        case .documentsChanged: ClusterState.documentsSince
+        case .submitTask(let command) where command.spec.hasAutomation: ClusterState.documentsSince
+        case .executeTask(let command) where command.archive.spec.hasAutomation: ClusterState.documentsSince
         case .secretChanged, .commitPinned: ClusterState.inputsSince
         case .submitTask(let command) where command.spec.namesInputs: ClusterState.inputsSince
         case .executeTask(let command) where command.archive.spec.namesInputs: ClusterState.inputsSince

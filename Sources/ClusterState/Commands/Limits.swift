@@ -133,6 +133,20 @@ public struct Limits: Sendable {
     /// Replaces `parametersBytes`.
     public var largeParametersBytes: UInt64 = 1 << 20
 
+    // MARK: Documents (since 9)
+
+    /// Bounds an ID, a queue name and a tag.
+    public var documentNameBytes = 400
+    public var documentTags = 8
+    public var documentBytes = 900 << 10
+    public var changesPerTransaction = 512
+    public var tasksPerTransaction = 4
+    /// Above this, new deliveries, webhooks and tasks are rejected.
+    public var liveDocumentBytes: UInt64 = 256 << 20
+    /// Above this, the oldest history is removed.
+    public var historyBytes: UInt64 = 32 << 20
+    public var contextBytes = 40 << 10
+
     // MARK: Access (since 7)
 
     /// Removed ones included.

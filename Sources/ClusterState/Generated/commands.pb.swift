@@ -821,6 +821,15 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .commitPinned(newValue)}
   }
 
+  /// Integrations, rules and schedules (since 9)
+  public var documentsChanged: DocumentsChanged {
+    get {
+      if case .documentsChanged(let v)? = _storage._body {return v}
+      return DocumentsChanged()
+    }
+    set {_uniqueStorage()._body = .documentsChanged(newValue)}
+  }
+
   /// Who asked for this: becomes a record of the audit chain together with what came of it (since 7).
   public var act: Act {
     get {_storage._act ?? Act()}
@@ -894,6 +903,8 @@ public nonisolated struct Command: @unchecked Sendable {
     /// Inputs (since 8)
     case secretChanged(SecretChanged)
     case commitPinned(CommitPinned)
+    /// Integrations, rules and schedules (since 9)
+    case documentsChanged(DocumentsChanged)
 
   }
 
@@ -2188,6 +2199,61 @@ public nonisolated struct Audited: Sendable {
   public init() {}
 }
 
+/// A transaction: all of it takes effect, or none. Rejected as stale if one of its conditions fails.
+public nonisolated struct DocumentsChanged: @unchecked Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var changes: [DocumentChange] {
+    get {_storage._changes}
+    set {_uniqueStorage()._changes = newValue}
+  }
+
+  /// They carry neither idempotency keys nor evidence, and depend only on each other.
+  public var tasks: [SubmitTask] {
+    get {_storage._tasks}
+    set {_uniqueStorage()._tasks = newValue}
+  }
+
+  public var secret: SecretChanged {
+    get {_storage._secret ?? SecretChanged()}
+    set {_uniqueStorage()._secret = newValue}
+  }
+  /// Returns true if `secret` has been explicitly set.
+  public var hasSecret: Bool {_storage._secret != nil}
+  /// Clears the value of `secret`. Subsequent reads from it will return its default value.
+  public mutating func clearSecret() {_uniqueStorage()._secret = nil}
+
+  /// Starts this task if it is still held.
+  public var releasedTaskID: String {
+    get {_storage._releasedTaskID}
+    set {_uniqueStorage()._releasedTaskID = newValue}
+  }
+
+  /// Rejected as overloaded while the documents exceed their limit. What finishes accepted work is never rejected.
+  public var isNewWork: Bool {
+    get {_storage._isNewWork}
+    set {_uniqueStorage()._isNewWork = newValue}
+  }
+
+  /// A repetition is rejected as `repeated`, with the ID of the first change.
+  public var idempotency: IdempotencyKey {
+    get {_storage._idempotency ?? IdempotencyKey()}
+    set {_uniqueStorage()._idempotency = newValue}
+  }
+  /// Returns true if `idempotency` has been explicitly set.
+  public var hasIdempotency: Bool {_storage._idempotency != nil}
+  /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
+  public mutating func clearIdempotency() {_uniqueStorage()._idempotency = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
 
 fileprivate nonisolated let _protobuf_package = "amas.state.v1"
@@ -2226,7 +2292,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -2899,6 +2965,19 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
             _storage._body = .commitPinned(v)
           }
         }()
+        case 130: try {
+          var v: DocumentsChanged?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .documentsChanged(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .documentsChanged(v)
+          }
+        }()
         default: break
         }
       }
@@ -3113,6 +3192,10 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       case .commitPinned?: try {
         guard case .commitPinned(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 126)
+      }()
+      case .documentsChanged?: try {
+        guard case .documentsChanged(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 130)
       }()
       default: break
       }
@@ -5583,6 +5666,111 @@ nonisolated extension Audited: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
 
   public static func ==(lhs: Audited, rhs: Audited) -> Bool {
     if lhs.acts != rhs.acts {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension DocumentsChanged: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".DocumentsChanged"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{1}tasks\0\u{1}secret\0\u{3}released_task_id\0\u{3}is_new_work\0\u{1}idempotency\0")
+
+  fileprivate class _StorageClass {
+    var _changes: [DocumentChange] = []
+    var _tasks: [SubmitTask] = []
+    var _secret: SecretChanged? = nil
+    var _releasedTaskID: String = String()
+    var _isNewWork: Bool = false
+    var _idempotency: IdempotencyKey? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _changes = source._changes
+      _tasks = source._tasks
+      _secret = source._secret
+      _releasedTaskID = source._releasedTaskID
+      _isNewWork = source._isNewWork
+      _idempotency = source._idempotency
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeRepeatedMessageField(value: &_storage._changes) }()
+        case 2: try { try decoder.decodeRepeatedMessageField(value: &_storage._tasks) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._secret) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._releasedTaskID) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._isNewWork) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._idempotency) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._changes.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._changes, fieldNumber: 1)
+      }
+      if !_storage._tasks.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._tasks, fieldNumber: 2)
+      }
+      try { if let v = _storage._secret {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if !_storage._releasedTaskID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._releasedTaskID, fieldNumber: 4)
+      }
+      if _storage._isNewWork != false {
+        try visitor.visitSingularBoolField(value: _storage._isNewWork, fieldNumber: 5)
+      }
+      try { if let v = _storage._idempotency {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: DocumentsChanged, rhs: DocumentsChanged) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._changes != rhs_storage._changes {return false}
+        if _storage._tasks != rhs_storage._tasks {return false}
+        if _storage._secret != rhs_storage._secret {return false}
+        if _storage._releasedTaskID != rhs_storage._releasedTaskID {return false}
+        if _storage._isNewWork != rhs_storage._isNewWork {return false}
+        if _storage._idempotency != rhs_storage._idempotency {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -407,6 +407,16 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._baselineTaskID = newValue}
   }
 
+  /// (since 9)
+  public var automation: TaskAutomation {
+    get {_storage._automation ?? TaskAutomation()}
+    set {_uniqueStorage()._automation = newValue}
+  }
+  /// Returns true if `automation` has been explicitly set.
+  public var hasAutomation: Bool {_storage._automation != nil}
+  /// Clears the value of `automation`. Subsequent reads from it will return its default value.
+  public mutating func clearAutomation() {_uniqueStorage()._automation = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -577,7 +587,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -602,6 +612,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _uploads: [String] = []
     var _secret: String = String()
     var _baselineTaskID: String = String()
+    var _automation: TaskAutomation? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -634,6 +645,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _uploads = source._uploads
       _secret = source._secret
       _baselineTaskID = source._baselineTaskID
+      _automation = source._automation
     }
   }
 
@@ -674,6 +686,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 20: try { try decoder.decodeRepeatedStringField(value: &_storage._uploads) }()
         case 21: try { try decoder.decodeSingularStringField(value: &_storage._secret) }()
         case 22: try { try decoder.decodeSingularStringField(value: &_storage._baselineTaskID) }()
+        case 23: try { try decoder.decodeSingularMessageField(value: &_storage._automation) }()
         default: break
         }
       }
@@ -752,6 +765,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       if !_storage._baselineTaskID.isEmpty {
         try visitor.visitSingularStringField(value: _storage._baselineTaskID, fieldNumber: 22)
       }
+      try { if let v = _storage._automation {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -783,6 +799,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._uploads != rhs_storage._uploads {return false}
         if _storage._secret != rhs_storage._secret {return false}
         if _storage._baselineTaskID != rhs_storage._baselineTaskID {return false}
+        if _storage._automation != rhs_storage._automation {return false}
         return true
       }
       if !storagesAreEqual {return false}

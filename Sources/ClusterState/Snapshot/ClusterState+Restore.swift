@@ -97,6 +97,12 @@ extension ClusterState {
         case .examples: return tables.examples.restore(key: key, record: record) != nil
         case .feedback: return tables.feedback.restore(key: key, record: record) != nil
         case .secrets: return tables.secrets.restore(key: key, record: record) != nil
+        case .documents:
+            guard let (key, record) = tables.documents.restore(key: key, record: record), key.documentName != nil,
+                record.queue.utf8.count <= limits.documentNameBytes
+            else { return false }
+            indexes.documentChanged(key, from: nil, to: record)
+            return true
         case .models: return tables.models.restore(key: key, record: record) != nil
         }
     }
@@ -165,6 +171,7 @@ extension ClusterState {
             return .examples
         }
         if machineVersion < Self.inputsSince, !tables.secrets.isEmpty { return .secrets }
+        if machineVersion < Self.documentsSince, !tables.documents.isEmpty { return .documents }
         return nil
     }
 }

@@ -57,6 +57,7 @@ struct RowCursor: Sendable {
         case .feedback: AnyRows(tables.feedback)
         case .models: AnyRows(tables.models)
         case .secrets: AnyRows(tables.secrets)
+        case .documents: AnyRows(tables.documents)
         }
     }
 }

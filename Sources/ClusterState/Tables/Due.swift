@@ -23,6 +23,7 @@ struct Timers: Sendable {
         /// A task's next attempt may begin.
         case resumption(TaskKey)
         case credentialExpiry(BytesKey)
+        case documentExpiry(BytesKey)
     }
 
     var deadlines = OrderedSet<Due<TaskKey>>()
@@ -33,10 +34,11 @@ struct Timers: Sendable {
     var breakers = OrderedSet<Due<BytesKey>>()
     var resumptions = OrderedSet<Due<TaskKey>>()
     var credentialExpiries = OrderedSet<Due<BytesKey>>()
+    var documentExpiries = OrderedSet<Due<BytesKey>>()
 
     var count: Int {
         deadlines.count + cancelTimeouts.count + idempotencyExpiries.count + evictions.count + tombstoneExpiries.count
-            + breakers.count + resumptions.count + credentialExpiries.count
+            + breakers.count + resumptions.count + credentialExpiries.count + documentExpiries.count
     }
 
     var first: (time: ClusterTime, timer: Timer)? {
@@ -53,6 +55,7 @@ struct Timers: Sendable {
         if let due = breakers.first { consider(due.time, .breaker(due.subject)) }
         if let due = resumptions.first { consider(due.time, .resumption(due.subject)) }
         if let due = credentialExpiries.first { consider(due.time, .credentialExpiry(due.subject)) }
+        if let due = documentExpiries.first { consider(due.time, .documentExpiry(due.subject)) }
         return first
     }
 }

@@ -26,6 +26,7 @@ struct Indexes: Sendable {
     private(set) var identities = OrderedMap<BytesKey, String>()
     private(set) var administrators = 0
     private(set) var owned = OrderedSet<OwnedKey>()
+    private(set) var documents = DocumentIndex()
     /// By node id; at most `Limits.nodes`.
     private(set) var loads: [NodeLoad] = []
 
@@ -274,6 +275,12 @@ struct Indexes: Sendable {
         }
         if let old { owned.remove(place(old)) }
         if let new { owned.insert(place(new)) }
+    }
+
+    mutating func documentChanged(_ key: BytesKey, from old: DocumentRecord?, to new: DocumentRecord?) {
+        timers.documentExpiries.reschedule(key, from: old?.expiresAt ?? 0, to: new?.expiresAt ?? 0)
+        if let old { documents.remove(old, at: key) }
+        if let new { documents.insert(new, at: key) }
     }
 
     mutating func eventAdded(byteCount: Int) { eventBytes += UInt64(byteCount) + Self.eventOverheadBytes }

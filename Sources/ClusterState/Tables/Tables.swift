@@ -30,6 +30,7 @@ struct Tables: Sendable {
     var feedback = Table<TaskKey, PackedRow<FeedbackRecord>>(.feedback)
     var models = Table<SingleKey, Row<ModelCheckpoint>>(.models)
     var secrets = Table<BytesKey, Row<SecretRecord>>(.secrets)
+    var documents = Table<BytesKey, Row<DocumentRecord>>(.documents)
 }
 
 extension Tables {
@@ -44,7 +45,7 @@ extension Tables {
             "spending": spending.count, "agents": agents.count, "dead_letters": deadLetters.count,
             "users": users.count, "credentials": credentials.count, "audit": audit.count,
             "audit_chain": auditChain.count, "examples": examples.count, "feedback": feedback.count,
-            "models": models.count, "secrets": secrets.count,
+            "models": models.count, "secrets": secrets.count, "documents": documents.count,
         ]
     }
 

@@ -36,6 +36,7 @@ extension Command.OneOf_Body {
     var bringsWork: Bool {
         switch self {
         case .submitTask, .executeTask: true
+        case .documentsChanged(let command): command.isNewWork || !command.tasks.isEmpty
         default: false
         }
     }

@@ -1,0 +1,32 @@
+import TextEncoding
+
+/// The collections, queues and IDs that apply itself uses. They belong to the state machine version.
+public enum DocumentName {
+    /// The collection of events, by `SOURCE/EVENT_ID`.
+    public static let event: String = "event"
+    /// The source of task events.
+    public static let tasks: String = "tasks"
+    /// The collection and the queue of tasks with `run_at`, by task ID.
+    public static let start: String = "start"
+    /// The collection of the document `pause`.
+    public static let status: String = "status"
+    /// While this document exists, nothing is sent or fired.
+    public static let pause: String = "pause"
+    /// The tag of a pause that a restore or a quorum recovery caused.
+    public static let restored: String = "restored"
+
+    static let queuedEventKinds: [EventKind] = [.taskCompleted, .taskFailed, .taskCancelled, .approvalRequired]
+
+    /// The queue of a source's unprocessed events.
+    public static func events(from source: String) -> String { "events/\(source)" }
+
+    /// The queue that lists the enabled rules on a kind of task event.
+    public static func rules(on kind: EventKind) -> String { "rules/\(kind.rawValue)" }
+
+    static func taskEventID(_ revision: Revision, _ ordinal: UInt32) -> String {
+        var bytes: [UInt8] = []
+        bytes.appendBigEndian(revision.rawValue)
+        bytes.appendBigEndian(ordinal)
+        return "\(tasks)/evt_\(Hexadecimal.text(bytes))"
+    }
+}

@@ -1,0 +1,59 @@
+import FoundationEssentials
+import Raft
+
+/// The order and the size of the documents.
+struct DocumentIndex: Sendable {
+    struct Place: Comparable, Sendable {
+        /// The tenant and the queue's name.
+        var queue: BytesKey
+        var dueWall: UInt64
+        var document: BytesKey
+
+        static func < (left: Place, right: Place) -> Bool {
+            (left.queue, left.dueWall, left.document) < (right.queue, right.dueWall, right.document)
+        }
+    }
+
+    /// What a document costs in memory besides its content.
+    private static let overheadBytes: UInt64 = 256
+
+    private(set) var queued = OrderedSet<Place>()
+    /// By expiry.
+    private(set) var history = OrderedSet<Due<BytesKey>>()
+    private(set) var historyBytes: UInt64 = 0
+    /// The size of the documents that are not history.
+    private(set) var liveBytes: UInt64 = 0
+
+    mutating func insert(_ record: DocumentRecord, at key: BytesKey) {
+        if let place = Self.place(of: record, key) { queued.insert(place) }
+        guard record.isHistory else { return liveBytes += Self.size(of: record, key) }
+        history.insert(Due(time: ClusterTime(microseconds: record.expiresAt), subject: key))
+        historyBytes += Self.size(of: record, key)
+    }
+
+    mutating func remove(_ record: DocumentRecord, at key: BytesKey) {
+        if let place = Self.place(of: record, key) { queued.remove(place) }
+        guard record.isHistory else { return liveBytes -= Self.size(of: record, key) }
+        history.remove(Due(time: ClusterTime(microseconds: record.expiresAt), subject: key))
+        historyBytes -= Self.size(of: record, key)
+    }
+
+    private static func place(of record: DocumentRecord, _ key: BytesKey) -> Place? {
+        guard !record.queue.isEmpty, let tenant = key.tenantAndName?.tenant else { return nil }
+        return Place(queue: BytesKey([tenant.utf8, record.queue.utf8]), dueWall: record.dueWall, document: key)
+    }
+
+    private static func size(of record: DocumentRecord, _ key: BytesKey) -> UInt64 {
+        UInt64(key.bytes.count + record.body.count + record.taskEvent.count + record.automation.context.count)
+            + overheadBytes
+    }
+}
+
+extension BytesKey {
+    /// The collection and ID in a document's key; nil if the key has another form.
+    var documentName: (collection: String, id: String)? {
+        guard bytes.count >= 2 else { return nil }
+        let rest = bytes.dropFirst(2 + (Int(bytes[0]) << 8 | Int(bytes[1])))
+        return BytesKey(bytes: rest)?.tenantAndName.map { ($0.tenant, $0.name) }
+    }
+}
