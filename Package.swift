@@ -172,12 +172,19 @@ let package = Package(
                 "AnalysisKit", "JSON", "Egress", "Inputs", "Learning", "Secrets", "Threads",
                 "TextEncoding", "WriteAheadLog", logging, protobuf, tracing,
             ]),
+        room(
+            "Automation",
+            imports: [
+                "Access", "AgentRuntime", "AnalysisKit", "ClusterState", "Egress", "Integrations", "JSON",
+                "Orchestration", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TextEncoding", "Threads",
+                logging, protobuf,
+            ], also: optimizedForSize),
         // Interface
         room(
             "API",
             imports: [
                 "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON", "Access",
-                "Egress", "Inputs", "Learning", "Providers", "Secrets",
+                "Automation", "Egress", "Inputs", "Integrations", "Learning", "Providers", "Secrets",
                 "Storage", "Telemetry", "TextEncoding", logging, protobuf, tracing,
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
@@ -199,7 +206,7 @@ let package = Package(
             "Node",
             imports: [
                 "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
-                "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
+                "Automation", "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
                 "RaftServer", "Secrets", "SecurityAgents",
                 "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
             ] + nio, also: optimizedForSize),
@@ -291,6 +298,7 @@ let package = Package(
             dependencies: ["amas-drill", "LoopbackClient", "Programs", "RaftSimulation", "TestSupport"] + nio,
             swiftSettings: settings),
         tests(of: "Integrations", with: ["AnalysisKit", "CCmark", "COpenSSL", "Egress", "JSON", "TextEncoding"]),
+        tests(of: "Automation", with: ["Integrations", "JSON"]),
         tests(of: "Learning"),
         tests(of: "Programs"),
         .testTarget(name: "BenchTests", dependencies: ["amas-bench", "TestSupport"], swiftSettings: settings),
@@ -325,7 +333,7 @@ let package = Package(
             of: "API",
             with: [
                 "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "LoopbackClient",
-                "LoopbackServer", "Orchestration", "Postgres",
+                "Automation", "Integrations", "LoopbackServer", "Orchestration", "Postgres",
                 "Providers", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TestSupport", "TextEncoding",
                 "WriteAheadLog", logging, protobuf, .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),

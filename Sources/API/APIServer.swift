@@ -1,5 +1,6 @@
 public import Access
 public import AgentRuntime
+public import Automation
 public import Egress
 import HTTPTypes
 import HummingbirdCore
@@ -34,6 +35,9 @@ public struct APIServices: Sendable {
     /// Uploads and full lists of findings.
     public var files: FileStore?
     public var vault: SecretVault?
+    public var automation: Automation?
+    /// Whether a task may name a file in `parameters.secret_file`.
+    public var allowsSecretFiles = true
     public var catalog: AgentCatalog
     /// The node keeps it current.
     public var learner = Learner()
@@ -74,6 +78,8 @@ public struct APIServices: Sendable {
 
 /// The HTTP and WebSocket server of a node: `start`, then at the end `leave`, `drain` and `stop`, in this order.
 public final class APIServer: Sendable {
+    /// Checks the tasks that rules and schedules submit.
+    public let intake: any TaskIntake
     private let configuration: APIConfiguration
     private let logger: Logger
     private let clock: @Sendable () -> WallTime
@@ -123,6 +129,7 @@ public final class APIServer: Sendable {
         let handlers = Handlers(
             cluster: services.cluster, accounts: services.accounts, trail: services.trail, policy: policy,
             auditStore: services.auditStore, store: services.store, history: services.history, files: services.files,
+            automation: services.automation, allowsSecretFiles: services.allowsSecretFiles,
             catalog: services.catalog, learner: services.learner, sizes: TargetSizes(services.workspace),
             workspace: services.workspace,
             egress: services.egress, router: services.router, catalogue: services.catalogue,
@@ -146,7 +153,7 @@ public final class APIServer: Sendable {
         let dashboard = DashboardFiles(
             files: Dictionary(uniqueKeysWithValues: configuration.dashboard.map { ($0.path, $0.bytes) }))
         let routes =
-            handlers.routes() + sessions.routes + dashboard.routes
+            handlers.routes() + sessions.routes + dashboard.routes + AutomationRoutes(handlers: handlers).routes
             + UploadRoutes(services, limits: limits).routes + SecretRoutes(services, limits: limits).routes
             + ModelRoutes(services, sizes: handlers.sizes, limits: limits).routes + [
                 serviceLevels.route, ProviderChecks(router: services.router, limits: limits).route,
@@ -157,6 +164,7 @@ public final class APIServer: Sendable {
             "amas_http_certificate_expiry_timestamp_seconds",
             help: "Expiry time of the HTTP server certificate; absent without TLS.", unit: .seconds,
             sampledBy: { [certificate] in certificate?.endsAt.map { Double($0) } })
+        intake = HandlersIntake(handlers: handlers)
         self.metrics = metrics
         socketGate = gate
     }

@@ -34,6 +34,12 @@ extension AccessControl {
         }
     }
 
+    /// A user's current permissions, for work that is done in their name; nil if the user is unknown or disabled.
+    public func principal(named name: String) -> Principal? {
+        if let owner = operatorKey?.owner, owner.name == name { return owner }
+        return principal(named: name, by: .identityProvider, in: log.state)
+    }
+
     /// What the state says of whoever has a credential; nil once it has ended, or its user is gone or disabled.
     func principal(with id: String, in state: ClusterState) -> Principal? {
         guard let record = state.credential(tenant: tenant, id: id)?.record else { return nil }

@@ -30,6 +30,8 @@ public enum AgentError: Error, Sendable, Equatable, Codable {
     case storeUnavailable(reason: String)
     /// This node cannot write fetched input to its disk.
     case scratchUnusable(reason: String)
+    /// An action of the step has not been delivered yet.
+    case pending(reason: String)
 }
 
 extension AgentError: CustomStringConvertible {
@@ -42,6 +44,7 @@ extension AgentError: CustomStringConvertible {
         case .refusedTarget(let place, let reason): "'\(place)' may not be asked: \(reason)"
         case .unreachable(let place, let reason, _): "'\(place)' cannot be reached: \(reason)"
         case .badRoot(let path, let reason): "workspace root '\(path)' cannot be used: \(reason)"
+        case .pending(let reason): reason
         case .cancelled: "cancelled"
         case .deadlineExceeded: "the deadline was exceeded"
         case .overloaded: "the tool thread queue is full"
@@ -73,7 +76,8 @@ extension AgentError: CustomStringConvertible {
     /// True where no tool of the same run could do better: the run ends instead of going on to the next tool.
     public var endsRun: Bool {
         switch self {
-        case .invalidInput, .outsideWorkspace, .targetNotFound, .cancelled, .deadlineExceeded, .shutDown, .uncertain:
+        case .invalidInput, .outsideWorkspace, .targetNotFound, .cancelled, .deadlineExceeded, .shutDown, .uncertain,
+            .pending:
             true
         case .unreadable, .refusedTarget, .unreachable, .badRoot, .overloaded, .childProcess, .storeUnavailable,
             .scratchUnusable:

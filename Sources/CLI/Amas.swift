@@ -19,7 +19,8 @@ struct Amas: AsyncParsableCommand {
         subcommands: [
             RunCommand.self, DevCommand.self, DashboardCommand.self, InitCommand.self, ServeCommand.self,
             TaskCommand.self,
-            UploadsCommand.self, SecretsCommand.self,
+            UploadsCommand.self, SecretsCommand.self, IntegrationsCommand.self, DeliveriesCommand.self,
+            RulesCommand.self, RecipesCommand.self, SchedulesCommand.self, AutomationCommand.self,
             DeadLettersCommand.self, AgentsCommand.self, PredictCommand.self, ModelsCommand.self,
             ClusterCommand.self, ProvidersCommand.self,
             BreakersCommand.self, LoginCommand.self, LogoutCommand.self, UsersCommand.self, KeysCommand.self,

@@ -7,7 +7,8 @@ import Threads
 /// Callable from any task and thread.
 ///
 /// Nothing is repeated here, with one exception that is libcurl's: when a kept connection turns out to have been closed
-/// by the server before anything of a response came, the request is sent again on a new connection.
+/// by the server before anything of a response came, the request is sent again on a new connection. A request
+/// without `reusesConnection` never is.
 ///
 /// Cancelling the task that waits for a response, or for the next piece of its body, answers it at once with
 /// `cancelled` and closes the connection (HTTP/1) or resets the stream (HTTP/2).

@@ -15,6 +15,8 @@ public struct EgressRequest: Sendable, Hashable {
     public var redirects: RedirectRule
     public var trust: TLSTrust
     public var protocols: HTTPProtocols
+    /// False for a request that must not be sent twice: libcurl repeats one whose reused connection breaks.
+    public var reusesConnection = true
 
     public init(
         _ method: HTTPMethod, _ url: EgressURL, for purpose: EgressPurpose, headers: [HTTPHeader] = [],

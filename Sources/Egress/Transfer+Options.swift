@@ -46,6 +46,10 @@ extension Transfer {
     }
 
     private func configureProtocol(_ easy: EasyHandle) throws(EgressError) {
+        if !plan.request.reusesConnection {
+            try easy.set(CURLOPT_FRESH_CONNECT, 1)
+            try easy.set(CURLOPT_FORBID_REUSE, 1)
+        }
         switch plan.request.protocols {
         case .http1Only, .automatic:
             try easy.set(CURLOPT_HTTP_VERSION, Int(CURL_HTTP_VERSION_1_1))

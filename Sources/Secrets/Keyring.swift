@@ -50,6 +50,18 @@ public struct Keyring: Sendable {
         return plain
     }
 
+    /// For each key, another one of 32 bytes that serves only this purpose.
+    func derivedKeys(for purpose: String) -> [[UInt8]] {
+        keys.map { key in
+            var (derived, length) = ([UInt8](repeating: 0, count: Self.keyBytes), UInt32(0))
+            HMAC(
+                EVP_sha256(), key.bytes, Int32(key.bytes.count), Array(purpose.utf8), purpose.utf8.count, &derived,
+                &length)
+            precondition(length == Self.keyBytes, "OpenSSL cannot compute HMAC-SHA-256")
+            return derived
+        }
+    }
+
     private static func random(_ count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }
 
     private static func crypt(

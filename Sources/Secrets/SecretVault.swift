@@ -41,6 +41,11 @@ public struct SecretVault: Sendable {
         return Secret(String(decoding: plain, as: UTF8.self))
     }
 
+    /// One key for each key of the keyring, the newest first. They are the same on every node.
+    public func derivedKeys(for purpose: String) async throws(SecretError) -> [[UInt8]] {
+        try await keyring().derivedKeys(for: purpose)
+    }
+
     private static func context(_ record: SecretRecord, _ tenant: String, _ name: String) -> [UInt8] {
         Array([tenant, name, record.origin].joined(separator: "\0").utf8)
     }

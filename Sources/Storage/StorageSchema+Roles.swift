@@ -17,7 +17,8 @@ extension StorageSchema {
                 ('task_events', 'SELECT, INSERT'), ('task_event_gaps', 'SELECT, INSERT'),
                 ('notifications_read', 'SELECT, INSERT'), ('task_feedback', 'SELECT, INSERT, UPDATE'),
                 ('ml_training_data', 'SELECT, INSERT, DELETE'), ('ml_models', 'SELECT, INSERT, DELETE'),
-                ('files', 'SELECT, INSERT, UPDATE, DELETE'), ('file_chunks', 'SELECT, INSERT')
+                ('files', 'SELECT, INSERT, UPDATE, DELETE'), ('file_chunks', 'SELECT, INSERT'),
+                ('integrations', 'SELECT, INSERT, UPDATE'), ('integration_deliveries', 'SELECT, INSERT, UPDATE')
             LOOP
                 IF to_regclass(relation) IS NOT NULL AND NOT has_table_privilege(service, relation, 'INSERT') THEN
                     EXECUTE format('GRANT %s ON %I TO %I', rights, relation, service);

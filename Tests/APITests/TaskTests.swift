@@ -1,3 +1,4 @@
+@testable import API
 import ClusterState
 import JSON
 import LoopbackClient
@@ -7,8 +8,7 @@ import Synchronization
 import Telemetry
 import TestSupport
 import Testing
-
-@testable import API
+import TextEncoding
 
 @Suite("Tasks")
 struct TaskTests {
@@ -437,7 +437,7 @@ struct TaskTests {
     @Test("new ids sort by time, never repeat, and are ids")
     func ids() {
         var random = SeededGenerator(seed: 3)
-        let ids = (0..<1000).map { TaskID.make(at: WallTime(microsecondsSince1970: $0 * 1000), using: &random) }
+        let ids = (0..<1000).map { SortableID.make("task", atMicroseconds: $0 * 1000, using: &random) }
         #expect(ids == ids.sorted() && Set(ids).count == 1000)
         #expect(ids.allSatisfy { TaskKey(tenant: "t", id: $0) != nil && $0.utf8.count == 31 })
     }

@@ -39,16 +39,27 @@ extension Handlers {
             "upload \(id) does not exist, has expired or belongs to another user")
     }
 
-    private func checkSecret(_ name: String, for servers: Set<Endpoint>, _ call: Call) async throws(Problem) {
+    /// For a permission that only some tasks need.
+    func require(_ permission: Permission, on id: String? = nil, for field: String, _ call: Call) async throws(Problem)
+    {
         let held: [Permission] =
-            try await policy?.permissions([.useSecrets], leftTo: call.caller, on: name, in: call.policyContext)
-            ?? (call.caller.may(.useSecrets) ? [.useSecrets] : [])
+            try await policy?.permissions([permission], leftTo: call.caller, on: id, in: call.policyContext)
+            ?? (call.caller.may(permission) ? [permission] : [])
         guard !held.isEmpty else {
-            throw Problem(.forbidden, "secret: permission \(Permission.useSecrets.rawValue) is required")
+            throw Problem(.forbidden, "\(field): permission \(permission.rawValue) is required")
         }
+    }
+
+    func usableSecret(_ name: String, in field: String, _ call: Call) async throws(Problem) -> SecretRecord {
+        try await require(.useSecrets, on: name, for: field, call)
         guard let record = try await newest().secret(tenant: call.tenant, name: name),
             record.isUsable(by: call.caller.name)
-        else { throw .invalid("secret", "does not exist, or is not shared with you") }
+        else { throw .invalid(field, "does not exist, or is not shared with you") }
+        return record
+    }
+
+    private func checkSecret(_ name: String, for servers: Set<Endpoint>, _ call: Call) async throws(Problem) {
+        let record = try await usableSecret(name, in: "secret", call)
         guard servers.contains(where: { $0.description == record.origin }) else {
             throw .invalid("secret", "is bound to \(record.origin), and the task has no git or file URL there")
         }

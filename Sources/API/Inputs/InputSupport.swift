@@ -1,3 +1,4 @@
+import Automation
 import ClusterState
 import Orchestration
 import RaftServer
@@ -28,12 +29,13 @@ extension ClusterService {
 }
 
 extension Problem {
-    /// Runs work on files in a task of its own, which leaves the event loop.
+    /// Runs work in a task of its own, which leaves the event loop.
     static func offLoop<Value: Sendable>(
         _ work: @escaping @Sendable () async throws -> Value
     ) async throws(Problem) -> Value {
         try await Task(operation: work).result.mapError { error in
-            (error as? FileStoreError).map(Problem.init) ?? error as? Problem ?? Problem(.internal)
+            (error as? FileStoreError).map(Problem.init) ?? (error as? AutomationError).map(Problem.init)
+                ?? error as? Problem ?? Problem(.internal)
         }.get()
     }
 }

@@ -65,7 +65,7 @@ extension Schemas {
         ],
     ]
 
-    private static func page(_ name: String, of items: JSONValue, _ others: [String: JSONValue] = [:]) -> JSONValue {
+    static func page(_ name: String, of items: JSONValue, _ others: [String: JSONValue] = [:]) -> JSONValue {
         record(others.merging([name: list(of: items), "total": integer, "next_cursor": nullable(string)]) { $1 })
     }
 }

@@ -107,6 +107,9 @@ struct SecretRoutes: Sendable {
 
     private func ownSecret(_ call: Call) async throws(Problem) -> SecretRecord {
         let record = try await secret(call)
+        guard !record.owner.isEmpty else {
+            throw Problem(.forbidden, "the secret holds an integration's credentials; change the integration instead")
+        }
         guard record.owner == call.caller.name || call.caller.may(.changeSecrets) else {
             throw Problem(.forbidden, "the secret belongs to another user")
         }

@@ -7,7 +7,7 @@ import Orchestration
 enum Schemas {
     static let all: [(name: String, schema: JSONValue)] = [
         general, models, providers, agents, deadLetters, accounts, audit, events, analytics, notifications,
-        sessions, serviceLevels, providerChecks, learning, inputs,
+        sessions, serviceLevels, providerChecks, learning, inputs, automation,
     ].flatMap { $0 }
 
     private static let general: [(name: String, schema: JSONValue)] = [
@@ -136,6 +136,7 @@ enum Schemas {
             "description": text(0...limits.descriptionCharacters),
             "task_type": taskType, "target": nullable(text(1...limits.targetBytes)),
             "secret": text(1...64), "baseline_task_id": text(1...64),
+            "callback_url": text(1...limits.targetBytes), "callback_secret": text(1...64), "run_at": time,
             "parameters": [
                 "type": "object",
                 "description":

@@ -6,21 +6,14 @@ import Providers
 import Storage
 import SwiftProtobuf
 import Telemetry
+import TextEncoding
 
 extension Handlers {
     /// `POST /api/v1/tasks`: answered after a quorum has the task on disk and this node has applied it.
     func submitTask(_ call: Call) async throws(Problem) -> Answer {
         let wait = try call.wait(limits: limits)
         let idempotency = try idempotency(call)
-        var spec = try await draft(call, seed: .random(in: 1 ... .max)).spec
-        if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
-        try await requireReading(of: spec.dependsOn, in: "depends_on", call)
-        try await keepUploads(of: spec)
-        spec.trace = TraceContext(call.trace)
-        var submission = SubmitTask()
-        var random = SystemRandomNumberGenerator()
-        submission.taskID = TaskID.make(at: clock(), using: &random)
-        submission.spec = spec
+        var submission = try await submission(call).command
         if let idempotency { submission.idempotency = idempotency }
         let accepted = try await propose(Provable(.submit(submission)), call)
         var isWaitApplied = false
@@ -32,6 +25,22 @@ extension Handlers {
         if accepted.isReplayed { answer.headers[.idempotencyReplayed] = "true" }
         if let wait, isWaitApplied { answer.headers[.preferenceApplied] = "wait=\(wait)" }
         return answer
+    }
+
+    /// The checked task of a request's body, and whether it downloads a repository or a file.
+    func submission(_ call: Call) async throws(Problem) -> (command: SubmitTask, downloads: Bool) {
+        let draft = try await draft(call, seed: .random(in: 1 ... .max))
+        var spec = draft.spec
+        if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
+        try await requireReading(of: spec.dependsOn, in: "depends_on", call)
+        try await checkAutomation(of: draft, call)
+        try await keepUploads(of: spec)
+        spec.trace = TraceContext(call.trace)
+        var submission = SubmitTask()
+        var random = SystemRandomNumberGenerator()
+        submission.taskID = SortableID.make("task", atMicroseconds: clock().microsecondsSince1970, using: &random)
+        submission.spec = spec
+        return (submission, !draft.servers.isEmpty)
     }
 
     /// `POST /api/v1/predict/task`

@@ -1,5 +1,6 @@
 import Access
 import AgentRuntime
+import Automation
 import ClusterState
 import Egress
 import HTTPTypes
@@ -25,6 +26,8 @@ struct Handlers: Sendable {
     /// Nil: the node has no PostgreSQL.
     let history: StoredHistory?
     let files: FileStore?
+    let automation: Automation?
+    let allowsSecretFiles: Bool
     let catalog: AgentCatalog
     let learner: Learner
     let sizes: TargetSizes

@@ -20,6 +20,7 @@ extension TaskDraft {
             if policy == nil { refuse(field, "must be learned or table") }
         case "secret": spec.secret = identifier(field, value)
         case "baseline_task_id": spec.baselineTaskID = identifier(field, value)
+        case "callback_url", "callback_secret", "run_at": takeAutomation(field, value)
         case "plan": plan = value
         case "depends_on": dependencies(value)
         case "auto_execute": autoExecute(value)

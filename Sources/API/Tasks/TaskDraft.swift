@@ -23,12 +23,13 @@ struct TaskDraft {
     var selection: Selection?
     var ranking: Ranking?
     var servers: Set<Endpoint> = []
+    var actions: [ActionCall] = []
     var parameters: [String: JSONValue] = [:]
 
     static let fields = [
         "title", "description", "task_type", "target", "parameters", "priority", "agents", "strategy", "plan",
         "depends_on", "auto_execute", "deadline_seconds", "max_attempts", "budget_usd", "selection", "secret",
-        "baseline_task_id",
+        "baseline_task_id", "callback_url", "callback_secret", "run_at",
     ]
 
     struct Accepted {
@@ -36,6 +37,8 @@ struct TaskDraft {
         var prediction: Prediction
         /// Of its git and file URLs.
         var servers: Set<Endpoint>
+        var actions: [ActionCall]
+        var namesSecretFile: Bool
     }
 
     /// Reads and checks a body. Asks the file system about the target: not for event loops.
@@ -51,6 +54,7 @@ struct TaskDraft {
         draft.spec.createdBy = context.user
         for member in members { draft.take(member.name, member.value) }
         draft.requireFields(members)
+        draft.checkAutomation(egress)
         var conditions = context.conditions
         conditions.inputBytes =
             draft.spec.parameters.length &+ context.uploadBytes &+ (await context.sizes.bytes(of: draft.spec.target))
@@ -63,7 +67,9 @@ struct TaskDraft {
         }
         let prediction = Prediction(draft.spec, ranking: ranking, learned: context.learned)
         draft.spec.prediction = Payload(bytes: prediction.document(with: draft.selection))
-        return Accepted(spec: draft.spec, prediction: prediction, servers: draft.servers)
+        return Accepted(
+            spec: draft.spec, prediction: prediction, servers: draft.servers, actions: draft.actions,
+            namesSecretFile: ([draft.parameters] + draft.stepParameters.values).contains { $0["secret_file"] != nil })
     }
 
     private var summary: String? {
@@ -97,7 +103,8 @@ struct TaskDraft {
             guard let agent = known.agent(AgentID(rawValue: step.agent)) else { continue }
             var inputs = parameters.filter { agent.takes($0.key) || stray.contains($0.key) }
             if let own = stepParameters[step.id] { inputs.merge(own) { $1 } }
-            let input = input(with: inputs)
+            let input = agent.narrowed(to: input(with: inputs)).input
+            if let action = agent.action(in: input) { actions.append(action) }
             for error in agent.validate(input, in: workspace) { refuse(error.field, error.message) }
             if let error = agent.refusal(of: input, by: egress) { refuse(error.field, error.message) }
             noteRemoteInputs(input, of: agent)

@@ -25,6 +25,8 @@ struct WaitingReason: Equatable {
             (kind, message) = (.approval, "Waiting for approval of \(awaited.count == 1 ? "step" : "steps") \(steps).")
         } else if task.status != .pending {
             return nil
+        } else if record.held, case let time = task.spec.automation.runAtWall, time != 0 {
+            (kind, message, until) = (.held, "Held until its run_at time.", WallTime(unsigned: time))
         } else if record.held {
             (kind, message) = (.held, "Held until a user starts it, because auto_execute is false.")
         } else if !record.unmet.isEmpty {

@@ -31,7 +31,7 @@ public struct Redactor: Sendable {
     /// Takes out all that it knows.
     public static let strict = Redactor { _ in .replace }
     /// Leaves personal data, and takes out what opens something.
-    static let ofSecrets = Redactor { $0.isSecret ? .replace : .keep }
+    public static let ofSecrets = Redactor { $0.isSecret ? .replace : .keep }
 
     public func redact(_ text: String) -> String {
         let findings = changing(PIIDetector.findings(in: text))

@@ -14,6 +14,12 @@ public enum Permission: String, CaseIterable, Sendable {
     case writeSecrets = "secret:write"
     /// List, replace and delete all secrets. Using one still needs its owner's consent.
     case changeSecrets = "secret:admin"
+    /// Read integrations, rules, inbound events and deliveries.
+    case readIntegrations = "integration:read"
+    /// Perform actions on platforms, test integrations and decide about deliveries.
+    case useIntegrations = "integration:use"
+    /// Create, change and delete integrations and rules.
+    case changeIntegrations = "integration:admin"
     case readAnalytics = "analytics:read"
     /// Ask models, at the cluster's expense.
     case useProviders = "provider:use"

@@ -20,7 +20,10 @@ public enum Role: String, CaseIterable, Sendable {
                 .createTasks, .executeTasks, .cancelTasks, .useProviders, .useSecrets, .writeSecrets,
             ])
         case .analyst: Role.user.permissions
-        case .manager: Role.analyst.permissions.union([.changeAgents, .approveSteps])
+        case .manager:
+            Role.analyst.permissions.union([
+                .changeAgents, .approveSteps, .readIntegrations, .useIntegrations, .changeIntegrations,
+            ])
         case .admin: Set(Permission.allCases)
         case .clusterAdmin: [.readCluster, .changeCluster, .monitorSystem, .useAccount, .readContract]
         }

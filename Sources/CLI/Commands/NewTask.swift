@@ -35,6 +35,12 @@ struct NewTask: ParsableArguments {
     var budget: Double?
     @Flag(name: .long, help: "Create the task without starting it; amas task execute starts it.")
     var hold = false
+    @Option(name: .long, help: "Start the task at this RFC 3339 time.")
+    var runAt: String?
+    @Option(name: .long, help: "URL that receives a signed webhook when the task ends.")
+    var callbackUrl: String?
+    @Option(name: .long, help: "Named secret that signs that webhook (default: the cluster's Ed25519 key).")
+    var callbackSecret: String?
 
     /// What was given, as members of the body of `POST /api/v1/tasks`; a title always goes with a type.
     func members() throws -> [String: JSONValue] {
@@ -53,6 +59,9 @@ struct NewTask: ParsableArguments {
         members["deadline_seconds"] = deadline.map(JSONValue.number)
         members["max_attempts"] = maxAttempts.map { JSONValue.integer(Int64($0)) }
         members["budget_usd"] = budget.map(JSONValue.number)
+        members["run_at"] = runAt.map(JSONValue.string)
+        members["callback_url"] = callbackUrl.map(JSONValue.string)
+        members["callback_secret"] = callbackSecret.map(JSONValue.string)
         if hold { members["auto_execute"] = false }
         return members
     }

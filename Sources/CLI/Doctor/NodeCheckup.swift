@@ -99,6 +99,13 @@ struct NodeCheckup {
                     problem: "tasks can reach \(configuration.allowPrivateRanges.joined(separator: ", "))",
                     advice: "remove the ranges that no task needs, or list the hosts in egress.allow_hosts"))
         }
+        if configuration.integrations.allowsSecretFiles, !configuration.workspaceRoots.isEmpty {
+            findings.append(
+                Finding(
+                    subject: "integrations.allow_secret_files",
+                    problem: "any task can sign test webhooks with any file in the workspace (parameters.secret_file)",
+                    advice: "set it to false, and keep webhook secrets in integrations"))
+        }
         if configuration.allowsHTTP {
             findings.append(
                 Finding(

@@ -31,7 +31,7 @@ extension NodeConfiguration: CustomStringConvertible {
         ]
         lines += ["workspace:", "  roots: [\(workspaceRoots.joined(separator: ", "))]"]
         lines += ["executor:", "  slots: \(executorSlots)", "  tool_threads: \(toolThreads)"]
-        lines += inputs.description + access.description + accessServers.description
+        lines += inputs.description + integrations.description + access.description + accessServers.description
         lines += ["admin:", "  password_file: \"\(adminPasswordFile ?? "")\""]
         lines += ["egress:", "  allow_private: [\(allowPrivateRanges.joined(separator: ", "))]"]
         // A star that nothing quotes is an alias to YAML.

@@ -52,6 +52,7 @@ extension NodeConfiguration {
         postgresConnections = reader.integer("postgres.connections")
         workspaceRoots = reader.list("workspace.roots")
         inputs = InputSettings(&reader, apiKeyFile: apiKeyFile, canRead: canRead)
+        integrations = IntegrationSettings(&reader)
         executorSlots = reader.integer("executor.slots")
         toolThreads = reader.integer("executor.tool_threads")
         access = reader.access()

@@ -50,6 +50,7 @@ public struct NodeConfiguration: Sendable {
     public var postgresConnections: Int
     public var workspaceRoots: [String]
     var inputs: InputSettings
+    public internal(set) var integrations: IntegrationSettings
     public var executorSlots: Int
     public var toolThreads: Int
     public var access: AccessConfiguration

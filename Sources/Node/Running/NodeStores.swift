@@ -12,6 +12,7 @@ struct NodeStores {
     let history: StoredHistory
     let audit: AuditQueries
     let files: PostgresFiles
+    let integrations: IntegrationTables
 
     /// Nil for a node without PostgreSQL.
     init?(
@@ -42,6 +43,7 @@ struct NodeStores {
         pools = [reading, writing]
         history = StoredHistory(pool: reading)
         audit = AuditQueries(pool: reading)
+        integrations = IntegrationTables(pool: reading)
         files = PostgresFiles(pool: reading) { ClusterIdentity(cluster.state) }
     }
 

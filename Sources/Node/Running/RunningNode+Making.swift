@@ -1,6 +1,7 @@
 import API
 import Access
 import AgentRuntime
+import Automation
 import ClusterState
 import Egress
 import Inputs
@@ -46,14 +47,20 @@ extension RunningNode {
         let fetcher = InputFetcher(
             scratch: configuration.scratch, files: files, client: egress, tools: agents.tools,
             limits: configuration.inputs.fetches, registry: registry)
+        let accounts = try NodeAccounts(configuration, cluster: cluster, client: egress, logger: logger)
+        let automation = Automation(
+            log: ClusterAutomationLog(cluster), vault: vault, client: egress,
+            owners: Owners(accounts: accounts.access, policy: accounts.policy),
+            publicURL: configuration.integrations.publicURL, registry: registry, logger: logger)
+        var runner = agents.runner(
+            asking: providers.router, inputs: InputServices(fetcher: fetcher, files: files, vault: vault),
+            redact: configuration.privacy.redactor(for: .storedOutput).redactDocument)
+        runner.actions = automation.perform
+        runner.allowsSecretFiles = configuration.integrations.allowsSecretFiles
         let executor = Executor(
-            cluster: cluster,
-            runner: agents.runner(
-                asking: providers.router, inputs: InputServices(fetcher: fetcher, files: files, vault: vault),
-                redact: configuration.privacy.redactor(for: .storedOutput).redactDocument),
+            cluster: cluster, runner: runner,
             reporter: ProgressReporter(cluster: cluster), counters: ExecutionCounters(registry: registry),
             archive: stores?.archive(of: cluster), logger: logger)
-        let accounts = try NodeAccounts(configuration, cluster: cluster, client: egress, logger: logger)
         var services = APIServices(
             cluster: cluster, store: stores?.history.tasks, accounts: accounts.access, trail: accounts.trail,
             catalog: agents.catalog, workspace: agents.workspace, router: providers.router,
@@ -69,12 +76,17 @@ extension RunningNode {
         services.egress = { egress.policy }
         services.policy = accounts.policy
         services.auditStore = stores?.audit
+        (services.automation, services.allowsSecretFiles) = (automation, runner.allowsSecretFiles)
+        let server = APIServer(configuration.api, services, logger: logger)
         return RunningNode(
             configuration: configuration, output: output, logger: logger, cluster: cluster, egress: egress,
             traces: traces, providers: providers, agents: agents, stores: stores, executor: executor,
             learning: BackgroundService(learning.run),
-            fileExpiry: BackgroundService(FileExpiry(files, cluster: cluster, logger: logger).run), accounts: accounts,
-            server: APIServer(configuration.api, services, logger: logger))
+            fileExpiry: BackgroundService(FileExpiry(files, cluster: cluster, logger: logger).run),
+            dispatcher: BackgroundService(Dispatcher(automation, intake: server.intake).run),
+            deliveryProjector: stores.map {
+                BackgroundService(IntegrationProjector(automation, cluster: cluster, tables: $0.integrations).run)
+            }, accounts: accounts, server: server)
     }
 
     private static func countingRedactions(

@@ -33,6 +33,9 @@ public struct RunningNode: Sendable {
     let executor: Executor
     let learning: BackgroundService
     let fileExpiry: BackgroundService
+    /// Runs deliveries, rules and schedules.
+    let dispatcher: BackgroundService
+    let deliveryProjector: BackgroundService?
     let accounts: NodeAccounts
     /// HTTP and WebSocket.
     let server: APIServer
@@ -58,6 +61,8 @@ public struct RunningNode: Sendable {
         }
         // Last: a node that does not serve should not have begun anybody's task.
         executor.start()
+        dispatcher.start()
+        deliveryProjector?.start()
         stores?.projector.start()
         accounts.administrator.start()
         logger.notice(
@@ -107,7 +112,9 @@ public struct RunningNode: Sendable {
             logger.info("leadership transfer failed")
         case .finishTasks:
             let timeout = configuration.awaitsTasksOnStop ? departure.patience(of: step) - .seconds(1) : .zero
+            async let deliveries: Void = dispatcher.stop()
             await executor.stop(patience: timeout)
+            await deliveries
         case .closeClients:
             await server.stop(freesThreads: false)
             accounts.administrator.stop()
@@ -119,6 +126,7 @@ public struct RunningNode: Sendable {
             await providers.stop()
             await learning.stop()
             await fileExpiry.stop()
+            await deliveryProjector?.stop()
             await stores?.projector.stop()
         case .leaveCluster: await cluster.stop()
         case .closeStores:

@@ -20,6 +20,10 @@ public struct StepRunner: Sendable {
     let limits: AgentLimits
     /// Nil: targets can only be paths and servers.
     let inputs: InputServices?
+    /// Nil: steps cannot perform actions of integrations.
+    public var actions: StepAction.Performer?
+    /// Whether a task may name a file in `parameters.secret_file`.
+    public var allowsSecretFiles = true
 
     /// - Parameters:
     ///   - catalog: the agents of this build; those that clients have made come from the state.
@@ -41,6 +45,8 @@ public struct StepRunner: Sendable {
 
     /// What a step is given beside its task.
     struct Surroundings: Sendable {
+        var taskID: String
+        var runAttempt: UInt32
         var agents: KnownAgents
         var earlier: [EarlierResult]
         var effects: any EffectLog
@@ -63,15 +69,20 @@ public struct StepRunner: Sendable {
         }
         var limits = limits
         limits.resultBytes = min(limits.resultBytes, Int(clamping: surroundings.resultLimitBytes))
-        let context = AgentContext(
-            workspace: workspace, tools: TracedTools(host: tools),
+        var context = AgentContext(
+            workspace: workspace, tools: TracedTools(host: toolHost(for: step, of: spec, in: surroundings)),
             reasoner: reasoner?(spec, surroundings.agents.preferredModel(of: id)).map(surroundings.meter),
             limits: limits, deadline: surroundings.deadline, effects: surroundings.effects,
             redact: redact, progress: surroundings.progress)
         do throws(AgentError) {
-            var input = try Self.input(step, spec, of: declaration)
+            var (narrowed, input) = declaration.narrowed(to: try Self.input(step, spec, of: declaration))
+            guard allowsSecretFiles || input.parameters["secret_file"] == nil else {
+                throw .invalidInput([.secretFileDisabled])
+            }
             input.earlier = surroundings.earlier
-            let agent = Agent(declaration)
+            // A model has nothing to add to the result of an action.
+            if narrowed.tools.map(\.name) == [ActionCall.tool] { context.reasoner = nil }
+            let agent = Agent(narrowed)
             guard let inputs = surroundings.inputs else {
                 return Self.report(try await agent.run(input, in: context), after: elapsed())
             }
@@ -80,6 +91,17 @@ public struct StepRunner: Sendable {
             if case .cancelled = error { return nil }
             if Task.isCancelled { return nil }
             return Self.failed(redact("\(error)"), after: elapsed(), retry: error.retry)
+        }
+    }
+
+    private func toolHost(for step: PlanStep, of spec: TaskSpec, in surroundings: Surroundings) -> any ToolHost {
+        guard let actions else { return tools }
+        return ActionHost(tools) { call throws(AgentError) in
+            try await actions(
+                StepAction(
+                    call: call, identity: "\(surroundings.taskID).\(surroundings.runAttempt).\(step.id)",
+                    taskID: surroundings.taskID, user: spec.createdBy, title: spec.title, target: spec.target,
+                    earlier: surroundings.earlier))
         }
     }
 
@@ -147,6 +169,13 @@ extension AgentError {
     fileprivate var retry: StepReport.Retry {
         if case .uncertain = self { return .onceApproved }
         if case .storeUnavailable = self { return .onceReadable }
+        if case .pending = self { return .onceReadable }
         return mayPass ? .afterPause : .never
     }
+}
+
+extension FieldError {
+    package static let secretFileDisabled = FieldError(
+        field: "parameters.secret_file",
+        message: "is disabled on this cluster (integrations.allow_secret_files); use parameters.secret")
 }

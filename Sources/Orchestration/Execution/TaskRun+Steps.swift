@@ -61,6 +61,7 @@ extension TaskRun {
         let state = cluster.state
         let steps = view.spec.steps
         return StepRunner.Surroundings(
+            taskID: key.id, runAttempt: view.record.runAttempt,
             agents: KnownAgents(runner.catalog, in: state, tenant: key.tenant),
             earlier: try await EarlierResults(state: state, archive: archive).before(ordinal, of: key),
             effects: StepEffects(run: self, ordinal: ordinal),

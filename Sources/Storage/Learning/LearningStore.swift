@@ -47,7 +47,7 @@ public struct LearningStore: Sendable {
             ? state.examples(after: cursor.number, limit: Self.batchExamples)
             : state.examples(after: 0).filter { $0.record.revision > cursor.revision }
         let batch = Array(pending.prefix { $0.record.revision <= confirmed.rawValue }.prefix(Self.batchExamples))
-        var statements = batch.isEmpty ? [] : [ExampleColumns.insertion(of: batch) { Self.isOurs(cluster, &$0) }]
+        var statements = batch.isEmpty ? [] : [ExampleColumns.insertion(of: batch) { cluster.ownsDatabase(&$0) }]
         for example in batch where example.record.kindCode == .feedback {
             guard let key = TaskKey(tenant: example.record.tenant, id: example.record.taskID),
                 let feedback = state.feedback(on: key), feedback.example == example.number
@@ -68,11 +68,6 @@ public struct LearningStore: Sendable {
         return (pending.isEmpty || batch.last?.number == state.lastExample) && checkpoint.revision <= confirmed.rawValue
     }
 
-    private static func isOurs(_ cluster: ClusterIdentity, _ sql: inout BoundSQL) -> String {
-        let (id, generation) = (sql.bind(.text(cluster.clusterID)), sql.bind(.int8(Int64(cluster.generation))))
-        return "EXISTS (SELECT FROM projection WHERE cluster_id = \(id) AND generation <= \(generation)::bigint)"
-    }
-
     private static func upsert(_ feedback: FeedbackRecord, on key: TaskKey, _ cluster: ClusterIdentity)
         -> PostgresStatement
     {
@@ -80,7 +75,7 @@ public struct LearningStore: Sendable {
         let texts = [key.tenant, key.id, feedback.comment, feedback.givenBy].map { sql.bind(.text($0.storable)) }
         let numbers = [feedback.runAttempt, feedback.scorePpm].map { sql.bind(.int8(Int64($0))) + "::bigint" }
         let time = ExampleColumns.time(sql.bind(.int8(Int64(clamping: feedback.givenWall))) + "::bigint")
-        let condition = isOurs(cluster, &sql)
+        let condition = cluster.ownsDatabase(&sql)
         return PostgresStatement(
             """
             INSERT INTO task_feedback (tenant, task_id, comment, given_by, run_attempt, score_ppm, given_at)
@@ -95,7 +90,7 @@ public struct LearningStore: Sendable {
         var sql = BoundSQL()
         let numbers = [checkpoint.revision, UInt64(checkpoint.generation), checkpoint.through, checkpoint.storedWall]
             .map { sql.bind(.int8(Int64(clamping: $0))) + "::bigint" }
-        let (models, condition) = (sql.bind(.bytea(Array(checkpoint.models))), isOurs(cluster, &sql))
+        let (models, condition) = (sql.bind(.bytea(Array(checkpoint.models))), cluster.ownsDatabase(&sql))
         let insertion = PostgresStatement(
             """
             INSERT INTO ml_models (revision, generation, through_example, created_at, models)

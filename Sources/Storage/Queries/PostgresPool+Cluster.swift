@@ -28,3 +28,11 @@ extension PostgresRows {
         }
     }
 }
+
+extension ClusterIdentity {
+    /// An SQL condition: the database belongs to this cluster, and no later generation has written to it.
+    func ownsDatabase(_ sql: inout BoundSQL) -> String {
+        let (id, generation) = (sql.bind(.text(clusterID)), sql.bind(.int8(Int64(generation))))
+        return "EXISTS (SELECT FROM projection WHERE cluster_id = \(id) AND generation <= \(generation)::bigint)"
+    }
+}

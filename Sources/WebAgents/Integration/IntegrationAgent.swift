@@ -16,7 +16,7 @@ extension AgentDeclaration {
             taskTypes: ["integration"],
             tools: [
                 EndpointDocumentTool(base: APILintTool()), EndpointDocumentTool(base: ProbeTool()), SignatureTool(),
-                ReceiverTool(), MappingTool(),
+                ReceiverTool(), MappingTool(), ActionTool(),
             ],
             prompt: """
                 You help people who connect systems. You are given what deterministic tools found about an API, a \
@@ -61,7 +61,14 @@ extension AgentDeclaration {
                 ParameterDeclaration(
                     "destination", .text(maximumBytes: limits.filenameBytes),
                     "the destination: owner/repository, channel, page, project key, or path of the webhook"),
+                ParameterDeclaration(
+                    "integration", .text(maximumBytes: limits.filenameBytes),
+                    "the name or ID of a configured integration, to perform one of its actions"),
+                ParameterDeclaration("action", .text(maximumBytes: limits.filenameBytes), "that action"),
+                ParameterDeclaration(
+                    "arguments", .text(maximumBytes: limits.codeBytes),
+                    "the action's parameters; they may use {{steps.ID.summary}} and {{steps.ID.findings}}"),
             ],
-            needsOneOf: ["target", "document", "body", "object"])
+            needsOneOf: ["target", "document", "body", "object", "integration"])
     }
 }

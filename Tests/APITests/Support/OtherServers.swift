@@ -11,6 +11,8 @@ import TestSupport
 struct OtherServers {
     var identityProvider: IdentityProvider?
     var policy: PolicyAgent?
+    /// Whether tasks may name servers on loopback.
+    var allowsLoopback = false
 
     init() {}
 

@@ -1,13 +1,16 @@
 import API
 import Access
 import AgentRuntime
+import Automation
 import BuiltinAgents
+import Egress
 import Foundation
 import Logging
 import Providers
 import RaftServer
 import Secrets
 import Storage
+import Synchronization
 import Telemetry
 
 /// A real server on a free port over a `TestCluster`, with a workspace folder of its own.
@@ -22,6 +25,8 @@ final class TestNode: Sendable {
     let router: ProviderRouter
     let registry = MetricsRegistry()
     let folder: URL
+    let automation: Automation
+    let clock = SkippingClock()
     var port: Int { server.port ?? 0 }
 
     private init(
@@ -60,6 +65,16 @@ final class TestNode: Sendable {
         fileLimits.uploadBytes = 2 << 20
         services.files = FileStore(DiskFiles(directory: folder.path + "/.amas") { true }, limits: fileLimits)
         services.vault = SecretVault(keyringFile: folder.path + "/keyring")
+        var policy = EgressPolicy()
+        (policy.userSchemes, policy.allowPrivate) = ([.http, .https], ["127.0.0.1/32"].compactMap { IPRange($0) })
+        // No test reaches a server by name.
+        let client = EgressClient(policy: policy, logger: logger) { _ in .failure(.notFound) }
+        automation = Automation(
+            log: ClusterAutomationLog(cluster), vault: SecretVault(keyringFile: folder.path + "/keyring"), client: client,
+            owners: Owners(accounts: accounts, policy: others.policy), publicURL: "https://amas.example", registry: registry,
+            logger: logger, clock: clock.now)
+        services.automation = automation
+        if others.allowsLoopback { services.egress = { client.policy } }
         services.policy = others.policy
         server = APIServer(configuration, services, logger: logger)
     }
@@ -84,5 +99,16 @@ final class TestNode: Sendable {
         await node.server.stop()
         try? FileManager.default.removeItem(at: node.folder)
         try result.get()
+    }
+}
+
+/// The machine's clock, which a test can set forward.
+final class SkippingClock: Sendable {
+    private let offset = Mutex<Int64>(0)
+
+    func skip(seconds: Int64) { offset.withLock { $0 += seconds * 1_000_000 } }
+
+    @Sendable func now() -> WallTime {
+        WallTime(microsecondsSince1970: WallTime.system().microsecondsSince1970 + offset.withLock { $0 })
     }
 }

@@ -42,6 +42,9 @@ struct CommandGenerator {
         if state.machineVersion >= ClusterState.learningSince, random.chance(2) {
             return encode(learningCommand(state), inSession: true, state)
         }
+        if state.machineVersion >= ClusterState.documentsSince, random.chance(3) {
+            return encode(documentCommand(state), inSession: true, state)
+        }
         let (body, inSession) = command(for: state)
         return encode(body, inSession: inSession, state)
     }

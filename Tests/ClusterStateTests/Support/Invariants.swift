@@ -27,6 +27,7 @@ enum Invariants {
         for (_, row) in tables.events.rows { indexes.eventAdded(byteCount: row.byteCount) }
         for (key, row) in tables.providers.rows { indexes.providerChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.spending.rows { indexes.spendingChanged(key, from: nil, to: row.record) }
+        for (key, row) in tables.documents.rows { indexes.documentChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.flows.rows { indexes.flowChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.deadLetters.rows { indexes.deadLetterChanged(key, from: nil, to: row.record) }
         for (key, _) in tables.work.rows {
@@ -61,6 +62,11 @@ enum Invariants {
         compare("resumptions", kept.timers.resumptions.elementsEqual(right.timers.resumptions))
         compare("breakers", kept.timers.breakers.elementsEqual(right.timers.breakers))
         compare("spending", kept.spendingDays.elementsEqual(right.spendingDays))
+        compare("document expiries", kept.timers.documentExpiries.elementsEqual(right.timers.documentExpiries))
+        compare("document queues", kept.documents.queued.elementsEqual(right.documents.queued))
+        compare("history", kept.documents.history.elementsEqual(right.documents.history))
+        compare("document bytes", kept.documents.liveBytes == right.documents.liveBytes)
+        compare("history bytes", kept.documents.historyBytes == right.documents.historyBytes)
         compare("loads", kept.loads == right.loads)
         compare("status counts", kept.statusCounts == right.statusCounts)
         compare("held", kept.heldCount == right.heldCount)

@@ -1,12 +1,12 @@
-import Telemetry
-
-/// Ids of new tasks: `task_`, then 26 characters that sort by time (48 bits of milliseconds, 80 random bits, five bits
+/// New IDs: a prefix such as `task` and an underscore, then 26 characters that sort by time (48 bits of milliseconds, 80 random bits, five bits
 /// to a character), so that neighbours in time are neighbours in PostgreSQL's indexes.
-enum TaskID {
+public enum SortableID {
     private static let alphabet = Array("0123456789abcdefghjkmnpqrstvwxyz".utf8)
 
-    static func make(at time: WallTime, using random: inout some RandomNumberGenerator) -> String {
-        let milliseconds = UInt64(clamping: time.microsecondsSince1970 / 1000) & (1 << 48 - 1)
+    public static func make(
+        _ prefix: String, atMicroseconds time: Int64, using random: inout some RandomNumberGenerator
+    ) -> String {
+        let milliseconds = UInt64(clamping: time / 1000) & (1 << 48 - 1)
         let chance: UInt64 = random.next()
         var high = milliseconds << 16 | random.next() & 0xFFFF
         var low = chance
@@ -16,6 +16,6 @@ enum TaskID {
             low = low >> 5 | high << 59
             high >>= 5
         }
-        return "task_" + String(decoding: characters, as: UTF8.self)
+        return prefix + "_" + String(decoding: characters, as: UTF8.self)
     }
 }

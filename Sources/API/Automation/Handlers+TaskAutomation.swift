@@ -1,0 +1,80 @@
+import Access
+import AgentRuntime
+import AnalysisKit
+import Automation
+import ClusterState
+import Egress
+import JSON
+import Orchestration
+import SwiftProtobuf
+import Telemetry
+
+extension TaskDraft {
+    /// Five years.
+    private static let longestWaitMicroseconds: Int64 = 5 * 366 * 86_400_000_000
+
+    mutating func takeAutomation(_ field: String, _ value: JSONNode) {
+        guard let text = string(field, value) else { return }
+        if field == "run_at" {
+            guard let time = WallTime(rfc3339: text)?.microsecondsSince1970,
+                time < WallTime.system().microsecondsSince1970 + Self.longestWaitMicroseconds
+            else { return refuse(field, "must be an RFC 3339 time within five years, such as 2030-01-02T03:04:05Z") }
+            spec.automation.runAtWall = UInt64(max(1, time))
+        } else {
+            let limit = field == "callback_url" ? limits.targetBytes : 64
+            guard (1...limit).contains(text.utf8.count) else {
+                return refuse(field, "must be 1 to \(limit) bytes long")
+            }
+            if field == "callback_url" {
+                spec.automation.callbackURL = text
+            } else {
+                spec.automation.callbackSecret = text
+            }
+        }
+    }
+
+    mutating func checkAutomation(_ egress: EgressPolicy) {
+        let automation = spec.automation
+        if automation.runAtWall != 0 {
+            if !spec.autoExecute { refuse("run_at", "cannot be combined with auto_execute: false") }
+            spec.autoExecute = false
+        }
+        if !automation.callbackURL.isEmpty {
+            if let objection = egress.objection(to: automation.callbackURL) { refuse("callback_url", objection) }
+        } else if !automation.callbackSecret.isEmpty {
+            refuse("callback_secret", "needs callback_url")
+        }
+    }
+}
+
+extension Handlers {
+    func requireAutomation() throws(Problem) -> Automation {
+        guard let automation else { throw Problem(.wrongState, "this node runs no integrations") }
+        return automation
+    }
+
+    /// Whether the caller may have the task call back, and perform its steps' actions.
+    func checkAutomation(of draft: TaskDraft.Accepted, _ call: Call) async throws(Problem) {
+        if draft.namesSecretFile, !allowsSecretFiles {
+            throw .invalid(FieldError.secretFileDisabled.field, FieldError.secretFileDisabled.message)
+        }
+        guard draft.spec.hasAutomation || !draft.actions.isEmpty else { return }
+        let (automation, settings) = (try requireAutomation(), draft.spec.automation)
+        if !draft.actions.isEmpty { try await require(.useIntegrations, for: "parameters.integration", call) }
+        let state = draft.actions.isEmpty ? cluster.state : try await newest()
+        try await Problem.offLoop {
+            try state.requireDocuments()
+            for action in draft.actions { try automation.check(action, in: state) }
+            if !settings.callbackURL.isEmpty, settings.callbackSecret.isEmpty {
+                _ = try await automation.callbackKeys()
+            }
+        }
+        guard !settings.callbackSecret.isEmpty, let server = try? EgressURL(settings.callbackURL).endpoint else {
+            return
+        }
+        let origin = try await usableSecret(settings.callbackSecret, in: "callback_secret", call).origin
+        guard origin == server.description else {
+            throw .invalid("callback_secret", "is bound to \(origin), not to \(server)")
+        }
+    }
+}

@@ -1,0 +1,243 @@
+import Access
+import ClusterState
+import FoundationEssentials
+import Integrations
+import JSON
+import Logging
+import SwiftProtobuf
+import Synchronization
+import Telemetry
+import TextEncoding
+
+/// Counts each rule's firings in the current minute, on the leader.
+final class RuleThrottle: Sendable {
+    private let counts = Mutex<(minute: Wall, byRule: [String: Int])>((0, [:]))
+
+    /// Nil if the rule may fire now; otherwise when it may.
+    func admit(_ rule: Rule, at now: Wall) -> Wall? {
+        let minute = now / (60 * .second)
+        return counts.withLock { counts in
+            if counts.minute != minute { counts = (minute, [:]) }
+            counts.byRule[rule.id, default: 0] += 1
+            return counts.byRule[rule.id, default: 0] <= rule.maxPerMinute ? nil : (minute + 1) * 60 * .second
+        }
+    }
+}
+
+extension Automation {
+    /// How many rules in a row may submit a task for the event of another rule's task.
+    private static let maximumDepth: UInt32 = 5
+    private static let firingsPerEvent: Int = 1_000
+
+    /// Sends an event's callback and fires its rules. Each effect is committed together with the note that it has
+    /// happened, so it happens once whichever node continues.
+    func process(_ first: StoredDocument, intake: any TaskIntake) async throws(AutomationError) -> Dispatcher.Progress {
+        var document = first
+        guard var entry = EventEntry(document) else { return .later }
+        /// False if the event has changed meanwhile, or automation was paused.
+        func save(_ effects: Transaction = Transaction(), due: Wall? = nil, act: Act? = nil)
+            async throws(AutomationError) -> Bool
+        {
+            var (transaction, record) = (effects, document.record)
+            (record.body, record.dueWall) = (DocumentRecord(entry).body, due ?? record.dueWall)
+            transaction.put(record, in: .event, document.id, if: .as(document))
+            transaction.requireRunning()
+            guard try await log.commit(transaction, act: act), let stored = log.state.document(.event, document.id),
+                stored.record.body == record.body
+            else { return false }
+            document = stored
+            return true
+        }
+        if let event = document.taskEvent, event.kind != .approvalRequired, !entry.hasCalledBack,
+            !document.record.automation.callbackURL.isEmpty
+        {
+            var transaction = Transaction()
+            callback(for: event, document.record.automation, eventID: document.id).create(in: &transaction)
+            entry.hasCalledBack = true
+            guard try await save(transaction) else { return .now }
+        }
+        var postponed: Wall?
+        let rules =
+            document.record.automation.isSilent
+            ? [] : rules(seeing: entry.type, from: String(document.id.prefix { $0 != "/" }))
+        if !rules.isEmpty, let trigger = try await triggerIfReadable(document, intake) {
+            for rule in rules {
+                for item in trigger.items(for: rule) where entry.firings.count < Self.firingsPerEvent {
+                    guard !entry.firings.contains(where: { $0.ruleID == rule.id && $0.item == item.key }),
+                        Filter.mismatch(rule.definition["filter"] ?? [:], in: item.context) == nil
+                    else { continue }
+                    if let later = throttle.admit(rule, at: now) {
+                        postponed = later
+                        break
+                    }
+                    let (firing, transaction, act) = try await fire(rule, item, trigger, intake)
+                    entry.firings.append(firing)
+                    guard try await save(transaction, act: act) else { return .now }
+                    report(firing, of: rule)
+                }
+            }
+        }
+        if let postponed { _ = try await save(due: postponed) } else { try await finish(document, entry) }
+        return .now
+    }
+
+    private func finish(_ document: StoredDocument, _ entry: EventEntry) async throws(AutomationError) {
+        var (transaction, record) = (Transaction(), document.record)
+        if document.taskEvent != nil, entry.firings.isEmpty {
+            transaction.remove(.event, document.id, if: .as(document))
+        } else {
+            (record.queue, record.isHistory) = ("", true)
+            transaction.put(record, in: .event, document.id, if: .as(document), lifetime: Delivery.historyLifetime)
+        }
+        _ = try await log.commit(transaction)
+    }
+
+    private func rules(seeing type: String, from source: String) -> [Rule] {
+        log.state.documents(.rule).filter { $0.record.tags == [source] }.compactMap { $0.decoded(Rule.self) }.filter {
+            $0.sees(type) || type == TaskEvents.name(of: .taskCompleted) && $0.sees(TaskEvents.finding)
+        }
+    }
+
+    func trigger(_ document: StoredDocument, intake: any TaskIntake) async throws(AutomationError) -> Trigger {
+        guard let entry = EventEntry(document) else { throw .notFound("event") }
+        var context = Rule.context(type: entry.type, data: entry.data)
+        if let event = document.taskEvent {
+            let (task, findings) = try await intake.task(event.taskID)
+            context = try await TaskEvents.context(
+                of: task, findings, at: event, document.record.automation, url: url(ofTask: event.taskID)
+            )
+            .appending(["event_type": .string(entry.type)])
+        }
+        return Trigger(id: document.id, context: context, task: document.record.automation)
+    }
+
+    private func triggerIfReadable(_ document: StoredDocument, _ intake: any TaskIntake) async throws(AutomationError)
+        -> Trigger?
+    {
+        do throws(AutomationError) {
+            return try await trigger(document, intake: intake)
+        } catch {
+            guard !error.isTemporary else { throw error }
+            logger.warning(
+                "rules cannot read an event's task", metadata: ["event": "\(document.id)", "reason": "\(error)"])
+            return nil
+        }
+    }
+
+    private func fire(
+        _ rule: Rule, _ item: Trigger.Item, _ trigger: Trigger, _ intake: any TaskIntake
+    ) async throws(AutomationError) -> (Firing, Transaction, Act?) {
+        var (firing, transaction) = (
+            Firing(ruleID: rule.id, item: item.key, wall: now, outcome: .failed), Transaction()
+        )
+        do throws(AutomationError) {
+            (firing, transaction) = try await effect(of: rule, item, trigger, in: log.state, intake)
+        } catch {
+            guard !error.isTemporary else { throw error }
+            firing.error = Self.redacted(error.description).cut(toBytes: 500)
+        }
+        transaction.put(DocumentRecord(firing), in: .status, rule.statusID, lifetime: Self.keyLifetime)
+        let act: Act? =
+            switch firing.outcome {
+            case .submitted:
+                Act("task.create", on: "task/\(firing.taskID ?? "")", for: rule.owner, by: "rule/\(rule.id)")
+            case .queued:
+                Act(
+                    "integration.trigger", on: "delivery/\(firing.deliveryID ?? "")", for: rule.owner,
+                    by: "rule/\(rule.id)")
+            case .duplicate, .loop, .failed: nil
+            }
+        return (firing, transaction, act)
+    }
+
+    /// What a matching rule does, with its owner's current permissions.
+    func effect(
+        of rule: Rule, _ item: Trigger.Item, _ trigger: Trigger, in state: ClusterState, _ intake: any TaskIntake
+    ) async throws(AutomationError) -> (Firing, Transaction) {
+        var (firing, transaction) = (
+            Firing(ruleID: rule.id, item: item.key, wall: now, outcome: .duplicate), Transaction()
+        )
+        if let task = item.context["task"]?["id"]?.stringValue {
+            _ = try await owners.principal(
+                rule.owner, needing: .readTasks, on: task, of: item.context["task"]?["created_by"]?.stringValue,
+                method: "GET", path: "/api/v1/tasks/\(task)")
+        }
+        guard let template = rule.definition["task"] else {
+            let request = try request(of: rule, item, trigger, in: state)
+            try await owners.requireUse(of: request.integration, by: rule.owner)
+            let delivery = try delivery(for: request)
+            firing.deliveryID = state.document(.receipt, delivery.marker)?.decoded()
+            guard firing.deliveryID == nil else { return (firing, transaction) }
+            delivery.create(in: &transaction)
+            (firing.outcome, firing.deliveryID) = (.queued, delivery.id)
+            return (firing, transaction)
+        }
+        guard trigger.task.source != rule.id, trigger.task.depth < Self.maximumDepth else {
+            firing.outcome = .loop
+            return (firing, transaction)
+        }
+        let receipt = dedupeKey(of: rule, item).map { digest(rule.id, $0) }
+        firing.taskID = receipt.flatMap { state.document(.receipt, $0)?.decoded() }
+        guard firing.taskID == nil else { return (firing, transaction) }
+        transaction.command.tasks = try await tasks(of: rule, template, item, depth: trigger.task.depth + 1, intake)
+        (firing.outcome, firing.taskID) = (.submitted, transaction.command.tasks.last?.taskID)
+        if let receipt {
+            transaction.put(
+                DocumentRecord(firing.taskID), in: .receipt, receipt, if: .absent, lifetime: Self.keyLifetime)
+        }
+        return (firing, transaction)
+    }
+
+    /// The rule's task, after its baseline if it has one.
+    private func tasks(
+        of rule: Rule, _ template: JSONValue, _ item: Trigger.Item, depth: UInt32, _ intake: any TaskIntake
+    ) async throws(AutomationError) -> [SubmitTask] {
+        let principal = try await owners.submitter(rule.owner)
+        let context: JSONValue = [
+            "rule": .string(rule.name), "origin": item.context["event"] ?? item.context["origin"] ?? [:],
+        ]
+        var automation = TaskAutomation()
+        (automation.source, automation.depth, automation.context) = (rule.id, depth, Data(context.written()))
+        guard automation.context.count <= Limits.version1.contextBytes else { throw .invalid("event", "is too large") }
+        var task = try await TaskTemplate(template: template).prepare(
+            with: item.context, automation, for: principal, intake)
+        guard let target = rule.definition["baseline_target"],
+            !Template.renderText(target.stringValue ?? "", with: item.context).isEmpty
+        else { return [task] }
+        automation.isSilent = true
+        let changes: JSONValue = [
+            "target": target, "title": "Baseline: \(template["title"]?.stringValue ?? "")", "callback_url": .null,
+            "callback_secret": .null,
+        ]
+        let baseline = try await TaskTemplate(template: template.merging(changes)).prepare(
+            with: item.context, automation, for: principal, intake)
+        (task.spec.baselineTaskID, task.spec.dependsOn) = (baseline.taskID, [baseline.taskID])
+        return [baseline, task]
+    }
+
+    func request(of rule: Rule, _ item: Trigger.Item, _ trigger: Trigger, in state: ClusterState)
+        throws(AutomationError) -> ActionRequest
+    {
+        let integration = try Integration.registry.get(rule.integrationID ?? "", in: state).value
+        let action = try integration.action(rule.definition["action"]?["action"]?.stringValue ?? "")
+        return ActionRequest(
+            integration: integration, action: action.name,
+            parameters: Template.render(
+                rule.definition["action"]?["parameters"] ?? [:], for: action.parameters, with: item.context),
+            source: "rule/\(rule.id)", taskID: item.context["task"]?["id"]?.stringValue,
+            identity: digest(state.clusterID ?? "", rule.id, trigger.id, item.key),
+            dedupeKey: dedupeKey(of: rule, item).map { digest(rule.id, $0) })
+    }
+
+    private func dedupeKey(of rule: Rule, _ item: Trigger.Item) -> String? {
+        rule.definition["dedupe_key"]?.stringValue.map { Template.renderText($0, with: item.context) }.flatMap {
+            $0.isEmpty ? nil : $0
+        }
+    }
+
+    private func report(_ firing: Firing, of rule: Rule) {
+        metrics.rules.with(firing.outcome.rawValue).increment()
+        guard let error = firing.error else { return }
+        logger.warning("rule failed", metadata: ["rule_id": "\(rule.id)", "reason": "\(error)"])
+    }
+}

@@ -1,0 +1,77 @@
+import ClusterState
+import JSON
+import SwiftProtobuf
+
+/// An event, and what rules have done with it so far.
+struct EventEntry: Codable, Sendable {
+    var type: String
+    var data: JSONValue
+    var receivedWall: Wall
+    var firings: [Firing] = []
+    var hasCalledBack: Bool = false
+}
+
+extension EventEntry {
+    init?(_ document: StoredDocument) {
+        if let entry = document.decoded(EventEntry.self) {
+            self = entry
+        } else if let event = document.taskEvent {
+            self.init(
+                type: TaskEvents.name(of: event.kind), data: ["task_id": .string(event.taskID)],
+                receivedWall: event.occurredWall)
+        } else {
+            return nil
+        }
+    }
+}
+
+/// What one rule has done with an event, or with one finding of it.
+struct Firing: Codable, Sendable {
+    enum Outcome: String, Codable, CaseIterable {
+        case submitted, queued, duplicate, loop, failed
+    }
+
+    var ruleID: String
+    /// Identifies the finding; empty for the event itself.
+    var item: String
+    var wall: Wall
+    var outcome: Outcome
+    var taskID: String?
+    var deliveryID: String?
+    var error: String?
+
+    var json: JSONValue {
+        [
+            "rule_id": .string(ruleID), "time": wall.json, "outcome": .string(outcome.rawValue),
+            "task_id": JSONValue(taskID), "delivery_id": JSONValue(deliveryID), "error": JSONValue(error),
+        ]
+    }
+}
+
+/// An event as rules see it.
+struct Trigger: Sendable {
+    struct Item: Sendable {
+        var key: String
+        var context: JSONValue
+    }
+
+    var id: String
+    var context: JSONValue
+    /// How the event's task came about; empty for an inbound event.
+    var task: TaskAutomation
+
+    /// The event, its findings, or neither, by the rule's event types.
+    func items(for rule: Rule) -> [Item] {
+        let type = context["event_type"]?.stringValue ?? ""
+        let whole = rule.sees(type) ? [Item(key: "", context: context)] : []
+        guard type == TaskEvents.name(of: .taskCompleted), context["task"] != nil, rule.sees(TaskEvents.finding) else {
+            return whole
+        }
+        return whole
+            + (context["task"]?["findings"]?.arrayValue ?? []).enumerated().map { place, finding in
+                Item(
+                    key: "\(place)",
+                    context: context.merging(["finding": finding, "event_type": .string(TaskEvents.finding)]))
+            }
+    }
+}

@@ -1,0 +1,31 @@
+import Egress
+
+/// The settings under `integrations`.
+public struct IntegrationSettings: Sendable {
+    static let all: [Setting] = [
+        Setting(
+            key: "integrations.public_url", kind: .text, standard: "",
+            meaning: "The address at which users and platforms reach the cluster, such as https://amas.example.com. "
+                + "Links to tasks and webhook URLs start with it."),
+        Setting(
+            key: "integrations.allow_secret_files", kind: .flag, standard: "true",
+            meaning: "Lets any task of the integration agent sign with a workspace file (parameters.secret_file)."),
+    ]
+
+    let publicURL: String
+    public let allowsSecretFiles: Bool
+
+    init(_ reader: inout SettingReader) {
+        let url = reader.text("integrations.public_url")
+        if !url.isEmpty, (try? EgressURL(url)) == nil || url.contains(where: { "?#()".contains($0) }) {
+            reader.report("integrations.public_url", "must be an http or https URL without a query")
+        }
+        publicURL = url.hasSuffix("/") ? String(url.dropLast()) : url
+        allowsSecretFiles = reader.flag("integrations.allow_secret_files")
+    }
+
+    /// As lines of YAML.
+    var description: [String] {
+        ["integrations:", "  public_url: \"\(publicURL)\"", "  allow_secret_files: \(allowsSecretFiles)"]
+    }
+}
