@@ -28,6 +28,8 @@ def cluster(tmp_path_factory):
         "AMAS_ACCESS_OIDC_CLIENT_SECRET_FILE": str(secret),
         "AMAS_ACCESS_OIDC_REDIRECT_URL": f"http://127.0.0.1:{port}/api/v1/auth/oidc/callback",
         "AMAS_ACCESS_OIDC_DEFAULT_ROLES": "viewer",
+        "AMAS_EGRESS_ALLOW_HTTP": "true",
+        "AMAS_EGRESS_ALLOW_PRIVATE": "127.0.0.1/32",
         # The tests log in more often than people do.
         "AMAS_HTTP_LOGINS_PER_MINUTE": "1000",
     }

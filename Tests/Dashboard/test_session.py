@@ -143,7 +143,8 @@ def test_single_sign_on(page):
 
 
 CONTROLS = {"New task", "Cancel task", "Approve", "New agent", "Retrain", "Disable", "Drain", "New user", "Audit log"}
-WORK = ["Overview", "Tasks", "Inbox", "Inputs", "Agents", "Providers"]
+WORK = ["Overview", "Tasks", "Inbox", "Inputs", "Agents", "Providers", "Schedules"]
+AUTOMATION = ["Integrations", "Rules"]
 
 
 @pytest.fixture(scope="module")
@@ -159,13 +160,13 @@ def awaiting(cluster):
 @pytest.mark.parametrize(
     ("role", "sections", "controls"),
     [
-        ("viewer", ["Overview", "Tasks", "Inbox", "Agents", "Providers", "Models", "Access"], set()),
+        ("viewer", ["Overview", "Tasks", "Inbox", "Agents", "Providers", "Schedules", "Models", "Access"], set()),
         ("user", [*WORK, "Models", "Access"], {"New task"}),
         ("analyst", [*WORK, "Models", "Access"], {"New task", "Cancel task"}),
-        ("manager", [*WORK, "Models", "Access"], {"New task", "Cancel task", "Approve", "New agent", "Retrain"}),
+        ("manager", [*WORK, *AUTOMATION, "Models", "Access"], {"New task", "Cancel task", "Approve", "New agent", "Retrain"}),
         (
             "admin",
-            [*WORK, "System", "Models", "Access"],
+            [*WORK, *AUTOMATION, "System", "Models", "Access"],
             CONTROLS,
         ),
         ("cluster_admin", ["System", "Models", "Access"], {"Drain"}),

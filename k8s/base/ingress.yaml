@@ -36,3 +36,27 @@ spec:
               service:
                 name: amas
                 port: {name: http}
+---
+# Nodes de-duplicate webhooks, so the controller may retry them. GitHub never does.
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: amas-webhooks
+  annotations:
+    nginx.ingress.kubernetes.io/proxy-read-timeout: "6"
+    nginx.ingress.kubernetes.io/proxy-body-size: 25m
+    nginx.ingress.kubernetes.io/proxy-next-upstream: error timeout http_503 non_idempotent
+spec:
+  tls:
+    - hosts: [amas.example.org]
+      secretName: amas-ingress-tls
+  rules:
+    - host: amas.example.org
+      http:
+        paths:
+          - path: /api/v1/integrations/webhooks
+            pathType: Prefix
+            backend:
+              service:
+                name: amas
+                port: {name: http}

@@ -74,6 +74,20 @@ AmasPredictionModelsUnhealthy:
   amas_model_health{health="healthy"}: ["1 0 0 0 1+0", "0+0"]
   amas_model_health{health="worse_than_base_rate"}: ["0 1 1 1 0+0", "1+0"]
   amas_model_health{health="damaged"}: "0+0"
+AmasAutomationPaused:
+  amas_automation_paused: ["0 1 1 0+0", "1+0"]
+AmasDeliveriesUncertain:
+  amas_deliveries_uncertain: ["0 1 1 0+0", "1+0"]
+AmasDeliveriesFailed:
+  amas_deliveries_total{platform="slack", status="failed"}: ["3+0", "0 0 1+0"]
+  amas_deliveries_total{platform="slack", status="delivered"}: "0+5"
+AmasDeliveriesDelayed:
+  amas_delivery_oldest_age_seconds: ["3500+0", "3700+0"]
+AmasAutomationBudgetHigh:
+  amas_automation_budget_used_ratio: ["0.7+0", "0.9+0"]
+AmasRulesOrSchedulesFailing:
+  amas_rule_firings_total{outcome="failed"}: "2+0"
+  amas_schedule_runs_total{outcome="failed"}: ["3+0", "0 0 1+0"]
 AmasNoProviderUsable:
   amas_ai_provider_usable{provider="a"}: "0+0"
   amas_ai_provider_usable{provider="b"}: ["1+0", "0+0"]

@@ -4,6 +4,11 @@ import { AgentEditor } from "./pages/AgentEditor";
 import { AgentPage } from "./pages/AgentPage";
 import { Agents } from "./pages/Agents";
 import { Access } from "./pages/access/Access";
+import { DeliveryPage } from "./pages/automation/Deliveries";
+import { IntegrationPage } from "./pages/automation/IntegrationPage";
+import { Integrations } from "./pages/automation/Integrations";
+import { Rules } from "./pages/automation/Rules";
+import { Schedules } from "./pages/automation/Schedules";
 import { Inbox } from "./pages/Inbox";
 import { Inputs } from "./pages/Inputs";
 import { Models } from "./pages/Models";
@@ -67,6 +72,27 @@ export const sections: Array<Route & { label: string; icon: string }> = [
     icon: "M13 3 5 14h6l-1 7 9-11h-6z",
   },
   {
+    path: "/schedules",
+    label: "Schedules",
+    permission: "task:read",
+    render: () => <Schedules />,
+    icon: "M12 3a9 9 0 1 0 0 18 9 9 0 0 0 0-18zM12 7v5l3 2",
+  },
+  {
+    path: "/integrations",
+    label: "Integrations",
+    permission: "integration:read",
+    render: () => <Integrations />,
+    icon: "M9 3v5M15 3v5M6 8h12v4a6 6 0 0 1-12 0zM12 18v3",
+  },
+  {
+    path: "/rules",
+    label: "Rules",
+    permission: "integration:read",
+    render: () => <Rules />,
+    icon: "M4 6h6l4 12h6M17 15l3 3-3 3M14 6h6M17 3l3 3-3 3",
+  },
+  {
     path: "/system",
     label: "System",
     permission: "cluster:read",
@@ -93,6 +119,12 @@ const routes: Route[] = [
   ...sections,
   { path: "/tasks/new", permission: "task:create", render: () => <NewTask /> },
   { path: "/tasks/*", permission: "task:read", render: (id) => <TaskPage key={id} id={id} /> },
+  { path: "/integrations/*", permission: "integration:read", render: (id) => <IntegrationPage key={id} id={id} /> },
+  {
+    path: "/integrations/-/deliveries/*",
+    permission: "integration:read",
+    render: (id) => <DeliveryPage key={id} id={id} />,
+  },
   { path: "/agents/-/new", permission: "agent:admin", render: () => <AgentEditor /> },
   { path: "/agents/*", permission: "agent:read", render: (id) => <AgentPage key={id} id={id} /> },
   { path: "/agents/*/edit", permission: "agent:admin", render: (id) => <AgentEditor key={id} id={id} /> },

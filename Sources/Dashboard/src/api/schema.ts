@@ -177,6 +177,8 @@ export interface Schemas {
     "auto_execute"?: boolean;
     "baseline_task_id"?: string;
     "budget_usd"?: number;
+    "callback_secret"?: string;
+    "callback_url"?: string;
     "deadline_seconds"?: number;
     "depends_on"?: Array<string>;
     "description"?: string;
@@ -192,6 +194,7 @@ export interface Schemas {
       }>;
     };
     "priority"?: number;
+    "run_at"?: string;
     "secret"?: string;
     "selection"?: "table" | "learned";
     "strategy"?: "auto" | "parallel" | "sequential";
@@ -726,7 +729,7 @@ export interface Schemas {
   };
   "NewAPIKey": {
     "lifetime_seconds"?: number;
-    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:approve" | "agent:read" | "agent:admin" | "secret:use" | "secret:write" | "secret:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
+    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:approve" | "agent:read" | "agent:admin" | "secret:use" | "secret:write" | "secret:admin" | "integration:read" | "integration:use" | "integration:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
     "title": string;
   };
   "NewUser": {
@@ -1109,6 +1112,267 @@ export interface Schemas {
       "title": string;
     }>;
     "next_cursor": string | null;
+    "total": number;
+  };
+  "NewIntegration": {
+    "config"?: Record<string, unknown> | null;
+    "credentials"?: Record<string, unknown> | null;
+    "enabled"?: boolean | null;
+    "name": string;
+    "platform": "github" | "slack" | "n8n" | "notion" | "jira" | "salesforce";
+  };
+  "IntegrationChange": {
+    "config"?: Record<string, unknown> | null;
+    "credentials"?: Record<string, unknown> | null;
+    "enabled"?: boolean | null;
+    "name"?: string;
+    "platform"?: "github" | "slack" | "n8n" | "notion" | "jira" | "salesforce";
+  };
+  "Integration": {
+    "config": Record<string, unknown>;
+    "created_at": string;
+    "created_by": string;
+    "credential_names": Array<string>;
+    "enabled": boolean;
+    "integration_id": string;
+    "name": string;
+    "pending_deliveries": number;
+    "platform": string;
+    "status": "active" | "disabled" | "rate_limited" | "failing";
+    "updated_at": string;
+    "waits_until": string | null;
+    "webhook_url": string;
+  };
+  "IntegrationList": {
+    "integrations": Array<Schemas["Integration"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "IntegrationTest": {
+    "details": unknown;
+    "error": string | null;
+    "exchanges": Array<Schemas["Exchange"]>;
+    "ok": boolean;
+  };
+  "Handshake": {
+    "status": "waiting" | "received";
+    "verification_token": string | null;
+  };
+  "PlatformField": {
+    "choices": Array<string>;
+    "default": unknown;
+    "name": string;
+    "required": boolean;
+    "summary": string;
+    "type": string;
+  };
+  "EventType": {
+    "example": Record<string, unknown>;
+    "name": string;
+    "summary": string;
+  };
+  "Platform": {
+    "actions": Array<{
+      "name": string;
+      "parameters": Array<Schemas["PlatformField"]>;
+      "summary": string;
+    }>;
+    "config": Array<Schemas["PlatformField"]>;
+    "credentials": Array<Schemas["PlatformField"]>;
+    "events": Array<Schemas["EventType"]>;
+    "platform": string;
+    "title": string;
+  };
+  "PlatformList": {
+    "platforms": Array<Schemas["Platform"]>;
+    "task_events": Array<Schemas["EventType"]>;
+  };
+  "AutomationStatus": {
+    "pause_reason": "operator" | "restore" | null;
+    "paused": boolean;
+    "pending_deliveries": number;
+    "pending_events": number;
+    "uncertain_deliveries": number;
+  };
+  "Trigger": {
+    "action": string;
+    "dedupe_key"?: string | null;
+    "parameters"?: Record<string, unknown> | null;
+  };
+  "Resolution": {
+    "status": "delivered" | "failed";
+  };
+  "Exchange": {
+    "duration_ms": number;
+    "error": string | null;
+    "method": string;
+    "request_body": string;
+    "response_body": string | null;
+    "status": number | null;
+    "time": string;
+    "url": string;
+  };
+  "Delivery": {
+    "action": string;
+    "attempts": number;
+    "created_at": string;
+    "delivery_id": string;
+    "error": string | null;
+    "exchanges"?: Array<Schemas["Exchange"]>;
+    "integration_id": string | null;
+    "marker": string;
+    "next_attempt_at": string | null;
+    "parameters"?: Record<string, unknown>;
+    "platform": string;
+    "result": unknown;
+    "source": string;
+    "status": "pending" | "sending" | "delivered" | "failed" | "uncertain";
+    "task_id": string | null;
+    "updated_at": string;
+  };
+  "DeliveryList": {
+    "deliveries": Array<Schemas["Delivery"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "CallbackKeys": {
+    "keys": Array<string>;
+  };
+  "NewRule": {
+    "action"?: Record<string, unknown> | null;
+    "baseline_target"?: string | null;
+    "dedupe_key"?: string | null;
+    "enabled"?: boolean | null;
+    "events": Array<string>;
+    "filter"?: Record<string, unknown> | null;
+    "max_per_minute"?: number | null;
+    "name": string;
+    "source": string;
+    "task"?: Record<string, unknown> | null;
+  };
+  "RuleChange": {
+    "action"?: Record<string, unknown> | null;
+    "baseline_target"?: string | null;
+    "dedupe_key"?: string | null;
+    "enabled"?: boolean | null;
+    "events"?: Array<string>;
+    "filter"?: Record<string, unknown> | null;
+    "max_per_minute"?: number | null;
+    "name"?: string;
+    "source"?: string;
+    "task"?: Record<string, unknown> | null;
+  };
+  "Rule": {
+    "action"?: Record<string, unknown>;
+    "baseline_target"?: string;
+    "created_at": string;
+    "dedupe_key"?: string;
+    "enabled": boolean;
+    "events": Array<string>;
+    "filter"?: Record<string, unknown>;
+    "last_firing": Schemas["Firing"] | null;
+    "max_per_minute": number;
+    "name": string;
+    "owner": string;
+    "rule_id": string;
+    "source": string;
+    "task"?: Record<string, unknown>;
+    "updated_at": string;
+  };
+  "RuleList": {
+    "next_cursor": string | null;
+    "rules": Array<Schemas["Rule"]>;
+    "total": number;
+  };
+  "Firing": {
+    "delivery_id": string | null;
+    "error": string | null;
+    "outcome": "submitted" | "queued" | "duplicate" | "loop" | "failed";
+    "rule_id": string;
+    "task_id": string | null;
+    "time": string;
+  };
+  "InboundEvent": {
+    "data": Record<string, unknown>;
+    "event_id": string;
+    "firings": Array<Schemas["Firing"]>;
+    "processed": boolean;
+    "received_at": string;
+    "type": string;
+  };
+  "InboundEventList": {
+    "events": Array<Schemas["InboundEvent"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "DryRunRequest": {
+    "event"?: Record<string, unknown> | null;
+    "event_id"?: string | null;
+    "event_type"?: string | null;
+    "task_id"?: string | null;
+  };
+  "DryRun": {
+    "context": Record<string, unknown>;
+    "firings": Array<{
+      "error": string | null;
+      "parameters": Record<string, unknown> | null;
+      "task": Record<string, unknown> | null;
+    }>;
+    "matches": boolean;
+    "reason": string | null;
+  };
+  "NewSchedule": {
+    "catch_up"?: "latest" | "none" | "all" | null;
+    "catch_up_window_seconds"?: number | null;
+    "cron"?: string | null;
+    "enabled"?: boolean | null;
+    "every_seconds"?: number | null;
+    "name": string;
+    "overlap"?: "skip" | "buffer_one" | "cancel_other" | "allow" | null;
+    "task": Record<string, unknown>;
+    "timezone"?: string | null;
+  };
+  "ScheduleChange": {
+    "catch_up"?: "latest" | "none" | "all" | null;
+    "catch_up_window_seconds"?: number | null;
+    "cron"?: string | null;
+    "enabled"?: boolean | null;
+    "every_seconds"?: number | null;
+    "name"?: string;
+    "overlap"?: "skip" | "buffer_one" | "cancel_other" | "allow" | null;
+    "task"?: Record<string, unknown>;
+    "timezone"?: string | null;
+  };
+  "Schedule": {
+    "catch_up": "latest" | "none" | "all";
+    "catch_up_window_seconds": number;
+    "counts": {
+      "failed": number;
+      "fired": number;
+      "missed": number;
+      "skipped": number;
+    };
+    "created_at": string;
+    "cron"?: string;
+    "enabled": boolean;
+    "every_seconds"?: number;
+    "name": string;
+    "next_times": Array<string>;
+    "overlap": "skip" | "buffer_one" | "cancel_other" | "allow";
+    "owner": string;
+    "recent_runs": Array<{
+      "error": string | null;
+      "scheduled_for": string;
+      "task_id": string | null;
+    }>;
+    "schedule_id": string;
+    "task": Record<string, unknown>;
+    "timezone": string;
+    "updated_at": string;
+  };
+  "ScheduleList": {
+    "next_cursor": string | null;
+    "schedules": Array<Schemas["Schedule"]>;
     "total": number;
   };
 }
@@ -1755,6 +2019,298 @@ export interface Operations {
       "body"?: Schemas["Nothing"];
     };
     "response": Schemas["Session"] | null;
+  };
+  "POST /api/v1/integrations/webhooks/{platform}": {
+    "options": {
+      "path": {
+        "platform": string | number;
+      };
+      "query"?: {
+        "integration"?: string;
+        "token"?: string;
+      };
+      "file": Blob;
+      "onProgress"?: (share: number) => void;
+    };
+    "response": null;
+  };
+  "GET /api/v1/platforms": {
+    "options": Record<string, unknown>;
+    "response": Schemas["PlatformList"];
+  };
+  "GET /api/v1/integrations": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["IntegrationList"];
+  };
+  "POST /api/v1/integrations": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewIntegration"];
+    };
+    "response": Schemas["Integration"];
+  };
+  "GET /api/v1/integrations/{integration_id}": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+    };
+    "response": Schemas["Integration"];
+  };
+  "PATCH /api/v1/integrations/{integration_id}": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "body": Schemas["IntegrationChange"];
+    };
+    "response": Schemas["Integration"];
+  };
+  "DELETE /api/v1/integrations/{integration_id}": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "POST /api/v1/integrations/{integration_id}/test": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["IntegrationTest"];
+  };
+  "POST /api/v1/integrations/{integration_id}/handshake": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["Handshake"];
+  };
+  "GET /api/v1/integrations/{integration_id}/events": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["InboundEventList"];
+  };
+  "POST /api/v1/integrations/{integration_id}/trigger": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body": Schemas["Trigger"];
+    };
+    "response": Schemas["Delivery"];
+  };
+  "GET /api/v1/deliveries": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "status"?: "pending" | "sending" | "delivered" | "failed" | "uncertain";
+        "integration"?: string;
+        "task_id"?: string;
+      };
+    };
+    "response": Schemas["DeliveryList"];
+  };
+  "GET /api/v1/integrations/{integration_id}/deliveries": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "status"?: "pending" | "sending" | "delivered" | "failed" | "uncertain";
+      };
+    };
+    "response": Schemas["DeliveryList"];
+  };
+  "GET /api/v1/tasks/{task_id}/callbacks": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["DeliveryList"];
+  };
+  "GET /api/v1/callback-keys": {
+    "options": Record<string, unknown>;
+    "response": Schemas["CallbackKeys"];
+  };
+  "GET /api/v1/deliveries/{delivery_id}": {
+    "options": {
+      "path": {
+        "delivery_id": string | number;
+      };
+    };
+    "response": Schemas["Delivery"];
+  };
+  "POST /api/v1/deliveries/{delivery_id}/redeliver": {
+    "options": {
+      "path": {
+        "delivery_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["Delivery"];
+  };
+  "POST /api/v1/deliveries/{delivery_id}/resolve": {
+    "options": {
+      "path": {
+        "delivery_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body": Schemas["Resolution"];
+    };
+    "response": Schemas["Delivery"];
+  };
+  "GET /api/v1/rules": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["RuleList"];
+  };
+  "POST /api/v1/rules": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewRule"];
+    };
+    "response": Schemas["Rule"];
+  };
+  "GET /api/v1/rules/{rule_id}": {
+    "options": {
+      "path": {
+        "rule_id": string | number;
+      };
+    };
+    "response": Schemas["Rule"];
+  };
+  "PATCH /api/v1/rules/{rule_id}": {
+    "options": {
+      "path": {
+        "rule_id": string | number;
+      };
+      "body": Schemas["RuleChange"];
+    };
+    "response": Schemas["Rule"];
+  };
+  "DELETE /api/v1/rules/{rule_id}": {
+    "options": {
+      "path": {
+        "rule_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "POST /api/v1/rules/{rule_id}/dry-run": {
+    "options": {
+      "path": {
+        "rule_id": string | number;
+      };
+      "body"?: Schemas["DryRunRequest"];
+    };
+    "response": Schemas["DryRun"];
+  };
+  "GET /api/v1/schedules": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["ScheduleList"];
+  };
+  "POST /api/v1/schedules": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewSchedule"];
+    };
+    "response": Schemas["Schedule"];
+  };
+  "GET /api/v1/schedules/{schedule_id}": {
+    "options": {
+      "path": {
+        "schedule_id": string | number;
+      };
+    };
+    "response": Schemas["Schedule"];
+  };
+  "PATCH /api/v1/schedules/{schedule_id}": {
+    "options": {
+      "path": {
+        "schedule_id": string | number;
+      };
+      "body": Schemas["ScheduleChange"];
+    };
+    "response": Schemas["Schedule"];
+  };
+  "DELETE /api/v1/schedules/{schedule_id}": {
+    "options": {
+      "path": {
+        "schedule_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "POST /api/v1/schedules/{schedule_id}/run": {
+    "options": {
+      "path": {
+        "schedule_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["Schedule"];
+  };
+  "GET /api/v1/automation": {
+    "options": Record<string, unknown>;
+    "response": Schemas["AutomationStatus"];
+  };
+  "POST /api/v1/automation/pause": {
+    "options": {
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["AutomationStatus"];
+  };
+  "POST /api/v1/automation/resume": {
+    "options": {
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["AutomationStatus"];
   };
   "POST /api/v1/uploads": {
     "options": {

@@ -7,10 +7,13 @@ import { Store, useStore } from "../store";
 export type Tone = "good" | "bad" | "warning" | "info" | "neutral";
 
 const tones: Array<[Tone, string]> = [
-  ["good", "completed ok available closed done approved success met active"],
-  ["bad", "failed down unreachable open critical high refused rejected missed"],
-  ["warning", "waiting_approval cancelling interrupted degraded suspended lagging half_open medium limited"],
-  ["info", "assigned executing running joining leader low"],
+  ["good", "completed ok available closed done approved success met active delivered submitted queued"],
+  ["bad", "failed down unreachable open critical high refused rejected missed failing"],
+  [
+    "warning",
+    "waiting_approval cancelling interrupted degraded suspended lagging half_open medium limited rate_limited uncertain",
+  ],
+  ["info", "assigned executing running joining leader low sending"],
 ];
 
 export function toneOf(status: string): Tone {

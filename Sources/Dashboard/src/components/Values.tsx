@@ -42,7 +42,7 @@ export function WaitingReason({ waiting }: { waiting: Schemas["Waiting"] }): Rea
       {waiting.message}{" "}
       {waiting.until && (
         <>
-          Next attempt: <Time value={waiting.until} />.
+          {waiting.reason === "held" ? "Starts" : "Next attempt"}: <Time value={waiting.until} />.
         </>
       )}
       {waiting.task_ids.map((id) => (

@@ -10,6 +10,7 @@ import { Pager, Table } from "../components/Table";
 import { Badge, TaskLink, Time, WaitingReason } from "../components/Values";
 import { count, words } from "../format";
 import { Link } from "../router";
+import { Deliveries } from "./automation/Deliveries";
 import { Approvals } from "./task/Approvals";
 
 const pageSize = 20;
@@ -19,6 +20,7 @@ function list(status: Task["status"], limit: number): Promise<{ tasks: Task[]; t
 }
 
 export function Inbox(): ReactElement {
+  const { may } = useAccount();
   const waiting = useResource(
     "waiting",
     async () => {
@@ -84,6 +86,13 @@ export function Inbox(): ReactElement {
           </>
         )}
       </Loaded>
+      {may("integration:read") && (
+        <Deliveries
+          title="Uncertain deliveries"
+          note="Nothing shows whether these happened. Look at the platform, then decide."
+          status="uncertain"
+        />
+      )}
       <DeadLetters />
       <Notifications />
     </Page>

@@ -94,7 +94,9 @@ function Secrets(): ReactElement {
     await api("DELETE /api/v1/secrets/{secret_name}", { path: { secret_name } });
     return "Deleted the secret.";
   }
-  const mayChange = (secret: Secret): boolean => may("secret:admin") || (may("secret:write") && secret.owner === name);
+  const mayChange = (secret: Secret): boolean =>
+    // One without an owner holds an integration's credentials.
+    secret.owner !== "" && (may("secret:admin") || (may("secret:write") && secret.owner === name));
   return (
     <Card
       title="Secrets"
@@ -111,7 +113,7 @@ function Secrets(): ReactElement {
             columns={[
               { header: "Secret", kind: "main", cell: (secret) => <span className="strong">{secret.name}</span> },
               { header: "Host", cell: (secret) => secret.host },
-              { header: "Owner", cell: (secret) => secret.owner },
+              { header: "Owner", cell: (secret) => secret.owner || "an integration" },
               { header: "Shared with", cell: (secret) => secret.users.join(", ") || "no one" },
               { header: "Updated", cell: (secret) => <Time value={secret.updated_at} /> },
               {

@@ -8,6 +8,7 @@ import {
   type Task,
   useTaskPermission,
 } from "../../api/resources";
+import { useAccount } from "../../api/session";
 import { useResource } from "../../api/useResource";
 import { ActionButton, DialogButton } from "../../components/Dialog";
 import { Empty, ErrorBoundary, Loaded, Notice, toneOf } from "../../components/Feedback";
@@ -19,6 +20,7 @@ import type { Prediction } from "../../components/Prediction";
 import { Badge, CodeBlock, Time, WaitingReason } from "../../components/Values";
 import { count, dateTime, dollars, duration, none, percent, sentence, sum, words } from "../../format";
 import { Link, taskPath } from "../../router";
+import { Deliveries } from "../automation/Deliveries";
 import { Approvals } from "./Approvals";
 import { Artifacts } from "./Artifacts";
 import { Calls } from "./Calls";
@@ -242,6 +244,7 @@ function Results({ task, executions, progress }: Details & { progress?: Progress
       )}
     </Card>
   );
+  const { may } = useAccount();
   return (
     <Tabs
       label="Task details"
@@ -265,6 +268,9 @@ function Results({ task, executions, progress }: Details & { progress?: Progress
         { id: "prediction", label: "Prediction", content: <Predicted task={task} /> },
         { id: "input", label: "Input", content: <Input task={task} dependencies={progress?.depends_on ?? []} /> },
         { id: "events", label: "Events", content: <History id={task.task_id} /> },
+        ...(may("integration:read")
+          ? [{ id: "deliveries", label: "Deliveries", content: <Deliveries title="Deliveries" task={task.task_id} /> }]
+          : []),
       ]}
     />
   );

@@ -1,0 +1,195 @@
+import type { ReactElement } from "react";
+import { allPages, api } from "../../api/client";
+import { useTaskPermission } from "../../api/resources";
+import type { Schemas } from "../../api/schema";
+import { useAccount } from "../../api/session";
+import { useResource } from "../../api/useResource";
+import { ActionButton, DialogButton } from "../../components/Dialog";
+import { Loaded } from "../../components/Feedback";
+import { Field, type FormValues } from "../../components/Form";
+import { Card, Page } from "../../components/Layout";
+import { Table } from "../../components/Table";
+import { Badge, Time } from "../../components/Values";
+import { count, dateTime, duration, none } from "../../format";
+import { Link, taskPath } from "../../router";
+import { PauseNotice, parseJSON, pretty } from "./shared";
+
+type Schedule = Schemas["Schedule"];
+
+const overlaps: Record<Schedule["overlap"], string> = {
+  skip: "Skip the new run",
+  buffer_one: "Start it when the previous one ends",
+  cancel_other: "Cancel the previous one",
+  allow: "Run both",
+};
+const catchUps: Record<Schedule["catch_up"], string> = {
+  latest: "Run the latest missed time",
+  none: "Run none",
+  all: "Run all missed times",
+};
+
+export function Schedules(): ReactElement {
+  const { may } = useAccount();
+  const mayFor = useTaskPermission();
+  const schedules = useResource(
+    "schedules",
+    () =>
+      allPages(
+        (query) => api("GET /api/v1/schedules", { query }),
+        (page) => page.schedules,
+      ),
+    { pollSeconds: 5 },
+  );
+  return (
+    <Page title="Schedules" actions={may("task:create") && <ScheduleEditor />}>
+      <PauseNotice />
+      <Card title="Recurring tasks">
+        <Loaded resource={schedules}>
+          {(all) => (
+            <Table
+              label="Schedules"
+              rows={all}
+              rowKey={(one) => one.schedule_id}
+              empty="No schedules."
+              columns={[
+                { header: "Schedule", kind: "main", cell: (one) => <Summary schedule={one} /> },
+                { header: "Owner", cell: (one) => one.owner },
+                {
+                  header: "Next",
+                  cell: (one) => (one.enabled ? <Time value={one.next_times[0]} /> : <Badge status="paused" />),
+                },
+                { header: "Last run", cell: ({ recent_runs: [run] }) => (run ? <Run run={run} /> : none) },
+                {
+                  header: "Actions",
+                  kind: "actions",
+                  cell: (one) => mayFor("task:create", one.owner) && <Actions schedule={one} />,
+                },
+              ]}
+            />
+          )}
+        </Loaded>
+      </Card>
+    </Page>
+  );
+}
+
+function Summary({ schedule }: { schedule: Schedule }): ReactElement {
+  const { name, cron, timezone, every_seconds, next_times, counts } = schedule;
+  return (
+    <details>
+      <summary>
+        <span className="strong">{name}</span>{" "}
+        <span className="muted small">{cron ? `${cron} (${timezone})` : `every ${duration(every_seconds)}`}</span>
+      </summary>
+      <p className="small">
+        {Object.entries(counts)
+          .map(([outcome, number]) => `${count(number)} ${outcome}`)
+          .join(", ")}
+        . The next times:
+      </p>
+      <ul className="small">
+        {next_times.map((time) => (
+          <li key={time}>{dateTime(time)}</li>
+        ))}
+      </ul>
+    </details>
+  );
+}
+
+function Run({ run }: { run: Schedule["recent_runs"][number] }): ReactElement {
+  if (!run.task_id) return <span className="small error">{run.error}</span>;
+  return (
+    <Link to={taskPath(run.task_id)}>
+      <Time value={run.scheduled_for} />
+    </Link>
+  );
+}
+
+function Actions({ schedule }: { schedule: Schedule }): ReactElement {
+  const path = { schedule_id: schedule.schedule_id };
+  async function run(idempotencyKey: string): Promise<string> {
+    await api("POST /api/v1/schedules/{schedule_id}/run", { path, idempotencyKey });
+    return "Submitted the task.";
+  }
+  async function toggle(): Promise<undefined> {
+    await api("PATCH /api/v1/schedules/{schedule_id}", { path, body: { enabled: !schedule.enabled } });
+    return undefined;
+  }
+  async function remove(): Promise<string> {
+    await api("DELETE /api/v1/schedules/{schedule_id}", { path });
+    return "Deleted the schedule.";
+  }
+  const button = { className: "small", subject: schedule.name };
+  return (
+    <>
+      <ActionButton {...button} label="Run now" onClick={run} />
+      <ActionButton {...button} label={schedule.enabled ? "Pause" : "Resume"} onClick={toggle} />
+      <ScheduleEditor schedule={schedule} />
+      <DialogButton {...button} label="Delete" title={`Delete ${schedule.name}?`} isDestructive onConfirm={remove} />
+    </>
+  );
+}
+
+function options(labels: Record<string, string>): ReactElement[] {
+  return Object.entries(labels).map(([value, label]) => (
+    <option key={value} value={value}>
+      {label}
+    </option>
+  ));
+}
+
+function ScheduleEditor({ schedule }: { schedule?: Schedule }): ReactElement {
+  async function save(values: FormValues, idempotencyKey: string): Promise<string> {
+    const when = values("when").trim();
+    const body = {
+      name: values("name").trim(),
+      ...(/^\d+$/.test(when) ? { every_seconds: Number(when) } : { cron: when }),
+      timezone: values("timezone").trim(),
+      overlap: values("overlap") as Schedule["overlap"],
+      catch_up: values("catch_up") as Schedule["catch_up"],
+      task: parseJSON(values("task"), "The task") as Schedule["task"],
+    };
+    if (schedule)
+      await api("PATCH /api/v1/schedules/{schedule_id}", { path: { schedule_id: schedule.schedule_id }, body });
+    else await api("POST /api/v1/schedules", { body, idempotencyKey });
+    return "Saved the schedule.";
+  }
+  const task = schedule?.task ?? { title: "Scan of {{schedule.time}}", task_type: "security_scan", target: "." };
+  return (
+    <DialogButton
+      className={schedule ? "small" : "primary"}
+      label={schedule ? "Edit" : "New schedule"}
+      subject={schedule?.name}
+      title={schedule ? `Edit ${schedule.name}` : "New schedule"}
+      confirmLabel="Save"
+      onConfirm={save}
+    >
+      <Field label="Name">
+        <input name="name" required defaultValue={schedule?.name} />
+      </Field>
+      <Field label="When" hint="A cron expression such as 0 3 * * mon-fri, or an interval in seconds.">
+        <input name="when" required defaultValue={schedule?.cron ?? schedule?.every_seconds} spellCheck={false} />
+      </Field>
+      <Field label="Time zone">
+        <input
+          name="timezone"
+          required
+          defaultValue={schedule?.timezone ?? Intl.DateTimeFormat().resolvedOptions().timeZone}
+        />
+      </Field>
+      <Field label="If the previous task is unfinished">
+        <select name="overlap" defaultValue={schedule?.overlap}>
+          {options(overlaps)}
+        </select>
+      </Field>
+      <Field label="After an outage">
+        <select name="catch_up" defaultValue={schedule?.catch_up}>
+          {options(catchUps)}
+        </select>
+      </Field>
+      <Field label="Task" hint="JSON, as for POST /api/v1/tasks. It runs as you.">
+        <textarea name="task" className="mono" rows={7} spellCheck={false} defaultValue={pretty(task)} />
+      </Field>
+    </DialogButton>
+  );
+}

@@ -1,0 +1,93 @@
+"""Integrations, deliveries, rules and schedules."""
+
+import json
+import threading
+from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
+
+import pytest
+from browser import log_in
+from playwright.sync_api import expect
+
+
+@pytest.fixture
+def workflow():
+    """An n8n webhook that fails with 500 the first time."""
+    calls = []
+
+    class Handler(BaseHTTPRequestHandler):
+        def do_POST(self):
+            calls.append(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
+            self.send_response(500 if len(calls) == 1 else 200)
+            self.end_headers()
+            self.wfile.write(b'{"message": "<img src=//evil.invalid/x>"}')
+
+        def log_message(self, *_):
+            pass
+
+    with ThreadingHTTPServer(("127.0.0.1", 0), Handler) as server:
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        yield f"http://127.0.0.1:{server.server_port}", calls
+        server.shutdown()
+
+
+def confirm(page, name):
+    page.get_by_role("dialog").get_by_role("button", name=name, exact=True).click()
+    expect(page.get_by_role("dialog")).to_have_count(0)
+
+
+def test_an_uncertain_delivery_is_decided_in_the_inbox(page, workflow):
+    url, calls = workflow
+    log_in(page, "/ui/integrations", "manager")
+    page.get_by_role("button", name="New integration").click()
+    page.get_by_label("Name", exact=True).fill("flows")
+    page.get_by_label("Platform", exact=True).select_option("n8n")
+    page.get_by_label("Webhook secret").fill("the-webhook-secret")
+    page.get_by_label("Base URL").fill(url)
+    confirm(page, "Save")
+    page.get_by_role("button", name="Run action").click()
+    page.get_by_label("Path").fill("start")
+    page.get_by_label("Payload").fill('{"n": 1}')
+    confirm(page, "Send")
+    expect(page.get_by_role("row", name="trigger webhook")).to_contain_text("uncertain")
+
+    page.get_by_role("link", name="Inbox").click()
+    page.get_by_role("button", name="Send again").click()
+    confirm(page, "Send again")
+    expect(page.get_by_text("No delivery is uncertain.")).to_be_visible()
+    page.get_by_role("link", name="Integrations").click()
+    page.get_by_role("link", name="trigger webhook").click()
+    expect(page.get_by_text("Status 200")).to_be_visible()
+    expect(page.get_by_role("region", name="Requests and responses")).to_contain_text("<img src=//evil.invalid/x>")
+    assert calls == [{"n": 1}, {"n": 1}]
+    assert "the-webhook-secret" not in page.content()
+
+
+def test_a_rule_is_checked_tried_and_deleted(page):
+    log_in(page, "/ui/rules", "manager")
+    page.get_by_role("button", name="New rule").click()
+    page.get_by_label("Name", exact=True).fill("again")
+    task = {"title": "After {{task.titel}}", "task_type": "code_analysis", "target": "."}
+    page.get_by_label("Definition").fill(json.dumps({"task": task}))
+    page.get_by_role("button", name="Save").click()
+    expect(page.get_by_role("alert")).to_contain_text("task.titel does not exist")
+    page.get_by_label("Definition").fill(json.dumps({"task": {**task, "title": "After {{task.title}}"}}))
+    confirm(page, "Save")
+    page.get_by_role("button", name="Dry run again").click()
+    confirm(page, "Dry run")
+    expect(page.get_by_role("region", name="Dry run of again")).to_contain_text("After Scan")
+    page.get_by_role("button", name="Delete again").click()
+    confirm(page, "Delete")
+    expect(page.get_by_text("No rules.")).to_be_visible()
+
+
+def test_a_schedule_is_created_paused_and_run(page):
+    log_in(page, "/ui/schedules", "user")
+    page.get_by_role("button", name="New schedule").click()
+    page.get_by_label("Name", exact=True).fill("leap")
+    page.get_by_label("When").fill("0 12 29 feb *")
+    confirm(page, "Save")
+    page.get_by_role("button", name="Pause leap").click()
+    expect(page.get_by_role("row", name="leap")).to_contain_text("paused")
+    page.get_by_role("button", name="Run now leap").click()
+    page.get_by_role("row", name="leap").get_by_role("link").click()
+    expect(page.get_by_role("heading", level=1)).to_contain_text("Scan of 20")
