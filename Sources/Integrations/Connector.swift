@@ -52,5 +52,7 @@ public struct Account: Sendable {
     public var config: Config
     public var credentials: [String: Secret]
 
-    public init(config: Config, credentials: [String: Secret]) { (self.config, self.credentials) = (config, credentials) }
+    public init(config: Config, credentials: [String: Secret]) {
+        (self.config, self.credentials) = (config, credentials)
+    }
 }

@@ -27,7 +27,9 @@ public struct Field: Sendable {
     public var isRequired: Bool
     public var defaultValue: JSONValue?
 
-    public init(_ name: String, _ kind: Kind, _ summary: String, required: Bool = false, default value: JSONValue? = nil) {
+    public init(
+        _ name: String, _ kind: Kind, _ summary: String, required: Bool = false, default value: JSONValue? = nil
+    ) {
         (self.name, self.kind, self.summary, isRequired, defaultValue) = (name, kind, summary, required, value)
     }
 }

@@ -17,7 +17,9 @@ public struct PlatformRequest: Sendable {
         (self.method, self.path, self.headers, self.body, expectedStatuses) = (method, path, headers, body, expecting)
     }
 
-    public init(_ method: HTTPMethod, _ path: String, headers: [HTTPHeader] = [], json: JSONValue, expecting: Set<Int> = []) {
+    public init(
+        _ method: HTTPMethod, _ path: String, headers: [HTTPHeader] = [], json: JSONValue, expecting: Set<Int> = []
+    ) {
         self.init(
             method, path, headers: headers + [HTTPHeader("Content-Type", "application/json; charset=utf-8")],
             body: json.written(), expecting: expecting)

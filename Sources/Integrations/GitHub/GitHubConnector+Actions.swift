@@ -84,13 +84,18 @@ extension GitHubConnector {
             throw Refusal("parameters.workflow must be a file name such as ci.yml, or an id")
         }
         let inputs = input["inputs"]?.pairs ?? []
-        guard inputs.count <= 25 else { throw Refusal("parameters.inputs has \(inputs.count) members; the limit is 25") }
-        let texts = inputs.map { ($0.name, ($0.value.stringValue ?? String(decoding: $0.value.written(), as: UTF8.self)).json) }
+        guard inputs.count <= 25 else {
+            throw Refusal("parameters.inputs has \(inputs.count) members; the limit is 25")
+        }
+        let texts = inputs.map {
+            ($0.name, ($0.value.stringValue ?? String(decoding: $0.value.written(), as: UTF8.self)).json)
+        }
         let request = repository.send(
             .post, "/actions/workflows/\(PercentEncoding.encode(workflow))/dispatches",
             ["ref": try input.required("ref").json, "inputs": JSONValue(pairs: texts)])
         return Stage(
-            .write(request) { .done(.compact(["id": $0.json["workflow_run_id"], "url": $0.json["html_url"]])) }, .unsafe)
+            .write(request) { .done(.compact(["id": $0.json["workflow_run_id"], "url": $0.json["html_url"]])) }, .unsafe
+        )
     }
 
     static func number(_ name: String, _ input: ActionInput) throws -> String {

@@ -141,9 +141,13 @@ extension GitHubConnector {
             return commit("after") + commit("before", prefix: "base_") + push
         case "issues": return item("issue", text: "issue") + state("issue")
         case "issue_comment":
-            return item("issue", text: "comment") + [("is_pull_request", .bool(payload.at("issue.pull_request") != nil))]
+            return item("issue", text: "comment") + [
+                ("is_pull_request", .bool(payload.at("issue.pull_request") != nil))
+            ]
         case "pull_request_review":
-            let gitea = ["pull_request_review_approved": "approved", "pull_request_review_rejected": "changes_requested"]
+            let gitea = [
+                "pull_request_review_approved": "approved", "pull_request_review_rejected": "changes_requested",
+            ]
             let state = payload.text("review.state") ?? gitea[payload.text("review.type") ?? ""] ?? "commented"
             return item("pull_request", text: "review") + [("state", state.json)]
         case "check_run", "workflow_run":

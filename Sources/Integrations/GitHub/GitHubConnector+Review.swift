@@ -43,7 +43,8 @@ extension GitHubConnector {
                     continue
                 }
                 let position: JSONValue =
-                    isGitea ? ["new_position": .integer(Int64(line))] : ["line": .integer(Int64(line)), "side": "RIGHT"]
+                    isGitea
+                    ? ["new_position": .integer(Int64(line))] : ["line": .integer(Int64(line)), "side": "RIGHT"]
                 let paragraphs = [heading(finding)] + finding.details.map(MarkdownText.escaped)
                 let body = MarkdownText.github(paragraphs.joined(separator: "\n\n"), limitBytes: GitHubMarker.textBytes)
                 comments.append(position.merging(["path": file.json, "body": body.json]))

@@ -62,7 +62,8 @@ extension GitHubConnector {
                 default: .inconclusive("the check run has an unexpected number of annotations", lags: false)
                 }
             }
-            return Stage(.write(repository.send(.patch, path, ["output": output])) { _ in finished }, .verifiable(lookup))
+            return Stage(
+                .write(repository.send(.patch, path, ["output": output])) { _ in finished }, .verifiable(lookup))
         }
         let name = (input.text("check_name") ?? "AMAS security scan").line(limitedTo: 100)
         let conclusion = findings.first.map { $0.rank <= threshold ? "failure" : "neutral" } ?? "success"

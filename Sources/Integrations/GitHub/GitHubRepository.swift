@@ -54,7 +54,8 @@ struct GitHubRepository: Sendable {
     }
 
     func send(_ method: HTTPMethod, _ path: String, _ json: JSONValue, expecting: Set<Int> = []) -> PlatformRequest {
-        PlatformRequest(method, "/repos/\(name)\(path)", headers: config.githubHeaders, json: json, expecting: expecting)
+        PlatformRequest(
+            method, "/repos/\(name)\(path)", headers: config.githubHeaders, json: json, expecting: expecting)
     }
 
     /// Reads a list page by page until `match` returns a step. Only a list that was read to its end proves absence.

@@ -42,7 +42,8 @@ extension JiraConnector {
             type, keys: webhook.keys(id: webhook.headers["X-Atlassian-Webhook-Identifier"]),
             fields: [
                 ("key", issue["key"]), ("id", issue["id"]), ("project", issue.at("fields.project.key")),
-                ("summary", issue.at("fields.summary")), ("description", Self.plain(issue.at("fields.description")).json),
+                ("summary", issue.at("fields.summary")),
+                ("description", Self.plain(issue.at("fields.description")).json),
                 ("issue_type", issue.at("fields.issuetype.name")), ("status", issue.at("fields.status.name")),
                 ("previous_status", changes.first { $0["field"] == "status" }?["fromString"]),
                 ("priority", issue.at("fields.priority.name")), ("labels", .array(issue.list("fields.labels"))),

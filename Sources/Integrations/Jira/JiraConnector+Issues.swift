@@ -61,8 +61,12 @@ extension JiraConnector {
         let description = input.text("description").map(RichText.init(parameter:))
         let fields = try fields(input, summary: input.text("summary"), description: description)
         let additions = try labels(input).map { label -> JSONValue in ["add": label] }
-        guard !fields.pairs.isEmpty || !additions.isEmpty else { throw Refusal("nothing to change: give a field or label") }
-        let body = JSONValue.compact(["fields": fields, "update": additions.isEmpty ? nil : ["labels": .array(additions)]])
+        guard !fields.pairs.isEmpty || !additions.isEmpty else {
+            throw Refusal("nothing to change: give a field or label")
+        }
+        let body = JSONValue.compact([
+            "fields": fields, "update": additions.isEmpty ? nil : ["labels": .array(additions)],
+        ])
         let step = Step.write(request(.put, "/issue/\(key)", body)) { _ in .done(result(["key": key.json], input)) }
         return Stage(step, .idempotent)
     }
@@ -71,12 +75,16 @@ extension JiraConnector {
 
     static func key(_ input: ActionInput) throws -> String {
         let key = try input.required("issue")
-        guard key.isWord(allowing: "_-") else { throw Refusal("parameters.issue must be a key such as SEC-12, or an id") }
+        guard key.isWord(allowing: "_-") else {
+            throw Refusal("parameters.issue must be a key such as SEC-12, or an id")
+        }
         return key
     }
 
     static func result(_ issue: JSONValue, _ input: ActionInput) -> JSONValue {
-        .compact(["id": issue["id"] ?? issue["key"], "key": issue["key"], "url": url(of: issue.text("key"), input.config)])
+        .compact([
+            "id": issue["id"] ?? issue["key"], "key": issue["key"], "url": url(of: issue.text("key"), input.config),
+        ])
     }
 
     /// The marker in a label, if it is one of ours.
@@ -85,7 +93,9 @@ extension JiraConnector {
         return label.lowercased().hasPrefix(labelPrefix) && rest.isHexadecimal(digits: 32) ? rest : nil
     }
 
-    private static func create(_ input: ActionInput, summary: String, description: RichText?, type: String) throws -> Step {
+    private static func create(_ input: ActionInput, summary: String, description: RichText?, type: String) throws
+        -> Step
+    {
         let project = try input.required("project", orSetting: true)
         guard project.isWord(allowing: "_") else { throw Refusal("parameters.project must be a key such as SEC") }
         let fields = try fields(input, summary: summary, description: description).merging([
@@ -120,7 +130,8 @@ extension JiraConnector {
         .verifiable(
             search(input) { issues in
                 issues?.first.map { .done(result($0, input)) }
-                    ?? .inconclusive("Jira's search finds no issue with the label \(labelPrefix)\(input.marker)", lags: true)
+                    ?? .inconclusive(
+                        "Jira's search finds no issue with the label \(labelPrefix)\(input.marker)", lags: true)
             })
     }
 

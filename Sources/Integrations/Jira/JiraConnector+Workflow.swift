@@ -32,7 +32,8 @@ extension JiraConnector {
                     let (all, status) = (response.json.list("transitions"), before.json.at("fields.status.name"))
                     func first(_ member: String) -> JSONValue? { all.first { $0.text(member)?.lowercased() == wanted } }
                     if status?.stringValue?.lowercased() == wanted { return done(status: status) }
-                    guard let transition = first("id") ?? first("name") ?? first("to.name"), let id = transition.text("id")
+                    guard let transition = first("id") ?? first("name") ?? first("to.name"),
+                        let id = transition.text("id")
                     else {
                         let names = all.compactMap { $0.text("name") }.joined(separator: ", ")
                         return .refused("\(key) has no such transition; it has: \(names)".line(limitedTo: 500))
@@ -70,7 +71,8 @@ extension JiraConnector {
             else { return .unreadableList }
             let author = input.config.text("bot_user")
             let own = comments.first {
-                marker(inComment: $0["body"]) == input.marker && (author == nil || $0.text("author.accountId") == author)
+                marker(inComment: $0["body"]) == input.marker
+                    && (author == nil || $0.text("author.accountId") == author)
             }
             if let own { return commented(own, key, input) }
             guard start + comments.count < total else { return .absent }

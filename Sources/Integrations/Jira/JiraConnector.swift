@@ -24,7 +24,9 @@ struct JiraConnector: Connector {
         ] + OAuth.credentials
     }
 
-    var actions: [Action] { [Self.createIssue, Self.updateIssue, Self.addComment, Self.transitionIssue, Self.createBug] }
+    var actions: [Action] {
+        [Self.createIssue, Self.updateIssue, Self.addComment, Self.transitionIssue, Self.createBug]
+    }
 
     static func request(_ method: HTTPMethod, _ path: String, _ json: JSONValue? = nil) -> PlatformRequest {
         let (path, headers) = ("/rest/api/3\(path)", [HTTPHeader("Accept", "application/json")])
@@ -64,7 +66,8 @@ struct JiraConnector: Connector {
         // 409 is a concurrent change, and the request was not applied.
         if response.status == 429 || response.status == 409 {
             let reset = response.status == 429 ? response.headers["X-RateLimit-Reset"].flatMap(DataText.seconds) : nil
-            return .limited(seconds: response.retryAfter(now: now) ?? reset.flatMap { response.delay(until: $0, now: now) })
+            return .limited(
+                seconds: response.retryAfter(now: now) ?? reset.flatMap { response.delay(until: $0, now: now) })
         }
         let fields = (response.json["errors"]?.pairs ?? []).map { "\($0.name): \($0.value.stringValue ?? "invalid")" }
         let messages = response.json.list("errorMessages").compactMap(\.stringValue) + fields

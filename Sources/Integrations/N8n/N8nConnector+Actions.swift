@@ -120,10 +120,13 @@ extension N8nConnector {
         _ name: String, _ filter: KeyValuePairs<String, String?>, _ input: ActionInput,
         item: @escaping @Sendable (JSONValue) -> JSONValue
     ) throws -> Stage {
-        let path = "/\(name)".withQuery(filter).withQuery(["limit": input.text("limit"), "cursor": input.text("cursor")])
+        let path = "/\(name)".withQuery(filter).withQuery([
+            "limit": input.text("limit"), "cursor": input.text("cursor"),
+        ])
         let step = Step.read(try api(path, input.account)) { response in
             let page = JSONValue(pairs: [
-                (name, .array(response.json.list("data").map(item))), ("next_cursor", response.json["nextCursor"] ?? .null),
+                (name, .array(response.json.list("data").map(item))),
+                ("next_cursor", response.json["nextCursor"] ?? .null),
             ])
             return .done(page.fitted(toBytes: Stage.resultBytes))
         }

@@ -27,7 +27,10 @@ struct N8nConnector: Connector {
     }
 
     var events: [EventType] {
-        [EventType("*", "A call from a workflow. Its type is the JSON's `type`, or `event`.", example: ["payload": [:]])]
+        [
+            EventType(
+                "*", "A call from a workflow. Its type is the JSON's `type`, or `event`.", example: ["payload": [:]])
+        ]
     }
 
     func problems(with account: Account) -> [FieldFault] {
@@ -52,7 +55,9 @@ struct N8nConnector: Connector {
     }
 
     func receive(_ webhook: Webhook, for account: Account) -> Reception {
-        let bearer = webhook.headers["Authorization"].flatMap { $0.hasPrefix("Bearer ") ? String($0.dropFirst(7)) : nil }
+        let bearer = webhook.headers["Authorization"].flatMap {
+            $0.hasPrefix("Bearer ") ? String($0.dropFirst(7)) : nil
+        }
         let fault =
             webhook.headers["webhook-signature"] == nil
             ? Webhook.tokenFault(bearer, account) : webhook.signatureFault(platform, account)

@@ -61,7 +61,8 @@ extension NotionConnector {
         [
             Field("database", .text, "The database's id; config.database by default."),
             Field("data_source", .text, "The data source's id, for a database that has several."),
-            Field("title", .text, "The title.", required: true), properties, Field("content", .markdown, "The content."),
+            Field("title", .text, "The title.", required: true), properties,
+            Field("content", .markdown, "The content."),
         ]
     ) { input in
         let content = NotionContent(input)
@@ -74,7 +75,8 @@ extension NotionConnector {
                 guard schema[markerName]?["type"] == "rich_text" else {
                     throw Refusal("the database has no text property \(markerName), which config.marker_property names")
                 }
-                values = values.merging(JSONValue(pairs: [(markerName, ["rich_text": NotionProperties.text(input.marker)])]))
+                values = values.merging(
+                    JSONValue(pairs: [(markerName, ["rich_text": NotionProperties.text(input.marker)])]))
             }
             let entry = JSONValue.compact([
                 "parent": ["data_source_id": source.json], "properties": values,
@@ -82,7 +84,8 @@ extension NotionConnector {
             ])
             return .write(request(.post, "/pages", entry)) { content.finish($0.json, count: 1) }
         }
-        return Stage(step, .verifiable(try withDataSource(input) { source, _ in findEntry(in: source, content, input) }))
+        return Stage(
+            step, .verifiable(try withDataSource(input) { source, _ in findEntry(in: source, content, input) }))
     }
 
     /// The first stage changes the properties and clears the page, which can be repeated. Later stages append.
@@ -104,7 +107,8 @@ extension NotionConnector {
                 let page = JSONValue.compact(["id": id.json, "url": response.json["url"]])
                 if content.isEmpty { return .done(page) }
                 let clearing: JSONValue = ["type": "replace_content", "replace_content": ["new_str": ""]]
-                return .write(request(.patch, "/pages/\(id)/markdown", clearing)) { _ in content.finish(page, count: 0) }
+                return .write(request(.patch, "/pages/\(id)/markdown", clearing)) { _ in content.finish(page, count: 0)
+                }
             }
         }
         guard hasProperties else { return Stage(try change(schema: [:]), .idempotent) }
@@ -148,7 +152,9 @@ extension NotionConnector {
             // Entries with the same title are read first.
             let title = input.text("title")?.line(limitedTo: 2_000)
             func isNamesake(_ entry: JSONValue) -> Bool {
-                (entry["properties"]?.pairs ?? []).contains { $0.value.list("title").first?.text("text.content") == title }
+                (entry["properties"]?.pairs ?? []).contains {
+                    $0.value.list("title").first?.text("text.content") == title
+                }
             }
             let ordered = entries.filter(isNamesake) + entries.filter { !isNamesake($0) }
             return content.findPage(among: ordered[...]) {
@@ -160,7 +166,9 @@ extension NotionConnector {
     }
 
     private static func checkedID(_ name: String, _ text: String) throws -> String {
-        guard let id = id(text) else { throw Refusal("parameters.\(name) must be a Notion id of 32 hexadecimal digits") }
+        guard let id = id(text) else {
+            throw Refusal("parameters.\(name) must be a Notion id of 32 hexadecimal digits")
+        }
         return id
     }
 }

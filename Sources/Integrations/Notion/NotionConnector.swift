@@ -69,7 +69,9 @@ struct NotionConnector: Connector {
     func test(_ config: Config) -> Step {
         .read(Self.request(.get, "/users/me")) {
             .done(
-                .compact(["user": $0.json["name"], "user_id": $0.json["id"], "workspace": $0.json.at("bot.workspace_name")]))
+                .compact([
+                    "user": $0.json["name"], "user_id": $0.json["id"], "workspace": $0.json.at("bot.workspace_name"),
+                ]))
         }
     }
 

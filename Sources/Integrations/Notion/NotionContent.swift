@@ -15,7 +15,9 @@ struct NotionContent: Sendable {
     var isEmpty: Bool { batches[0].isEmpty }
 
     func blocks(_ index: Int) -> JSONValue {
-        let text: JSONValue = ["type": "text", "text": ["content": label(index).json], "annotations": ["color": "gray"]]
+        let text: JSONValue = [
+            "type": "text", "text": ["content": label(index).json], "annotations": ["color": "gray"],
+        ]
         return .array(batches[index] + [["object": "block", "type": "paragraph", "paragraph": ["rich_text": [text]]]])
     }
 

@@ -38,7 +38,8 @@ enum NotionProperties {
         let strings = value.arrayValue?.compactMap(\.stringValue) ?? string.map { [$0] }
         let isEmpty = value == .null || value == ""
         switch type {
-        case "title", "rich_text": return text(isEmpty ? "" : string ?? String(decoding: value.written(), as: UTF8.self))
+        case "title", "rich_text":
+            return text(isEmpty ? "" : string ?? String(decoding: value.written(), as: UTF8.self))
         case "checkbox": return value.boolValue.map { .bool($0) }
         case "multi_select": return isEmpty ? [] : strings.map { .array($0.prefix(100).map(option)) }
         case "relation", "people": return isEmpty ? [] : strings.map { .array($0.prefix(100).map { ["id": $0.json] }) }

@@ -54,7 +54,8 @@ extension SalesforceConnector {
         "log_activity", "Logs a completed task on a lead, contact or other record.", parameters(activity, required: 1)
     ) { input in
         let defaults: JSONValue = ["Status": "Completed"]
-        return try create("Task", defaults.merging(record(input, activity, required: 1)), searchedBy: ["Subject"], input)
+        return try create(
+            "Task", defaults.merging(record(input, activity, required: 1)), searchedBy: ["Subject"], input)
     }
 
     /// The marker at the end of a record's description.
@@ -74,7 +75,8 @@ extension SalesforceConnector {
     private static func record(_ input: ActionInput, _ columns: [Column], required: Int) throws -> JSONValue {
         var pairs = input["fields"]?.pairs ?? []
         let reserved = ["description", "id", input.config.text("external_id_field")?.lowercased()]
-        if let name = pairs.map(\.name).first(where: { !$0.isWord(allowing: "_") || reserved.contains($0.lowercased()) }) {
+        if let name = pairs.map(\.name).first(where: { !$0.isWord(allowing: "_") || reserved.contains($0.lowercased()) }
+        ) {
             throw Refusal("parameters.fields may not set \(name.line(limitedTo: 80))")
         }
         for (index, column) in columns.enumerated() {
@@ -104,11 +106,13 @@ extension SalesforceConnector {
         let description = (record.text("Description").map { $0 + "\n\n" } ?? "") + footerPrefix + input.marker
         let request = write(.post, type, record.merging(["Description": description.json]), input)
         // SOQL cannot filter by a description, so the candidates are compared here.
-        let conditions = keys.map { "\($0) = \(literal(record.text($0) ?? ""))" } + ["CreatedDate >= \(input.lookupStartText)"]
+        let conditions =
+            keys.map { "\($0) = \(literal(record.text($0) ?? ""))" } + ["CreatedDate >= \(input.lookupStartText)"]
         let query = "SELECT Id, Description FROM \(type) WHERE \(conditions.joined(separator: " AND "))"
         let mayBeHidden = type == "Lead" && input.config["assignment_rules"] == true
         let missing: Step =
-            mayBeHidden ? .inconclusive("an assignment rule may have hidden the lead from this user", lags: false) : .absent
+            mayBeHidden
+            ? .inconclusive("an assignment rule may have hidden the lead from this user", lags: false) : .absent
         let lookup = find((root(input.config) + "/query").withQuery(["q": query]), input, missing: missing)
         return Stage(.write(request) { result($0.json.text("id"), input) }, .verifiable(lookup))
     }
@@ -116,7 +120,9 @@ extension SalesforceConnector {
     private static func find(_ path: String, _ input: ActionInput, missing: Step, page: Int = 1) -> Step {
         .read(PlatformRequest(.get, path)) { response in
             guard let records = response.json["records"]?.arrayValue else { return .unreadableList }
-            if let own = records.first(where: { marker(in: $0) == input.marker }) { return result(own.text("Id"), input) }
+            if let own = records.first(where: { marker(in: $0) == input.marker }) {
+                return result(own.text("Id"), input)
+            }
             if response.json["done"] == true { return missing }
             guard let next = response.json.text("nextRecordsUrl"), next.hasPrefix("/services/data/"),
                 next.isWord(allowing: "/._-"), !next.contains("..")

@@ -110,11 +110,15 @@ struct SalesforceConnector: Connector {
         let codes = errors.compactMap { $0.text("errorCode") }
         if (400...499).contains(response.status) {
             // The quota is that of a rolling day, and no header says when calls are possible again.
-            if codes.contains("REQUEST_LIMIT_EXCEEDED") { return .limited(seconds: response.retryAfter(now: now) ?? 900) }
+            if codes.contains("REQUEST_LIMIT_EXCEEDED") {
+                return .limited(seconds: response.retryAfter(now: now) ?? 900)
+            }
             if codes.contains("UNABLE_TO_LOCK_ROW") { return .limited(seconds: nil) }
         }
         if response.status == 300 { return .refused(response.reason("several records have this external id")) }
-        let messages = errors.map { [$0.text("errorCode"), $0.text("message")].compactMap(\.self).joined(separator: ": ") }
+        let messages = errors.map {
+            [$0.text("errorCode"), $0.text("message")].compactMap(\.self).joined(separator: ": ")
+        }
         return .standard(response, now: now, message: messages.joined(separator: "; "))
     }
 

@@ -68,8 +68,9 @@ struct MarkdownBlocks {
     private mutating func begin(_ kind: RichText.Kind) { block = RichText.Block(kind: kind, runs: []) }
 
     private mutating func add(_ text: String) {
-        guard !text.isEmpty, var open = block else { return }
-        if let last = open.runs.last, last.style == style {
+        // Taken, not copied: a copy for each piece of text would take quadratic time.
+        guard !text.isEmpty, var open = block.take() else { return }
+        if open.runs.last?.style == style {
             open.runs[open.runs.count - 1].text += text
         } else {
             open.runs.append(RichText.Run(text: text, style: style))

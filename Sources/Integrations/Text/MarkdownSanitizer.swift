@@ -31,14 +31,48 @@ struct MarkdownSanitizer {
         cmark_consolidate_text_nodes(root)
         let restricted = Self.nodes(under: root, depth: .max) ?? []
         for node in restricted where cmark_node_get_type(node) == CMARK_NODE_TEXT {
-            let text = Self.literal(node)
-            let inert = keepsLinks ? InertText.withoutMentions(text) : InertText.withoutReferences(text)
-            cmark_node_set_literal(node, Self.replacing("\n", in: inert))
+            var text = Self.replacing("\n", in: inert(Self.literal(node)))
+            // cmark would write these unescaped, and so start a code block.
+            if Self.startsLine(node) {
+                text = String(text.unicodeScalars.drop { $0 == " " || $0 == "\t" })
+                if text.utf8.starts(with: "~~~".utf8) { text = Self.replacing("~", in: text) }
+            }
+            cmark_node_set_literal(node, text)
         }
         for node in restricted where cmark_node_get_type(node) == CMARK_NODE_PARAGRAPH { Self.protectCells(of: node) }
         guard let rendered = cmark_render_commonmark(root, CMARK_OPT_DEFAULT, 0) else { return "" }
         defer { free(rendered) }
-        return withoutPlaceholders(String(cString: rendered)).trimmed
+        let result = String(decoding: String(cString: rendered).utf8.dropLast(), as: UTF8.self)
+        guard isRestricted(Self.withoutPlaceholders(result, lineBreak: "&#10;")) else {
+            return MarkdownText.escaped(markdown)
+        }
+        return Self.withoutPlaceholders(result, lineBreak: lineBreak)
+    }
+
+    private func inert(_ text: String) -> String {
+        keepsLinks ? InertText.withoutMentions(text) : InertText.withoutReferences(text)
+    }
+
+    /// cmark does not promise that what it writes parses to the same document, so the result is checked.
+    private func isRestricted(_ markdown: String) -> Bool {
+        guard let root = cmark_parse_document(markdown, markdown.utf8.count, CMARK_OPT_DEFAULT) else { return false }
+        defer { cmark_node_free(root) }
+        cmark_consolidate_text_nodes(root)
+        return Self.nodes(under: root)?.allSatisfy { node in
+            switch cmark_node_get_type(node) {
+            case CMARK_NODE_HTML_INLINE, CMARK_NODE_HTML_BLOCK: Self.literal(node).trimmed == "<!-- end list -->"
+            case CMARK_NODE_LINK, CMARK_NODE_IMAGE: keepsLinks
+            case CMARK_NODE_TEXT: inert(" \(Self.literal(node)) ") == " \(Self.literal(node)) "
+            default: true
+            }
+        } ?? false
+    }
+
+    private static func startsLine(_ node: OpaquePointer) -> Bool {
+        guard let previous = cmark_node_previous(node) else {
+            return cmark_node_get_type(cmark_node_parent(node)) == CMARK_NODE_PARAGRAPH
+        }
+        return [CMARK_NODE_SOFTBREAK, CMARK_NODE_LINEBREAK].contains(cmark_node_get_type(previous))
     }
 
     private func restrict(_ node: OpaquePointer) {
@@ -81,9 +115,7 @@ struct MarkdownSanitizer {
         let inlines = nodes(under: paragraph, depth: .max) ?? []
         let isTable = inlines.contains { node in
             let text = cmark_node_get_type(node) == CMARK_NODE_TEXT ? literal(node).utf8 : "".utf8
-            let startsLine = [CMARK_NODE_SOFTBREAK, CMARK_NODE_LINEBREAK]
-                .contains(cmark_node_get_type(cmark_node_previous(node)))
-            return startsLine && text.contains(UInt8(ascii: "-")) && text.allSatisfy("|-: \t".utf8.contains)
+            return startsLine(node) && text.contains(UInt8(ascii: "-")) && text.allSatisfy("|-: \t".utf8.contains)
         }
         for node in inlines where isTable && cmark_node_get_type(node) == CMARK_NODE_CODE {
             cmark_node_set_literal(node, replacing("|", in: literal(node)))
@@ -133,7 +165,7 @@ struct MarkdownSanitizer {
         return String(result)
     }
 
-    private func withoutPlaceholders(_ text: String) -> String {
+    private static func withoutPlaceholders(_ text: String, lineBreak: String) -> String {
         var result = ""
         for scalar in text.unicodeScalars {
             if scalar.value >= 0x10FFF0, let sign = Self.placeholders.first(where: { $0.value == scalar })?.key {

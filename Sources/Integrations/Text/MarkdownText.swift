@@ -29,6 +29,7 @@ public enum MarkdownText {
     }
 
     /// An untrusted report. Formatting stays; links, images, HTML, URLs and mentions become inert text.
+    /// The result must start a block of its own in a template, or its code blocks would not be code.
     public static func withoutLinks(_ markdown: String) -> String {
         MarkdownSanitizer(keepsLinks: false).sanitized(markdown)
     }

@@ -111,10 +111,13 @@ extension RichText {
         let scalars = Array(text.unicodeScalars)
         var safe = ""
         for (index, scalar) in scalars.enumerated() {
+            guard let substitute = substitutes[scalar], !isCode else {
+                safe.unicodeScalars.append(scalar == "`" ? "ˋ" : scalar)
+                continue
+            }
             let neighbors = [index - 1, index + 1].filter(scalars.indices.contains).map { scalars[$0] }
-            let isInert =
-                isCode || neighbors.count == 2 && (neighbors == [" ", " "] || neighbors.allSatisfy(\.isAlphanumeric))
-            safe.unicodeScalars.append(scalar == "`" ? "ˋ" : isInert ? scalar : substitutes[scalar] ?? scalar)
+            let isInert = neighbors.count == 2 && (neighbors == [" ", " "] || neighbors.allSatisfy(\.isAlphanumeric))
+            safe.unicodeScalars.append(isInert ? scalar : substitute)
         }
         return slackPlain(safe)
     }

@@ -145,16 +145,22 @@ public struct RichText: Sendable, Hashable {
         guard text.utf16.count > limit else { return text.isEmpty ? [] : [text] }
         var pieces: [String] = []
         var (piece, count) = ("", 0)
-        // One character can have any number of combining marks.
-        let characters = text.lazy.flatMap { $0.utf16.count > limit ? $0.unicodeScalars.map(Character.init) : [$0] }
-        for character in characters {
-            let units = character.utf16.count
+        func add(_ character: Character, units: Int) {
             if count + units > limit, !piece.isEmpty {
                 pieces.append(piece)
                 (piece, count) = ("", 0)
             }
             piece.append(character)
             count += units
+        }
+        for character in text {
+            let units = String(character).utf16.count
+            if units <= limit {
+                add(character, units: units)
+            } else {
+                // One character can have any number of combining marks.
+                for scalar in character.unicodeScalars { add(Character(scalar), units: UTF16.width(scalar)) }
+            }
         }
         return pieces + [piece]
     }

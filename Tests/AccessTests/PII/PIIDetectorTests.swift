@@ -65,6 +65,17 @@ struct PIIDetectorTests {
         }
     }
 
+    @Test(
+        "the tokens of integration platforms are found whole",
+        arguments: [
+            "ghs_12345_eyJ%.eyJ%%%%%%.%", "xoxe-1-%%%", "xoxe.xoxb-1-%%%%%%", "ntn_%", "secret_%",
+            "ATATT3xFfGF0%%%=0A1B2C3D", "whsec_%=",
+        ])
+    func platformTokens(_ pattern: String) {
+        let token = pattern.replacing("%", with: String(repeating: "aB3xK9q", count: 6) + "Z")
+        #expect(found("It was \(token) again") == ["api_key \(token)"])
+    }
+
     @Test("a credential ends before the sentence does")
     func credentials() {
         var samples = PIISamples(seed: 5)
