@@ -56,6 +56,10 @@ struct PIIScanner {
     func examine(_ place: Int) -> Step {
         let byte = bytes[place]
         switch byte {
+        // Atlassian's prefix has no rare byte before this digit, at which the rest of a word would be skipped.
+        case UInt8(ascii: "3") where passed(place - 1) == UInt8(ascii: "T"):
+            let step = secret(at: place)
+            return step.finding == nil ? word(at: place) : step
         case UInt8(ascii: "0")...UInt8(ascii: "9"): return word(at: place)
         case UInt8(ascii: "@"): return address(at: place, behind: place + 1)
         case UInt8(ascii: ":"): return hexadecimalGroups(at: place)

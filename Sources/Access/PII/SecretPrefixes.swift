@@ -23,7 +23,7 @@ struct SecretPrefixes: Sendable {
     let masks: [UInt64]
 
     /// The rarest first.
-    private static let rareBytes = Array("_zJKG-S".utf8)
+    private static let rareBytes = Array("_zJKG-S3".utf8)
 
     private init() {
         let known = SecretFormat.all.map { ($0.prefix, Prefix.Form.key($0)) }

@@ -69,7 +69,7 @@ struct PIIDetectorTests {
         "the tokens of integration platforms are found whole",
         arguments: [
             "ghs_12345_eyJ%.eyJ%%%%%%.%", "xoxe-1-%%%", "xoxe.xoxb-1-%%%%%%", "ntn_%", "secret_%",
-            "ATATT3xFfGF0%%%=0A1B2C3D", "whsec_%=",
+            "ATATT3xFfGF0%%%=0A1B2C3D", "whsec_%=", "n8n_api_0123456789abcdef0123456789abcdef0123456789abcdef",
         ])
     func platformTokens(_ pattern: String) {
         let token = pattern.replacing("%", with: String(repeating: "aB3xK9q", count: 6) + "Z")
