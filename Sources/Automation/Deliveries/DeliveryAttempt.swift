@@ -7,6 +7,7 @@ import RaftServer
 import SwiftProtobuf
 import Telemetry
 import TextEncoding
+import Threads
 
 /// One attempt at the current stage of a delivery.
 ///
@@ -253,8 +254,15 @@ extension Automation {
             config: integration.config, parameters: action.parameters.completing(delivery.parameters),
             marker: delivery.marker, since: delivery.createdWall.seconds - Self.clockToleranceSeconds, now: now.seconds,
             progress: delivery.progress, account: credentials.account(of: integration))
-        return (PlatformSession(self, integration, credentials), action.perform(input), action.recovery(input))
+        guard let (step, recovery) = await Self.converters.run({ (action.perform(input), action.recovery(input)) })
+        else {
+            throw .unavailable("too many deliveries wait for conversion")
+        }
+        return (PlatformSession(self, integration, credentials), step, recovery)
     }
+
+    /// Converting a long report takes a while.
+    private static let converters = BlockingThreads(name: "amas-connectors", threads: 2, waiting: 4_096)
 
     /// How far a platform's clock may be behind ours.
     private static let clockToleranceSeconds: Int64 = 300

@@ -111,9 +111,12 @@ extension Automation {
     package func testIntegration(_ reference: String) async throws(AutomationError) -> JSONValue {
         let state = try await log.current()
         let integration = try Integration.registry.get(reference, in: state).value
-        var session = PlatformSession(self, integration, try await credentials(of: integration, in: state))
+        let credentials = try await credentials(of: integration, in: state)
+        var session = PlatformSession(self, integration, credentials)
         let (details, error): (JSONValue, String?) =
-            switch await session.read(integration.platform.connector.test(integration.config)) {
+            switch await session.read(
+                integration.platform.connector.test(account: credentials.account(of: integration)))
+            {
             case .success(.done(let result)): (session.masked(result), nil)
             case .success(.refused(let reason)), .success(.inconclusive(let reason, _)): (.null, session.masked(reason))
             case .success(.read), .success(.write), .success(.next), .success(.absent): (.null, "unexpected response")

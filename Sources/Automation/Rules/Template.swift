@@ -128,7 +128,8 @@ enum Template {
     private static func markdown(_ path: String, _ text: String) -> String {
         switch path {
         case "task.url": text
-        case "task.report": MarkdownText.withoutLinks(text)
+        // In the middle of a line, its code blocks would stop being code.
+        case "task.report": "\n\n\(MarkdownText.withoutLinks(text))\n\n"
         default: MarkdownText.escaped(text)
         }
     }

@@ -43,7 +43,9 @@ struct SalesforceConnector: Connector {
         [
             EventType(
                 "record", "An outbound message; the subtype is the object's name in lower case, such as lead.",
-                example: ["object_type": "Lead", "id": "00Q5g00000AbCdEEAV", "fields": [:]])
+                example: [
+                    "object_type": "Lead", "id": "00Q5g00000AbCdEEAV", "website": "https://example.com", "fields": [:],
+                ])
         ]
     }
 
@@ -141,9 +143,13 @@ struct SalesforceConnector: Connector {
         // A message does not say whether the record was created or updated.
         let isNew = fields.text("CreatedDate") != nil && fields["CreatedDate"] == fields["LastModifiedDate"]
         let marker = config.text("external_id_field").map { fields.text($0) } ?? marker(in: fields)
+        // Users often leave out the scheme.
+        let website = fields.text("Website").map { $0.contains("://") ? $0 : "https://\($0)" }
         return InboundEvent(
             "record", record.type.lowercased(), keys: [Webhook.key(id: record.notification)],
-            fields: [("object_type", record.type.json), ("id", fields["Id"]), ("fields", fields)],
+            fields: [
+                ("object_type", record.type.json), ("id", fields["Id"]), ("website", website?.json), ("fields", fields),
+            ],
             marker: isNew ? marker : nil)
     }
 }

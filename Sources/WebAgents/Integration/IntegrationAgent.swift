@@ -1,5 +1,6 @@
 public import AgentRuntime
 public import AnalysisKit
+import Integrations
 
 extension AgentDeclaration {
     /// `integration_agent`: checks what connects systems (API documents, signatures, receivers) and translates between

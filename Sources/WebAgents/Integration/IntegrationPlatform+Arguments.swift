@@ -1,5 +1,5 @@
 import AnalysisKit
-@_exported public import enum Integrations.IntegrationPlatform
+import Integrations
 import JSON
 
 extension IntegrationPlatform {
