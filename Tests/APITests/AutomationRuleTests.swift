@@ -1,3 +1,4 @@
+@testable import API
 import Access
 import ClusterState
 import Foundation
@@ -5,9 +6,8 @@ import JSON
 import LoopbackClient
 import LoopbackServer
 import SwiftProtobuf
+import Synchronization
 import Testing
-
-@testable import API
 
 @Suite("Webhooks, rules and schedules")
 struct AutomationRuleTests {
@@ -77,7 +77,7 @@ struct AutomationRuleTests {
             try await connection.send(
                 "POST /api/v1/integrations/webhooks/n8n HTTP/1.1\r\nHost: localhost\r\nContent-Length: 30000000\r\n\r\n"
             )
-            #expect(try await connection.response()?.status == 413)
+            #expect(await connection.response()?.status == 413)
         }
     }
 
