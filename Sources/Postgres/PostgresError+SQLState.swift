@@ -31,6 +31,19 @@ extension PostgresError {
         }
     }
 
+    /// The cause in words, for health output and messages.
+    public var summary: String {
+        switch self {
+        case .unavailable(let reason), .connectionLost(let reason, _): reason
+        case .retryable(let report), .uniqueViolation(_, let report), .constraintViolation(_, let report),
+            .insufficientPrivilege(let report), .undefinedTable(let report), .readOnly(let report), .server(let report):
+            report.message
+        case .overloaded, .closed, .deadlineExceeded, .canceled, .sessionEnded, .transactionAborted,
+            .transactionControl, .limitExceeded, .unencodable, .undecodable, .invalidConnectionString:
+            label.replacing("_", with: " ")
+        }
+    }
+
     /// A short name for logs and metric labels; one of a fixed set.
     public var label: String {
         switch self {

@@ -1,7 +1,7 @@
 /// Brings a database's schema up to date: each migration once, in order, each in a transaction of its own.
 ///
-/// Any number of nodes may do this at once: a session-wide advisory lock lets one work while the others wait and then find
-/// nothing to do. What was applied is kept in `schema_migrations(version, name, checksum, applied_at)`; the checksum is
+/// Any number of nodes may do this at once: each transaction takes an advisory lock and then looks for the next missing
+/// migration. The lock ends with the transaction, also behind a pooler. What was applied is kept in `schema_migrations(version, name, checksum, applied_at)`; the checksum is
 /// SHA-256 of the text, computed by the server.
 public struct PostgresMigrator: Sendable {
     private let migrations: [PostgresMigration]
@@ -27,40 +27,49 @@ public struct PostgresMigrator: Sendable {
         let limit = min(timeout, pool.limits.longestLease)
         return try await pool.withConnection(timeout: limit) {
             (connection) async throws(PostgresMigrationError) -> [PostgresMigration] in
-            let plan = try await plan(connection, timeout: limit)
-            let due = plan.pending.filter { $0.number <= number ?? .max }
-            for migration in due {
-                do throws(PostgresError) {
-                    try await apply(migration, connection, timeout: limit)
-                } catch {
-                    throw .failed(number: migration.number, name: migration.name, error)
-                }
+            let checksums: [String]
+            do throws(PostgresError) {
+                checksums = try await self.checksums(connection)
+            } catch {
+                throw .postgres(error)
             }
-            return due
+            var done: [PostgresMigration] = []
+            do throws(PostgresMigrationError) {
+                while let next = try await applyNext(through: number ?? .max, checksums, connection, timeout: limit) {
+                    done.append(next)
+                }
+            } catch {
+                _ = try? await connection.query("ROLLBACK")
+                throw error
+            }
+            return done
         }
     }
 
-    private func plan(
-        _ connection: PostgresConnection, timeout: Duration
-    ) async throws(PostgresMigrationError) -> MigrationPlan {
-        let checksums: [String]
+    /// One transaction, which is left open after an error. Nil if no migration is missing.
+    private func applyNext(
+        through number: Int, _ checksums: [String], _ connection: PostgresConnection, timeout: Duration
+    ) async throws(PostgresMigrationError) -> PostgresMigration? {
         let applied: [MigrationPlan.Applied]
         do throws(PostgresError) {
-            try await lock(connection, timeout: timeout)
-            checksums = try await self.checksums(connection)
+            _ = try await connection.query("BEGIN ISOLATION LEVEL READ COMMITTED")
+            // Waiting for the lock and rebuilding a large table take longer than any statement of a request may.
+            _ = try await connection.query("SELECT set_config('statement_timeout', '0', true)")
+            _ = try await connection.query(
+                "SELECT pg_advisory_xact_lock($1)", [.int8(Self.lockKey)], operation: "migration_lock", timeout: timeout)
             applied = try await self.applied(connection)
         } catch {
             throw .postgres(error)
         }
-        return try MigrationPlan(known: migrations, checksums: checksums, applied: applied)
-    }
-
-    /// Takes the lock, which the end of the session gives back.
-    private func lock(_ connection: PostgresConnection, timeout: Duration) async throws(PostgresError) {
-        // Waiting for the lock and rebuilding a large table take longer than any statement of a request may.
-        _ = try await connection.query("SELECT set_config('statement_timeout', '0', false)")
-        _ = try await connection.query(
-            "SELECT pg_advisory_lock($1)", [.int8(Self.lockKey)], operation: "migration_lock", timeout: timeout)
+        let plan = try MigrationPlan(known: migrations, checksums: checksums, applied: applied)
+        let next = plan.pending.first { $0.number <= number }
+        do throws(PostgresError) {
+            if let next { try await apply(next, connection, timeout: timeout) }
+            _ = try await connection.query("COMMIT", timeout: timeout)
+        } catch {
+            throw next.map { .failed(number: $0.number, name: $0.name, error) } ?? .postgres(error)
+        }
+        return next
     }
 
     private func checksums(_ connection: PostgresConnection) async throws(PostgresError) -> [String] {
@@ -94,23 +103,16 @@ public struct PostgresMigrator: Sendable {
     private func apply(
         _ migration: PostgresMigration, _ connection: PostgresConnection, timeout: Duration
     ) async throws(PostgresError) {
-        _ = try await connection.query("BEGIN")
-        do throws(PostgresError) {
-            let before = try await transactionNumber(connection)
-            try await connection.script(migration.sql, operation: "migration", timeout: timeout)
-            // A text that commits by itself would stay applied, yet unrecorded, when the next line fails.
-            guard try await transactionNumber(connection) == before else { throw .transactionControl }
-            _ = try await connection.query(
-                """
-                INSERT INTO schema_migrations (version, name, checksum)
-                VALUES ($1, $2, encode(sha256($3), 'hex'))
-                """,
-                [.int8(Int64(migration.number)), .text(migration.name), .bytea(Array(migration.sql.utf8))])
-            _ = try await connection.query("COMMIT", timeout: timeout)
-        } catch {
-            _ = try? await connection.query("ROLLBACK")
-            throw error
-        }
+        let before = try await transactionNumber(connection)
+        try await connection.script(migration.sql, operation: "migration", timeout: timeout)
+        // A text that commits by itself would stay applied, yet unrecorded, when the next line fails.
+        guard try await transactionNumber(connection) == before else { throw .transactionControl }
+        _ = try await connection.query(
+            """
+            INSERT INTO schema_migrations (version, name, checksum)
+            VALUES ($1, $2, encode(sha256($3), 'hex'))
+            """,
+            [.int8(Int64(migration.number)), .text(migration.name), .bytea(Array(migration.sql.utf8))])
     }
 
     private func transactionNumber(_ connection: PostgresConnection) async throws(PostgresError) -> String {

@@ -36,6 +36,15 @@ extension Session {
 
     /// Queues one statement in libpq's buffer, after its preparation where needed.
     private func send(_ statement: PostgresStatement, index: Int, _ answers: inout PipelineAnswers) -> Bool {
+        if isPooled {
+            let types = statement.values.map(\.wireType)
+            parameters.fill(statement.values)
+            let sent = parameters.withPointers { count, values, lengths, formats in
+                PQsendQueryParams(connection, statement.sql, count, types, values, lengths, formats, 1)
+            }
+            answers.steps.append(.execute(name: "", statement: index))
+            return sent == 1
+        }
         let name: String
         switch statements.lookup(statement.sql, types: statement.values.map(\.wireType)) {
         case .prepared(let known): name = known

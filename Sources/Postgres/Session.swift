@@ -15,7 +15,12 @@ final class Session {
     var parameters = ParameterBuffer()
     /// Why the session ended; nil while it can be used.
     var lostReason: String?
+    /// Whether a pooler such as PgBouncer is in between. The next transaction may then run in another server session, so
+    /// neither prepared statements nor settings are left on the server. Assumed until the server has been asked.
+    private(set) var isPooled = true
     private let notices: NoticeLog
+
+    private static let oldestMajorVersion: Int32 = 14
 
     struct ConnectFailure: Error {
         var reason: String
@@ -37,7 +42,15 @@ final class Session {
         guard PQsetnonblocking(connection, 1) == 0, PQenterPipelineMode(connection) == 1 else {
             throw ConnectFailure(reason: errorText)
         }
-        try setServerTimeouts()
+        let major = PQserverVersion(connection) / 10_000
+        guard major >= Self.oldestMajorVersion else {
+            throw ConnectFailure(
+                reason: "PostgreSQL \(major) is too old: version \(Self.oldestMajorVersion) or later is required")
+        }
+        // A pooler makes up the process ID that it gives to its client.
+        let rows = try setUp(PostgresStatement("SELECT pg_backend_pid()::int8"))
+        isPooled = (try? rows.first?.decode(at: 0, as: Int64.self)) != Int64(PQbackendPID(connection))
+        if !isPooled { try setServerTimeouts() }
     }
 
     deinit {
@@ -58,9 +71,14 @@ final class Session {
                 .text("\(limits.longestLease.milliseconds + 1000)ms"),
                 .text("5s"),
             ])
+        _ = try setUp(statement)
+    }
+
+    private func setUp(_ statement: PostgresStatement) throws(ConnectFailure) -> PostgresRows {
         let bounds = RequestBounds(deadline: .now() + limits.defaultDeadline, interruption: Interruption())
-        if case .failure(let error) = run([statement], bounds) {
-            throw ConnectFailure(reason: "session settings refused: \(error)")
+        switch run([statement], bounds) {
+        case .success(let rows): return rows[0]
+        case .failure(let error): throw ConnectFailure(reason: "session settings refused: \(error.summary)")
         }
     }
 

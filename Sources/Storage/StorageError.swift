@@ -68,7 +68,7 @@ extension StorageError: CustomStringConvertible {
 extension StorageError {
     /// What the state only names could not be had: a fresh state may say why.
     init(_ error: PayloadError) {
-        self = .unavailable(reason: "a payload cannot be read: \(error)")
+        self = .unavailable(reason: "the parameters or result of a task cannot be read from this node's disk")
     }
 }
 
@@ -103,6 +103,7 @@ extension StorageError: PostgresFailure {
         switch report.sqlState {
         // A column or function that only a later migration brings.
         case "42703", "42883": self = .notMigrated
+        case "22P05": self = .failed(reason: "the database's encoding must be UTF8: \(report.message)")
         // Out of disk, memory or connections; an operator's hand; I/O errors below the server.
         case let state where ["53", "57", "58"].contains(state.prefix(2)): self = .unavailable(reason: report.message)
         default: self = .failed(reason: "\(report.sqlState) \(report.message)")
@@ -117,9 +118,12 @@ extension StorageError: PostgresFailure {
             if case .unavailable(let reason) = Self(error) {
                 self = .unavailable(reason: reason)
             } else {
-                self = .failed(reason: "migration \(number) \(name): \(error.label)")
+                self = .failed(reason: "migration \(number) \(name): \(error.summary)")
             }
-        case .fileName, .gap, .gapInDatabase, .changed: self = .failed(reason: "\(error)")
+        case .fileName, .gap: self = .failed(reason: "the migrations of this binary are not numbered in order")
+        case .gapInDatabase(let missing): self = .failed(reason: "schema_migrations lacks migration \(missing)")
+        case .changed(let number, let name):
+            self = .failed(reason: "migration \(number) \(name) in the database differs from this binary's")
         }
     }
 }

@@ -27,6 +27,7 @@ public enum StorageSchema {
         _ pool: PostgresPool, machineVersion: UInt32 = ClusterState.supportedMachineVersion,
         timeout: Duration = .seconds(600)
     ) async throws(StorageError) -> [PostgresMigration] {
+        try await DatabaseRequirements(of: pool).check()
         do throws(PostgresMigrationError) {
             return try await PostgresMigrator(migrations)
                 .migrate(pool, through: count(machineVersion: machineVersion), timeout: timeout)

@@ -180,6 +180,46 @@ struct ProjectorTests {
         }
     }
 
+    @Test("an idle projector notices lost tasks, and a list is not passed off as whole until then")
+    func lostWhileIdle() async throws {
+        try await withDatabase(nodes: 1, on: try await .shared()) { nodes, pool in
+            let keys = try await run(3, nodes)
+            try await eventually("the outbox is empty") { isDrained(nodes) }
+            let state = nodes.members[0].cluster.state
+            let loss = [PostgresStatement("DELETE FROM task_executions"), PostgresStatement("DELETE FROM tasks")]
+                + [PostgresStatement("UPDATE projection SET revision = 0")]
+            _ = try await pool.pipeline(loss)
+            try await eventually("all is there again") { try await holds(pool, keys, nodes) && isDrained(nodes) }
+            await nodes.members[0].projector?.stop()
+            _ = try await pool.pipeline(loss)
+            await #expect(throws: StorageError.behind(.zero)) {
+                try await TaskQueries(pool: pool).list(TaskListQuery(TaskFilter(tenant: "default")), over: state)
+            }
+        }
+    }
+
+    @Test("audit records that a database has lost are written again", arguments: [false, true])
+    func lostAuditRecords(isIdle: Bool) async throws {
+        try await withDatabase(nodes: 1, on: try await .shared()) { nodes, pool in
+            let cluster = nodes.members[0].cluster
+            func act() async throws {
+                let act = Act.with { ($0.actor, $0.action, $0.resultCode) = ("alice", "audit.export", .done) }
+                _ = try await cluster.propose(.audited(.with { $0.acts = [act] }))
+            }
+            for _ in 0..<4 { try await act() }
+            try await eventually("PostgreSQL has the chain") { cluster.state.auditHead.persistedNumber == 4 }
+            _ = try await pool.pipeline([
+                PostgresStatement("SET LOCAL session_replication_role = replica"),
+                PostgresStatement("DELETE FROM audit_logs WHERE number > 2"),
+            ])
+            if !isIdle { try await act() }
+            try await eventually("the chain has no hole") {
+                try await pool.query("SELECT number FROM audit_logs ORDER BY 1")
+                    .map { try $0.decode(at: 0, as: Int.self) } == Array(1...(isIdle ? 4 : 5))
+            }
+        }
+    }
+
     @Test("what a database has lost and the state has let go of is named in the log")
     func gap() async throws {
         var options = Nodes.Options()

@@ -38,12 +38,12 @@ extension Problem {
     /// PostgreSQL did not answer, or not so that its answer can be used.
     init(_ error: StorageError) {
         switch error {
-        case .unavailable, .notMigrated, .tooFarBehind:
+        case .unavailable, .notMigrated, .tooFarBehind, .behind:
             self.init(.storeUnavailable, "the data is not in the live state, and PostgreSQL is unavailable")
         case .newerSchema, .foreignDatabase, .newerGeneration:
             self.init(.storeUnavailable, "PostgreSQL holds the data of another cluster or release")
         case .invalidQuery(let field): self = .badRequest(field, "is out of range")
-        case .ahead, .behind, .unwritable, .failed:
+        case .ahead, .unwritable, .failed:
             self.init(.internal, "PostgreSQL returned an unusable response")
         }
     }
@@ -162,8 +162,8 @@ extension StorageError {
     /// A list is answered from the live state instead.
     var meansPartial: Bool {
         switch self {
-        case .unavailable, .notMigrated, .tooFarBehind, .newerSchema, .foreignDatabase, .newerGeneration: true
-        case .invalidQuery, .ahead, .behind, .unwritable, .failed: false
+        case .unavailable, .notMigrated, .tooFarBehind, .behind, .newerSchema, .foreignDatabase, .newerGeneration: true
+        case .invalidQuery, .ahead, .unwritable, .failed: false
         }
     }
 }

@@ -9,7 +9,8 @@ struct DoctorCommand: AsyncParsableCommand {
         commandName: "doctor",
         abstract: "Check a node and its cluster for unsafe settings and faults, and suggest fixes.",
         discussion: """
-            With --config, checks the node's configuration, files and host: run it on that host as the node's user. \
+            With --config, checks the node's configuration, files, host and database: run it on that host as the \
+            node's user. \
             With a cluster (--url, AMAS_URL or a login), also queries the cluster, which requires the admin role. \
             Changes nothing. Exit code 3 if there are findings.
             """)
@@ -19,7 +20,9 @@ struct DoctorCommand: AsyncParsableCommand {
     func run() async throws {
         var findings: [Finding] = []
         if node.config != nil {
-            findings += NodeCheckup(configuration: try node.load(), file: node.config, now: time(nil)).findings
+            let configuration = try node.load()
+            findings += NodeCheckup(configuration: configuration, file: node.config, now: time(nil)).findings
+            findings += await DatabaseCheckup.findings(of: configuration)
         }
         let urls = options.allURLs.isEmpty ? options.urlsOrLogin : options.allURLs
         guard node.config != nil || !urls.isEmpty else {

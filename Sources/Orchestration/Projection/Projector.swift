@@ -34,6 +34,8 @@ public final class Projector: Sendable {
         public var confirmationPause = Duration.seconds(2)
         /// Until a search for stranded tasks that has failed is repeated.
         public var strandedPause = Duration.seconds(120)
+        /// How often an idle projector checks that PostgreSQL has not gone back in time.
+        public var verificationPause = Duration.seconds(1)
         public var batchTasks = 400
         public var batchBytes: UInt64 = 4 << 20
         /// The most tasks that one line of the log names.
@@ -145,6 +147,7 @@ public final class Projector: Sendable {
         if watermark < cluster.state.projectedThrough { rewind(to: watermark) }
         var mark: HistoryMark?
         if version >= ClusterState.accessSince { mark = try await projection.historyMark(in: cluster.state) }
+        var (stored, verifiedAt) = (mark, ContinuousClock.now)
         /// What was written and is not yet seen to have left the outbox.
         var written: [TaskKey: (revision: Revision, at: ContinuousClock.Instant)] = [:]
         /// What was confirmed at the last look.
@@ -166,13 +169,20 @@ public final class Projector: Sendable {
             let history = mark.map { HistoryBatch(after: $0, of: state, through: confirmed) }
             guard !items.isEmpty || history?.isEmpty == false else {
                 mark = history?.end
+                if verifiedAt.duration(to: .now) >= limits.verificationPause {
+                    try await projection.verify(watermark, stored: stored)
+                    // The proposal to rewind was lost, or an earlier leader has written since the watermark was read.
+                    if watermark < state.projectedThrough { return }
+                    verifiedAt = .now
+                    succeeded()
+                }
                 if history?.isFull != true { try? await Task.sleep(for: limits.idlePause) }
                 continue
             }
             let batch = try await Self.traced(items, of: state) { () async throws(StorageError) in
-                try await projection.write(items, of: state, after: watermark, history: history)
+                try await projection.write(items, of: state, after: watermark, history: history, stored: stored)
             }
-            watermark = batch.watermark
+            (watermark, stored, verifiedAt) = (batch.watermark, batch.stored, .now)
             mark = history?.end
             if let history { reportLoss(in: history) }
             if let number = batch.differingRecord {

@@ -11,25 +11,44 @@ enum ProjectionRow {
         [.text(cluster.clusterID), .int8(Int64(cluster.generation)), expected.map { .int8($0.stored) } ?? .null]
     }
 
+    /// The same, but it also raises `behind` if the history ends before `stored`: no watermark equals the largest number.
+    static func locking(_ cluster: ClusterIdentity, expected: Revision, stored: HistoryMark?) -> PostgresStatement {
+        let values = lockValues(cluster, expected: expected)
+        guard let stored else { return PostgresStatement(lock, values) }
+        return PostgresStatement(
+            """
+            SELECT projection_lock($1, $2::integer, CASE
+                WHEN EXISTS (SELECT FROM (\(history)) h WHERE h.events_revision < $4 OR h.audit_number < $5)
+                THEN \(Int64.max) ELSE $3::bigint END) AS revision
+            """, values + [.int8(stored.events.stored), .int8(Int64(clamping: stored.auditNumber))])
+    }
+
     /// Never moves anything back. Without a history the statement is one for schemas that have none.
     static func advance(to revision: Revision, history: HistoryMark?) -> PostgresStatement {
         var (changes, values) = ("revision = greatest(revision, $1)", [PostgresValue.int8(revision.stored)])
+        var returned = "revision"
         if let history {
+            returned += ", events_revision, \(auditNumber) AS audit_number"
             changes += ", events_revision = greatest(events_revision, $2)"
             values.append(.int8(history.events.stored))
         }
-        return PostgresStatement("UPDATE projection SET \(changes), updated_at = now() RETURNING revision", values)
+        return PostgresStatement("UPDATE projection SET \(changes), updated_at = now() RETURNING \(returned)", values)
     }
 
     /// How far the history has come. Of the audit chain that is the last record of the newest generation.
-    static let history = """
-        SELECT p.events_revision, coalesce(
-            (SELECT a.number FROM audit_logs a ORDER BY a.generation DESC, a.number DESC LIMIT 1), 0) AS audit_number
-        FROM projection p
-        """
+    static let history = "SELECT revision, events_revision, \(auditNumber) AS audit_number FROM projection"
+
+    private static let auditNumber =
+        "coalesce((SELECT a.number FROM audit_logs a ORDER BY a.generation DESC, a.number DESC LIMIT 1), 0)"
+
+    static func mark(_ rows: PostgresRows) throws(PostgresError) -> HistoryMark {
+        guard let row = rows.first else { return HistoryMark(auditNumber: 0, events: .zero) }
+        return HistoryMark(
+            auditNumber: try row.unsigned("audit_number"), events: Revision(rawValue: try row.unsigned("events_revision")))
+    }
 
     /// Whose database it is: no row while nobody has written.
-    static let identity = "SELECT cluster_id, generation FROM projection"
+    static let identity = "SELECT cluster_id, generation, revision FROM projection"
 
     /// Where the projection stands, in a snapshot: no row while nobody has written.
     static let watermark = "SELECT revision FROM projection"

@@ -48,12 +48,32 @@ public struct TaskProjection: Sendable {
         do throws(PostgresError) {
             let rows = try await pool.query(
                 ProjectionRow.history, operation: "projection_history", timeout: limits.writeDeadline)
-            guard let row = rows.first else { return HistoryMark(auditNumber: 0, events: .zero) }
+            let stored = try ProjectionRow.mark(rows)
             return HistoryMark(
-                auditNumber: min(try row.unsigned("audit_number"), state.auditHead.persistedNumber),
-                events: Revision(rawValue: try row.unsigned("events_revision")))
+                auditNumber: min(stored.auditNumber, state.auditHead.persistedNumber), events: stored.events)
         } catch {
             throw StorageError(error)
+        }
+    }
+
+    /// Checks, without writing, that PostgreSQL still has what it had.
+    ///
+    /// - Parameter stored: what `historyMark` or the last write has returned; nil while no history is kept.
+    /// - Throws: `behind`, `unavailable`, `notMigrated`, `failed`.
+    public func verify(_ watermark: Revision, stored: HistoryMark?) async throws(StorageError) {
+        let (found, mark): (Revision, HistoryMark?)
+        do throws(PostgresError) {
+            let rows = try await pool.query(
+                stored == nil ? ProjectionRow.watermark : ProjectionRow.history, operation: "projection_history",
+                timeout: limits.writeDeadline)
+            found = rows.isEmpty ? .zero : try ProjectionRow.revision(rows)
+            mark = stored == nil ? nil : try ProjectionRow.mark(rows)
+        } catch {
+            throw StorageError(error)
+        }
+        if found < watermark { throw .behind(found) }
+        if let stored, let mark, mark.auditNumber < stored.auditNumber || mark.events < stored.events {
+            throw .behind(found)
         }
     }
 
@@ -68,15 +88,17 @@ public struct TaskProjection: Sendable {
     ///   - state: the state that has given `items`.
     ///   - watermark: what `watermark(of:)` or the last write has returned.
     ///   - history: goes with it; nil while the cluster's machine version keeps none.
+    ///   - stored: what `historyMark` or the last write has returned. Nothing is written if PostgreSQL has less.
     /// - Throws: `ahead`, `behind`, `foreignDatabase`, `newerGeneration`, `unavailable`, `notMigrated`,
     ///   `unwritable`, `failed`.
     public func write(
-        _ items: [OutboxItem], of state: ClusterState, after watermark: Revision, history: HistoryBatch? = nil
+        _ items: [OutboxItem], of state: ClusterState, after watermark: Revision, history: HistoryBatch? = nil,
+        stored: HistoryMark? = nil
     ) async throws(StorageError) -> ProjectedBatch {
         guard !items.isEmpty || history?.isEmpty == false, let cluster = ClusterIdentity(state) else {
             return ProjectedBatch(
-                generation: state.generation, tasks: [], watermark: watermark, auditNumber: 0, differingRecord: nil,
-                bytes: 0, reduced: [])
+                generation: state.generation, tasks: [], watermark: watermark, stored: stored, auditNumber: 0,
+                differingRecord: nil, bytes: 0, reduced: [])
         }
         let limits = limits
         let planned = await state.reading { state in
@@ -90,9 +112,10 @@ public struct TaskProjection: Sendable {
         }
         while true {
             do throws(PostgresError) {
-                let (reached, differing) = try await run(plan, history, cluster, after: watermark)
+                let lock = ProjectionRow.locking(cluster, expected: watermark, stored: stored)
+                let (reached, mark, differing) = try await run(plan, history, lock: lock)
                 return ProjectedBatch(
-                    generation: cluster.generation, tasks: plan.written, watermark: reached,
+                    generation: cluster.generation, tasks: plan.written, watermark: reached, stored: mark,
                     auditNumber: history?.end.auditNumber ?? 0, differingRecord: differing, bytes: plan.bytes,
                     reduced: plan.reduced)
             } catch {
@@ -113,9 +136,8 @@ public struct TaskProjection: Sendable {
     }
 
     private func run(
-        _ plan: BatchPlan, _ history: HistoryBatch?, _ cluster: ClusterIdentity, after watermark: Revision
+        _ plan: BatchPlan, _ history: HistoryBatch?, lock: PostgresStatement
     ) async throws(PostgresError) -> Reached {
-        let lock = PostgresStatement(ProjectionRow.lock, ProjectionRow.lockValues(cluster, expected: watermark))
         let advance = ProjectionRow.advance(to: plan.through, history: history?.end)
         let added = history?.statements ?? []
         let parts = plan.parts(limits)
@@ -149,14 +171,16 @@ public struct TaskProjection: Sendable {
         }
     }
 
-    private typealias Reached = (watermark: Revision, differingRecord: UInt64?)
+    private typealias Reached = (watermark: Revision, stored: HistoryMark?, differingRecord: UInt64?)
 
     /// - Parameter results: the history's come last but one.
     private static func reached(
         _ results: [PostgresRows], _ history: HistoryBatch?
     ) throws(PostgresError) -> Reached {
         let added = results.dropLast().suffix(history?.statements.count ?? 0)
-        return (try ProjectionRow.revision(results[results.count - 1]), try history?.differingRecord(in: added))
+        let row = results[results.count - 1]
+        let stored = history == nil ? nil : try ProjectionRow.mark(row)
+        return (try ProjectionRow.revision(row), stored, try history?.differingRecord(in: added))
     }
 }
 
@@ -167,6 +191,8 @@ public struct ProjectedBatch: Sendable {
     public let tasks: [OutboxItem]
     /// The watermark: the base of the next write.
     public let watermark: Revision
+    /// Where the history in PostgreSQL now ends; nil while none is kept.
+    public let stored: HistoryMark?
     /// PostgreSQL has the audit chain up to this record; 0 if nothing was written of it.
     public let auditNumber: UInt64
     /// A record of the audit chain that PostgreSQL has otherwise: somebody has put it there. It stays, for verification to find.

@@ -49,12 +49,13 @@ public struct TaskQueries: Sendable {
     /// `live` is taken before the call, so that a task which moves into PostgreSQL meanwhile is in one of the two. One in
     /// both is taken from the greater revision.
     ///
-    /// - Throws: `invalidQuery`, `tooFarBehind`, and what `task` throws.
+    /// - Throws: `invalidQuery`, `tooFarBehind`, `behind`, and what `task` throws.
     public func list(_ query: TaskListQuery, over live: ClusterState) async throws(StorageError) -> TaskList {
         try query.check(limits)
         guard let cluster = ClusterIdentity(live) else { return TaskList(tasks: [], total: 0, next: nil) }
         let overlay = try LiveOverlay(query.filter, of: live, limits: limits)
-        return try await snapshot(of: cluster) { (connection) async throws(StorageError) -> TaskList in
+        return try await snapshot(of: cluster, through: live.projectedThrough) {
+            (connection) async throws(StorageError) -> TaskList in
             var overlay = overlay
             try await leaveNewer(&overlay, tenant: query.filter.tenant, connection)
             let (count, rows) = try await places(query, overlay, connection)
@@ -110,13 +111,19 @@ public struct TaskQueries: Sendable {
     }
 
     /// Runs `body` on one snapshot of a database that is ours.
+    /// - Parameter needed: it throws `behind` if PostgreSQL has lost changes up to this revision.
     private func snapshot<Value>(
-        of cluster: ClusterIdentity, _ body: (PostgresConnection) async throws(StorageError) -> Value
+        of cluster: ClusterIdentity, through needed: Revision = .zero,
+        _ body: (PostgresConnection) async throws(StorageError) -> Value
     ) async throws(StorageError) -> Value {
         try await pool.withTransaction(.snapshot, timeout: limits.readDeadline) {
             (connection) async throws(StorageError) -> Value in
             let rows = try await ask([PostgresStatement(ProjectionRow.identity)], "storage_identity", connection)
             try ProjectionRow.check(rows[0], cluster)
+            let found = try Self.decode { () throws(PostgresError) -> Revision in
+                rows[0].isEmpty ? .zero : try ProjectionRow.revision(rows[0])
+            }
+            if found < needed { throw .behind(found) }
             return try await body(connection)
         }
     }

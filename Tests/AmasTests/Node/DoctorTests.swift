@@ -61,6 +61,10 @@ struct DoctorTests {
         let outcome = try await Binary.run(
             "doctor", "--config", nodes.file(1), "--set", "egress.allow_http=true", "-o", "json")
         #expect(outcome.code == 3 && outcome.output.contains("egress.allow_http"), "\(outcome.error)")
+        let unreachable = try await Binary.run(
+            "doctor", "--config", nodes.file(1), "--set", "postgres.url=postgresql://u:hunter2@127.0.0.1:1/d")
+        #expect(unreachable.output.contains("postgres.url: cannot use the database"), "\(unreachable.output)")
+        #expect(!unreachable.output.contains("hunter2"))
         #expect(try await Binary.run("doctor").code == 2)
     }
 }
