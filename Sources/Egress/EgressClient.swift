@@ -171,9 +171,10 @@ extension EgressClient {
     }
 
     private func proxy(to endpoint: Endpoint, for purpose: EgressPurpose) -> EgressProxy? {
-        guard let proxy = configuration.proxy, !proxy.bypass.contains(where: { $0.matches(endpoint.host) }) else {
-            return nil
-        }
+        // A proxy would call its own loopback.
+        guard let proxy = configuration.proxy, !endpoint.host.isLoopback,
+            !proxy.bypass.contains(where: { $0.matches(endpoint.host) })
+        else { return nil }
         switch purpose {
         case .operatorConfigured: return proxy
         case .userTarget: return nil

@@ -16,6 +16,14 @@ public enum Host: Sendable, Hashable, CustomStringConvertible {
     case address(IPAddress)
     case name(String)
 
+    var isLoopback: Bool {
+        switch self {
+        case .address(.v4(let number)): number >> 24 == 127
+        case .address(.v6(let high, let low)): high == 0 && (low == 1 || low >> 24 == 0xFFFF7F)
+        case .name(let name): name == "localhost" || name.hasSuffix(".localhost")
+        }
+    }
+
     /// As it stands in a URL: IPv6 in brackets.
     public var description: String {
         switch self {

@@ -137,6 +137,9 @@ struct EgressClientTests {
         let operators = EgressRequest(.get, far, for: .operatorConfigured(far.endpoint))
         #expect(try await client.collect(operators).text == "proxied http://far.test/x")
         #expect(try await client.collect(request(server, "/y")).text == "direct /y")
+        let near = try EgressURL(server.url("/z"))
+        let local = EgressRequest(.get, near, for: .operatorConfigured(near.endpoint))
+        #expect(try await client.collect(local).text == "direct /z")
         await client.shutdown()
     }
 

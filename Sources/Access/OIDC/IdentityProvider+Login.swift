@@ -40,7 +40,13 @@ extension IdentityProvider {
                 preferredName: claims.text("preferred_username") ?? claims.text("email") ?? claims.subject,
                 displayName: claims.text("name") ?? "", email: claims.text("email") ?? "",
                 roles: settings.roles(of: claims))
-            identity.decidesRoles = settings.rolesClaim != nil
+            let isOmitted = settings.rolesClaim.map(claims.omits) ?? false
+            identity.decidesRoles = settings.rolesClaim != nil && !isOmitted
+            if isOmitted {
+                logger.warning(
+                    "the identity provider left the groups out of a token; the user's roles are not updated",
+                    metadata: ["subject": "\(claims.subject)"])
+            }
             return identity
         } catch {
             logger.notice("identity provider login failed", metadata: ["reason": "\(error)"])

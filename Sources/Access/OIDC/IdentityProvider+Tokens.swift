@@ -12,7 +12,7 @@ extension IdentityProvider {
         guard let claims = token.claims(signedWith: keys) else {
             throw !token.isKnown(among: keys) && read() != nil ? .unavailable : .invalid
         }
-        try check(claims)
+        try check(claims, audiences: [settings.clientID, settings.audience])
         return claims
     }
 
@@ -31,7 +31,7 @@ extension IdentityProvider {
             throw ProviderTrouble("the ID token is not signed with a key of the identity provider", refusal: .invalid)
         }
         do throws(AccessRefusal) {
-            try check(claims)
+            try check(claims, audiences: [settings.clientID])
         } catch {
             throw ProviderTrouble(
                 "the ID token has the wrong audience, has expired or is not valid yet", refusal: error)
@@ -43,9 +43,9 @@ extension IdentityProvider {
         return claims
     }
 
-    private func check(_ claims: ProviderClaims) throws(AccessRefusal) {
+    private func check(_ claims: ProviderClaims, audiences: [String?]) throws(AccessRefusal) {
         let now = clock() / 1_000_000
-        guard claims.issuer == settings.issuer, claims.audiences.contains(settings.clientID),
+        guard claims.issuer == settings.issuer, claims.audiences.contains(where: { audiences.contains($0) }),
             max(claims.issuedAt, claims.notBefore) <= now + Self.leewaySeconds,
             claims.expiresAt <= claims.issuedAt + Self.longestTokenSeconds
         else { throw .invalid }

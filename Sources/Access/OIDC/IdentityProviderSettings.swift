@@ -5,6 +5,8 @@ public struct IdentityProviderSettings: Sendable {
     /// Exactly as the provider writes it itself.
     public let issuer: String
     public let clientID: String
+    /// Accepted in access tokens besides the client ID.
+    public var audience: String?
     /// Nil for a client that has none.
     public var clientSecret: Secret?
     /// What is asked about the user, beside `openid`.

@@ -35,6 +35,14 @@ struct ProviderClaims: Sendable {
     /// Before that it is not good.
     var notBefore: UInt64 { values["nbf"].map { $0.seconds ?? .max } ?? 0 }
 
+    /// Whether the provider left the claim out because it was too large: Entra ID does so above 200 groups, and says so
+    /// with a distributed claim (OpenID Connect Core 1.0 §5.6.2) or with `hasgroups`.
+    func omits(_ name: String) -> Bool {
+        guard values[name] == nil else { return false }
+        if case .members(let names)? = values["_claim_names"], names[name] != nil { return true }
+        return name == "groups" && values["hasgroups"] != nil
+    }
+
     /// The texts of a claim, which may lie within others: `realm_access.roles`. None for a claim that is not there.
     func texts(at path: String) -> [String] {
         if let value = values[path] { return value.texts }

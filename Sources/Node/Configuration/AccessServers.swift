@@ -50,6 +50,7 @@ extension SettingReader {
         )
         let (scopes, claim) = (list("access.oidc.scopes"), text("access.oidc.roles_claim"))
         let (map, standard) = (roleMap("access.oidc.role_map"), roles("access.oidc.default_roles"))
+        let audience = text("access.oidc.audience")
         if issuer.isEmpty { return nil }
         if client.isEmpty {
             report("access.oidc.client_id", "is not set: use the client ID issued by the identity provider")
@@ -61,6 +62,7 @@ extension SettingReader {
         guard var settings = try? IdentityProviderSettings(issuer: issuer, clientID: client, redirectURL: redirect)
         else { return nil }
         settings.clientSecret = secret
+        settings.audience = audience.isEmpty ? nil : audience
         settings.scopes = scopes
         settings.rolesClaim = claim.isEmpty ? nil : claim
         settings.roleMap = map
@@ -113,6 +115,7 @@ extension AccessServers {
         return [
             "  oidc:", "    issuer: \"\(provider?.issuer ?? "")\"", "    client_id: \"\(provider?.clientID ?? "")\"",
             "    client_secret_file: \"\(clientSecretFile)\"", "    scopes: [\(quoted(provider?.scopes ?? []))]",
+            "    audience: \"\(provider?.audience ?? "")\"",
             "    redirect_url: \"\(provider?.redirectURL ?? "")\"",
             "    roles_claim: \"\(provider?.rolesClaim ?? "")\"",
             "    role_map: [\(quoted((provider?.roleMap ?? []).map { "\($0.group)=\($0.role.rawValue)" }))]",

@@ -231,6 +231,9 @@ public struct Setting: Sendable {
             key: "access.oidc.client_id", kind: .text, standard: "",
             meaning: "Client ID of this cluster at the identity provider."),
         Setting(
+            key: "access.oidc.audience", kind: .text, standard: "",
+            meaning: "Audience that the provider's access tokens may have in place of the client ID."),
+        Setting(
             key: "access.oidc.client_secret_file", kind: .text, standard: "",
             meaning: "File that contains the client secret. Empty for a public client."),
         Setting(
@@ -286,9 +289,9 @@ public struct Setting: Sendable {
         ),
         Setting(
             key: "egress.proxy", kind: .text, standard: "",
-            meaning: "HTTP proxy for provider calls. Empty: none."),
+            meaning: "HTTP proxy for calls to providers and other configured services, except on loopback. Empty: none."),
         Setting(
-            key: "egress.proxy_bypass", kind: .list, standard: "", meaning: "Provider hosts that bypass the proxy."
+            key: "egress.proxy_bypass", kind: .list, standard: "", meaning: "Hosts that bypass the proxy."
         ),
         Setting(
             key: "egress.calls_per_host", kind: .integer(1...4096), standard: "256",

@@ -89,6 +89,22 @@ struct ProviderLoginTests {
                 == .refused(.invalid))
     }
 
+    @Test(
+        "a token whose groups overflowed leaves the roles alone, and one without groups takes them",
+        arguments: [#""_claim_names":{"groups":"src1"}"#, #""hasgroups":true"#])
+    func overflow(mark: String) async throws {
+        let node = await AccessControl.node(3, of: log, identityProvider: try provider.client { $0.rolesClaim = "groups" })
+        func roles(with claim: String) async throws -> [String] {
+            let login = try await node.beginProviderLogin()
+            try vouch(for: login) { $0.replacing(#""sub""#, with: claim + #","sub""#) }
+            return try await node.finishProviderLogin(try answer(to: login), ticket: login.ticket, from: home)
+                .user.record.spec.roles
+        }
+        #expect(try await roles(with: #""groups":["ops"]"#) == ["cluster_admin"])
+        #expect(try await roles(with: mark) == ["cluster_admin"])
+        #expect(try await roles(with: #""other":1"#) == [])
+    }
+
     @Test("who was removed here is out for good, with the provider's own tokens and with a new login")
     func removed() async throws {
         func logIn() async throws -> TokenPair {

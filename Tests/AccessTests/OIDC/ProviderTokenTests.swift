@@ -82,6 +82,20 @@ struct ProviderTokenTests {
         ]
     }
 
+    @Test("an access token may have the configured audience in place of the client ID")
+    func audience() async throws {
+        let client = try provider.client { $0.audience = "amas-api" }
+        await client.read()?.value
+        let node = await AccessControl.node(of: log, identityProvider: client)
+        func token(for audience: String) throws -> String {
+            try provider.token(payload: provider.payload().replacing(#""aud":"amas""#, with: #""aud":"\#(audience)""#))
+        }
+        for audience in ["amas", "amas-api"] {
+            #expect(try node.caller(with: token(for: audience)).name == "oidc:alice-1")
+        }
+        #expect(node.result(of: try token(for: "account")) == .failure(.invalid))
+    }
+
     @Test("forged tokens open nothing", arguments: Forgery.all)
     func forgeries(_ forgery: Forgery) async throws {
         let node = try await node()

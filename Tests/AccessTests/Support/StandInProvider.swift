@@ -72,11 +72,12 @@ final class StandInProvider: Sendable {
 
     /// What a node has of it.
     /// - Parameter file: nil for a new one.
-    func client(file: String? = nil) throws -> IdentityProvider {
+    func client(file: String? = nil, change: (inout IdentityProviderSettings) -> Void = { _ in }) throws -> IdentityProvider {
         var settings = try IdentityProviderSettings(
             issuer: issuer, clientID: "amas", redirectURL: "https://amas.example.org/api/v1/auth/oidc/callback")
         settings.rolesClaim = "realm_access.roles"
         settings.roleMap = [(group: "ops", role: .clusterAdmin)]
+        change(&settings)
         var policy = EgressPolicy()
         policy.operatorEndpoints = [settings.endpoint]
         let logger = Logger(label: "test") { _ in SwiftLogNoOpLogHandler() }
