@@ -3,6 +3,7 @@ import ClusterState
 import Egress
 import Providers
 import SecurityAgents
+import Telemetry
 
 extension NodeConfiguration: CustomStringConvertible {
     /// All settings in force, as YAML, secrets masked.
@@ -45,6 +46,7 @@ extension NodeConfiguration: CustomStringConvertible {
         lines += privacyLines
         lines += ["log:", "  level: \(logLevel)", "  format: \(logFormat)"]
         lines += ["traces:", "  per_second: \(tracesPerSecond)", "  collector: \"\(traceCollector)\""]
+        lines += ["  protocol: \(collector.encoding.rawValue)", "  headers_file: \"\(collector.headersFile)\""]
         lines += ["providers_catalogue: \"\(providersCatalogue)\"", "providers:"]
         lines += providers.flatMap(Self.lines)
         return lines.joined(separator: "\n")

@@ -72,6 +72,7 @@ extension NodeConfiguration {
         logFormat = reader.text("log.format")
         tracesPerSecond = reader.integer("traces.per_second")
         traceCollector = reader.text("traces.collector")
+        collector = CollectorSettings(&reader, read: read)
         providersCatalogue = reader.text("providers_catalogue")
         let catalogue = reader.catalogue("providers_catalogue", read: read)
         var keyFiles: Set<String> = []

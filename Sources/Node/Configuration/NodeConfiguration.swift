@@ -74,6 +74,7 @@ public struct NodeConfiguration: Sendable {
     public var tracesPerSecond: Int
     /// The base URL of an OTLP/HTTP receiver; empty for none.
     public var traceCollector: String
+    var collector: CollectorSettings
     /// The YAML file that it was read from, which may hold passwords.
     public var file: String?
     public var providers: [ProviderConfiguration]

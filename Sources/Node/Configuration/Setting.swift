@@ -410,5 +410,10 @@ public struct Setting: Sendable {
         Setting(
             key: "traces.collector", kind: .text, standard: "",
             meaning: "OTLP/HTTP collector, such as http://collector:4318. Empty: spans are kept only for amas trace."),
+        Setting(
+            key: "traces.protocol", kind: .text, standard: "http/json", meaning: "http/json or http/protobuf."),
+        Setting(
+            key: "traces.headers_file", kind: .text, standard: "",
+            meaning: "File with headers for the collector, such as an API key: one Name: value per line."),
     ]
 }

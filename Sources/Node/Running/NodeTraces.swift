@@ -1,5 +1,6 @@
 import Egress
 import Logging
+import Providers
 import Telemetry
 import Tracing
 
@@ -20,7 +21,11 @@ struct NodeTraces {
         tracer = NodeTracer(spans: spans, tracesPerSecond: configuration.tracesPerSecond)
         InstrumentationSystem.bootstrap(tracer)
         export = url.map { url in
-            let exporter = SpanExporter(spans) { await Self.post($0, to: url, client, logger) }
+            let collector = configuration.collector
+            let headers = [HTTPHeader("Content-Type", collector.encoding.contentType)] + collector.headers
+            let exporter = SpanExporter(spans, encoding: collector.encoding) {
+                await Self.post($0, headers, to: url, client, logger)
+            }
             return (exporter, Task { await exporter.run() })
         }
     }
@@ -34,16 +39,17 @@ struct NodeTraces {
         }
     }
 
-    private static func post(_ body: [UInt8], to url: EgressURL, _ client: EgressClient, _ logger: Logger) async -> Int?
-    {
+    private static func post(
+        _ body: [UInt8], _ headers: [HTTPHeader], to url: EgressURL, _ client: EgressClient, _ logger: Logger
+    ) async -> SpanExporter.Response? {
         let request = EgressRequest(
-            .post, url, for: .operatorConfigured(url.endpoint),
-            headers: [HTTPHeader("Content-Type", "application/json")],
-            body: body, deadlines: deadlines)
+            .post, url, for: .operatorConfigured(url.endpoint), headers: headers, body: body, deadlines: deadlines)
         do {
-            let status = try await client.collect(request).head.status
+            let response = try await client.collect(request)
+            let status = response.head.status
             if status >= 300 { logger.warning("the trace collector rejected spans", metadata: ["status": "\(status)"]) }
-            return status
+            return SpanExporter.Response(
+                status: status, retryAfter: RetryAfter.parse(response.head.headers), body: response.body)
         } catch {
             if !Task.isCancelled {
                 logger.warning("the trace collector rejected spans", metadata: ["reason": "\(error)"])

@@ -1,9 +1,14 @@
-import Egress
+public import Egress
 import FoundationEssentials
 import Glibc
 
 /// How long a provider asks to be left alone, in the forms that they use.
-enum RetryAfter {
+public enum RetryAfter {
+    /// The same for a server that is no provider, from its headers alone.
+    public static func parse(_ headers: [HTTPHeader]) -> Duration? {
+        parse(headers, VendorError(), now: Date(), limits: ProviderLimits())
+    }
+
     /// `retry-after-ms` and `x-ms-retry-after-ms` in milliseconds, then `Retry-After` in seconds or as a date, then what
     /// the body says, then when the limits that are used up begin anew. A date is read against the response's own
     /// `Date`, so that a wrong clock on either side does no harm. Nil where nothing usable is said; never negative,

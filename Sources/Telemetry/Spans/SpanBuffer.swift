@@ -58,9 +58,10 @@ public final class SpanBuffer: Sendable {
     /// The oldest spans that wait. They keep their place until `settle`.
     func nextBatch() -> [FinishedSpan] { state.withLock { Array($0.queue.prefix(limits.spanBatch)) } }
 
-    func settle(_ batch: [FinishedSpan], isAccepted: Bool) {
+    func settle(_ batch: [FinishedSpan], rejected: Int) {
         state.withLock { $0.queue.removeFirst(batch.count) }
-        (isAccepted ? exported : dropped.with("refused")).increment(by: batch.count)
+        exported.increment(by: batch.count - rejected)
+        dropped.with("refused").increment(by: rejected)
     }
 
     func document(_ spans: [FinishedSpan]) -> [UInt8] {
