@@ -13,3 +13,4 @@ schema_config:
     - {from: "2026-01-01", store: tsdb, object_store: filesystem, schema: v13, index: {prefix: index_, period: 24h}}
 limits_config: {retention_period: 720h}
 compactor: {retention_enabled: true, delete_request_store: filesystem}
+analytics: {reporting_enabled: false}

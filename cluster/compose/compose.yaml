@@ -16,6 +16,10 @@ x-confined: &confined
 x-node: &node
   <<: *confined
   image: &image ${AMAS_IMAGE:-amas:0.1.0}
+  # promtail selects the nodes' lines by this tag.
+  logging:
+    driver: json-file
+    options: {max-size: 50m, tag: amas}
   stop_grace_period: 60s
   mem_limit: 4g
   ulimits: &limits
@@ -125,7 +129,11 @@ services:
   grafana:
     <<: *service
     image: docker.io/grafana/grafana:11.6.0
-    environment: {GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/grafana-password}
+    environment:
+      GF_SECURITY_ADMIN_PASSWORD__FILE: /run/secrets/grafana-password
+      GF_ANALYTICS_REPORTING_ENABLED: "false"
+      GF_ANALYTICS_CHECK_FOR_UPDATES: "false"
+      GF_ANALYTICS_CHECK_FOR_PLUGIN_UPDATES: "false"
     ports: ["127.0.0.1:3000:3000"]
     volumes:
       - grafana:/var/lib/grafana

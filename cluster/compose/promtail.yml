@@ -9,8 +9,12 @@ scrape_configs:
       - targets: [localhost]
         labels: {job: docker, __path__: /var/log/containers/*/*-json.log}
     pipeline_stages:
+      # By Docker's tag, so that lines that are not JSON, such as start-up errors, are kept.
+      - json:
+          expressions: {service: attrs.tag}
+      - labels: {service: service}
+      - match: {selector: '{job="docker", service!="amas"}', action: drop}
       - docker: {}
       - json:
-          expressions: {level: level, service: '"service.name"', node: '"service.instance.id"'}
-      - labels: {level: level, service: service, node: node}
-      - match: {selector: '{job="docker", service!="amas"}', action: drop}
+          expressions: {level: level, node: '"service.instance.id"'}
+      - labels: {level: level, node: node}

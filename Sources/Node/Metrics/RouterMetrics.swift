@@ -1,17 +1,20 @@
 import Providers
+import Synchronization
 import Telemetry
 
 /// Counts what this node's router does to get answers.
-struct RouterMetrics: Sendable {
+final class RouterMetrics: Sendable {
     private let calls: CounterFamily
     private let durations: HistogramFamily
     private let skips: CounterFamily
     private let hedges: Counter
     private let cacheHits: Counter
     private let cacheMisses: Counter
+    /// Providers that a reload added are declared at their first call.
+    private let declared = Mutex<Set<ProviderID>>([])
 
     /// At least as many as a call can have outcomes.
-    private static let outcomes = 32
+    private static let outcomes = 40
 
     init(registry: MetricsRegistry) {
         let series = ProviderLimits().providers * Self.outcomes
@@ -37,6 +40,11 @@ struct RouterMetrics: Sendable {
             "amas_cache_misses_total", help: "Cacheable requests not found in the response cache.")
     }
 
+    /// Starts a provider's counters at zero: `rate` and `increase` do not see the step from no sample to the first.
+    func declare(_ provider: ProviderID) {
+        for outcome in ProviderFailure.kinds + ["completed", "overtaken"] { _ = calls.with(provider.text, outcome) }
+    }
+
     func observe(_ event: RouterEvent) {
         switch event {
         case .attempt(let attempt): count(attempt)
@@ -47,6 +55,7 @@ struct RouterMetrics: Sendable {
 
     private func count(_ attempt: ProviderAttempt) {
         let (provider, outcome) = (attempt.provider.text, attempt.outcomeName)
+        if declared.withLock({ $0.insert(attempt.provider).inserted }) { declare(attempt.provider) }
         switch attempt.outcome {
         case .skipped: return skips.with(provider, outcome).increment()
         case .completed: durations.with(provider, attempt.model, "").observe(attempt.elapsed, in: .current)

@@ -118,11 +118,12 @@ extension RunningNode {
         _ configuration: NodeConfiguration, cluster: Cluster, client: EgressClient, registry: MetricsRegistry,
         logger: Logger
     ) -> ProviderAgreement {
+        let metrics = RouterMetrics(registry: registry)
+        for provider in configuration.providers { metrics.declare(provider.id) }
         let providers = ProviderAgreement(
             configuration.providers, settings: configuration.router, cluster: cluster, client: client,
             outgoing: configuration.privacy.outgoing, acceptsOpaqueContent: configuration.privacy.acceptsOpaqueContent,
-            observe: RouterMetrics(registry: registry).observe,
-            logger: logger)
+            observe: metrics.observe, logger: logger)
         ModelDeprecation.warn(of: configuration.providers, logger: logger)
         ProviderMetrics.register(providers.router, cluster, in: registry)
         return providers

@@ -92,9 +92,11 @@ public struct ClusterMembers: Equatable, Sendable {
         let members = server.membership.members.map { node in
             let row = seen.rows.first { $0.id == node }
             let lag = row?.match.map { seen.commit.rawValue - min(seen.commit, $0).rawValue }
+            // A new leader starts at zero, and learns nothing from a member that it cannot reach.
+            let isKnown = row?.isReached == true || row?.match?.rawValue != 0
             return MemberStatus(
                 id: node, role: Self.role(of: node, in: server.membership), isReached: row?.isReached ?? false,
-                trouble: row?.trouble, match: row?.match, lagEntries: lag,
+                trouble: row?.trouble, match: row?.match, lagEntries: isKnown ? lag : nil,
                 isFarBehind: lag.map { $0 > limits.memberLagEntries } ?? false,
                 millisecondsSinceContact: row?.millisecondsSinceContact)
         }

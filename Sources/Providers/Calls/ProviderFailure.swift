@@ -122,6 +122,15 @@ extension ProviderFailure {
         }
     }
 
+    /// Every value of `kind`.
+    public static let kinds: [String] = [
+        "account_limit", "cancelled", "connect", "connection_lost", "content_policy", "context_length",
+        "credential_exhausted", "credential_forbidden", "credential_rejected", "cut_answer", "denied", "empty_answer",
+        "invalid_request", "limited_capacity", "limited_concurrency", "limited_rate", "malformed_response",
+        "overloaded", "partial_answer", "resolution", "server_error", "timeout_connect", "timeout_first_byte",
+        "timeout_idle", "timeout_resolve", "timeout_total", "tls", "too_large", "unknown_model", "unsupported",
+    ]
+
     /// One line for a person.
     public var detail: String {
         switch self {

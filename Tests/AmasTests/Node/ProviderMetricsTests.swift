@@ -45,6 +45,7 @@ struct ProviderMetricsTests {
         let process = try nodes.serve(1)
         try await nodes.waitUntilReady([1: process])
         let text = try await nodes.get(1, "/metrics").body
+        #expect(text.contains("amas_ai_provider_calls_total{provider=\"local\",outcome=\"server_error\"} 0\n"))
         #expect(text.contains("amas_ai_provider_keys{provider=\"local\",state=\"ok\"} 1\n"))
         #expect(text.contains("amas_ai_provider_keys{provider=\"local\",state=\"disabled\"} 0\n"))
         #expect(text.contains("amas_ai_provider_deprecation_timestamp_seconds{provider=\"local\"} 1577836800\n"))
