@@ -272,7 +272,9 @@ let package = Package(
         tests(of: "Postgres", with: ["TestSupport", logging]),
         tests(
             of: "Telemetry",
-            with: ["TestSupport", logging, tracing, .product(name: "CoreMetrics", package: "swift-metrics")]),
+            with: [
+                "JSON", "TestSupport", "TextEncoding", logging, tracing, .product(name: "CoreMetrics", package: "swift-metrics"),
+            ]),
         tests(of: "ClusterState", with: ["Raft", "TestSupport", protobuf]),
         tests(of: "RaftServer", with: ["DiskFaults", "Raft", "TestSupport", "WriteAheadLog", logging] + nio),
         tests(

@@ -152,7 +152,8 @@ DASHBOARDS = {
     ("providers", "AI providers"): [
         states("Circuit breakers", "One per provider, shared by all nodes.", by("max", "amas_breaker_state", "provider"),
                [("closed", "green"), ("half-open", "orange"), ("open", "red")]),
-        graph("Provider calls", "By provider and outcome.", "reqps", rate("amas_ai_provider_calls_total", "provider, outcome")),
+        graph("Provider calls", "By provider and outcome.", "reqps",
+              rate("amas_ai_provider_calls_total", "provider, outcome") + " > 0"),
         graph("Provider error rate", "Fraction of calls that failed.", "percentunit",
               share("amas_ai_provider_calls_total", "provider", 'outcome!~"completed|overtaken"')),
         graph("Provider latency p95", "Time to the last token.", "s",

@@ -6,7 +6,8 @@ import Glibc
 public enum RetryAfter {
     /// The same for a server that is no provider, from its headers alone.
     public static func parse(_ headers: [HTTPHeader]) -> Duration? {
-        parse(headers, VendorError(), now: Date(), limits: ProviderLimits())
+        let limits = ProviderLimits()
+        return parse(headers, VendorError([], keys: [], limits: limits), now: Date(), limits: limits)
     }
 
     /// `retry-after-ms` and `x-ms-retry-after-ms` in milliseconds, then `Retry-After` in seconds or as a date, then what
