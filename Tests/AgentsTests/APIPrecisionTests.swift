@@ -29,8 +29,7 @@ struct APIPrecisionTests {
     @Test("an omission in many operations is one finding")
     func grouped() throws {
         let paths: [String] = (1...6).map { "/p\($0): {get: {\(Self.responses)}}" }
-        #expect(
-            try findings("api.operation-id", paths: paths) == ["6 places: GET /p1; GET /p2; GET /p3; GET /p4; …"])
+        #expect(try findings("api.operation-id", paths: paths) == ["GET /p1"])
     }
 
     @Test("the names of a released API stay", arguments: [("0.3", 1), ("v2", 0)])

@@ -61,7 +61,8 @@ struct AlertRuleReadingTests {
             "  - {alert: \($0), expr: up == 0, for: 5m, labels: {severity: critical}, annotations: {summary: Down}}\n"
         }
         let found: [Finding] = try await evidence("groups:\n- name: shop\n  rules:\n" + alerts.joined()).findings
-        #expect(found.map(\.evidence) == ["A: severity critical and no runbook_url; also 2 more: B, C"])
+        #expect(found.map(\.evidence) == ["A: severity critical and no runbook_url"])
+        #expect(found.first?.title.hasSuffix("(and 2 more like it)") == true)
     }
 
     @Test(
@@ -95,10 +96,31 @@ struct AlertRuleReadingTests {
         #expect(try await evidence(rules("link_up{state=\"down\"}")).findings.map(\.rule) == ["alert.no-threshold"])
     }
 
+    @Test(
+        "an alert may test whether series exist",
+        arguments: [
+            ("link_up", [.high]), ("link_up{state=\"down\"}", [.medium]),
+            ("link_up{state=\"down\"} and on (host) host_enabled", []), ("absent(process_cpu_seconds_total)", []),
+        ] as [(String, [Severity])])
+    func existence(expression: String, severities: [Severity]) async throws {
+        let text: String =
+            "groups:\n- name: a\n  rules:\n  - {alert: A, expr: '\(expression)', for: 5m, labels: {severity: critical}, "
+            + "annotations: {summary: Down, runbook: 'https://example.org/a'}}\n"
+        #expect(try await evidence(text).findings.map(\.severity) == severities)
+    }
+
+    @Test("many recorded series may follow their own naming scheme", arguments: [(2, 1), (5, 0)])
+    func recordNames(records: Int, count: Int) async throws {
+        let lines: [String] = (0..<records).map { "  - {record: total\($0), expr: sum(up)}\n" }
+        #expect(try await evidence("groups:\n- name: a\n  rules:\n" + lines.joined()).findings.count == count)
+    }
+
     @Test("one alert may have several expressions, and may test for a label")
     func deliberate() async throws {
         let second: String = rules("sum(up) < 2", summary: "{{ if $labels.job }}{{ $labels.job }}{{ end }}")
         let text: String = rules("up == 0") + second.replacing("groups:\n- name: shop", with: "- name: other")
         #expect(try await evidence(text).findings.map(\.severity) == [.info])
+        let other: String = rules("up{job=\"b\"} == 0").replacing("groups:\n- name: shop", with: "- name: other")
+        #expect(try await evidence(rules("up{job=\"a\"} == 0") + other).findings.isEmpty)
     }
 }

@@ -39,10 +39,16 @@ struct DataPrecisionTests {
     @Test("repeats of a fault are one finding, and identifiers may contain letters")
     func strays() async throws {
         let rows: [String] = (0..<80).map { "\($0 == 3 ? "B7" : "\($0)"),\($0 % 20 == 5 ? "soon" : "\($0)")" }
-        #expect(
-            try await evidence(ProfileTool(), "product code,days", rows).findings.map(\.evidence) == [
-                "days = soon is no number; 4 in all, also on lines 27, 47, 67"
-            ])
+        let found: [Finding] = try await evidence(ProfileTool(), "product code,days", rows).findings
+        #expect(found.map(\.evidence) == ["days = soon is no number"])
+        #expect(found.first?.description.hasSuffix("Also at line 27, line 47, line 67.") == true)
+    }
+
+    @Test("a frequent word among numbers is a fault, except in a scale", arguments: [(40, 1), (3, 0)])
+    func frequentWords(numbers: Int, count: Int) async throws {
+        let rows: [String] = (0..<80).map { "a\($0),\($0 % 5 == 4 ? "more" : "\($0 % numbers)")" }
+        let found: [Finding] = try await evidence(ProfileTool(), "name,seats", rows).findings
+        #expect(found.map(\.evidence) == Array(repeating: "seats = more is no number", count: count))
     }
 
     @Test("bounds and rare amounts among zeros are no faults")
@@ -66,7 +72,8 @@ struct DataPrecisionTests {
         "outliers are findings if they look like errors",
         arguments: [
             (["125,70"], 0), (["450,70"], 1), (["450,900"], 0), (["-1,70", "-1,71", "-1,72"], 1),
-            (Array(repeating: "-999,70", count: 30), 1),
+            (Array(repeating: "-999,70", count: 30), 1), (Array(repeating: "-999,70", count: 250), 1),
+            (Array(repeating: "-999,70", count: 400), 1),
         ])
     func outliers(extra: [String], count: Int) async throws {
         let rows: [String] = (0..<300).map { "\(60 + $0 % 25),\(60 + $0 % 21)" } + extra
@@ -79,7 +86,7 @@ struct DataPrecisionTests {
         #expect(labels.findings.isEmpty && labels.metric("duplicate_rows") == 80)
         let twice: [String] = (0..<60).map { "name \($0 % 30),north,4" }
         let found: [Finding] = try await evidence(DuplicateRowsTool(), "name,region,n", twice).findings
-        #expect(found.count == 1 && found.first?.evidence.hasPrefix("the same as line 2; 30 in all") == true)
+        #expect(found.count == 1 && found.first?.title.hasSuffix("(and 29 more like it)") == true)
     }
 
     @Test(

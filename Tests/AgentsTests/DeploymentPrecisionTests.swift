@@ -145,6 +145,62 @@ struct DeploymentPrecisionTests {
         #expect(try await findings("kubernetes.wildcard-role", ["a.yaml": text]).map(\.severity) == [severity])
     }
 
+    @Test(
+        "a workload without selector and labels is a patch", arguments: [("", 0), ("metadata: {labels: {a: b}}, ", 1)])
+    func patches(labels: String, count: Int) async throws {
+        let text: String =
+            "{apiVersion: apps/v1, kind: Deployment, metadata: {name: a}, "
+            + "spec: {template: {\(labels)spec: {containers: [{name: a, image: 'a:1'}]}}}}"
+        #expect(try await findings("kubernetes.selector", ["a.yaml": text]).count == count)
+    }
+
+    @Test("only the data of a workflow's own events can be injected", arguments: [("push", 0), ("issue_comment", 1)])
+    func injection(trigger: String, count: Int) async throws {
+        let text: String =
+            "on: \(trigger)\njobs: {a: {runs-on: x, steps: [{run: 'echo ${{ github.event.issue.title }}'}]}}\n"
+        #expect(
+            try await findings("ci.script-injection", [".github/workflows/a.yml": text], tool: WorkflowTool()).count
+                == count)
+    }
+
+    @Test(
+        "disabled verification is rated by where the data comes from",
+        arguments: [
+            ("curl -k https://localhost:8443/", []), ("curl -k https://example.org/a", [.high]),
+            ("apk add --allow-untrusted driver.apk", [.medium]),
+        ] as [(String, [Severity])])
+    func verification(command: String, severities: [Severity]) async throws {
+        let files: [String: String] = ["Dockerfile": "FROM alpine:3\nRUN \(command)\n"]
+        #expect(
+            try await findings("dockerfile.unverified-server", files, tool: DockerfileTool()).map(\.severity)
+                == severities)
+    }
+
+    @Test("the password of a workflow's own database is no credential")
+    func serviceContainers() async throws {
+        let text: String =
+            "on: push\nenv:\n  URL: postgresql://shop:k8Tq2xv9Lm@localhost/shop\n"
+            + "jobs: {a: {runs-on: x, services: {db: {image: 'postgres:17'}}, steps: [{run: make}]}}\n"
+        #expect(try await findings("ci.secret", [".github/workflows/a.yml": text], tool: WorkflowTool()).isEmpty)
+    }
+
+    @Test("a filter fixes the name of a branch", arguments: [("main", 0), ("'fix/*'", 1)])
+    func branchFilter(branch: String, count: Int) async throws {
+        let text: String =
+            "on: {workflow_run: {workflows: [a], branches: [\(branch)]}}\n"
+            + "jobs: {a: {runs-on: x, steps: [{run: 'echo ${{ github.event.workflow_run.head_branch }}'}]}}\n"
+        #expect(
+            try await findings("ci.script-injection", [".github/workflows/a.yml": text], tool: WorkflowTool()).count
+                == count)
+    }
+
+    @Test("a chart's Service may select the pods of a template", arguments: [("chart/templates", 0), ("plain", 1)])
+    func chartServices(directory: String, count: Int) async throws {
+        let service: String = "{apiVersion: v1, kind: Service, metadata: {name: a}, spec: {selector: {app: cart}}}"
+        let files: [String: String] = ["web.yaml": workload(), "\(directory)/service.yaml": service]
+        #expect(try await findings("kubernetes.selects-nothing", files).count == count)
+    }
+
     @Test("an image that Skaffold builds needs no tag")
     func builtImages() async throws {
         var files: [String: String] = ["a.yaml": workload().replacing("web:1", with: "web")]

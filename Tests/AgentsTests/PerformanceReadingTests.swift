@@ -169,7 +169,7 @@ struct PerformanceReadingTests {
         try folder.write("app.log", lines.joined(separator: "\n"))
         let findings = try await run(QueryLogTool(), in: folder).findings
         #expect(findings.map(\.rule) == ["queries.n-plus-one"])
-        #expect(findings.first?.evidence.hasPrefix("12 times in a row: select ") ?? false)
+        #expect(findings.first?.title == "N+1 queries (12 times in a row)")
         try folder.write("app.log", (lines.dropLast() + lines + lines.dropLast()).joined(separator: "\n"))
         let repeated = try await run(QueryLogTool(), in: folder)
         #expect(repeated.findings.map(\.evidence) == findings.map(\.evidence))

@@ -91,12 +91,11 @@ struct DataTable: Sendable {
         guard count > 2, let first = examples.first else {
             return examples.map { finding(rule, line: $0.line, evidence: $0.evidence, limits: limits) }
         }
-        let lines: [String] = Set(examples.map(\.line)).subtracting([first.line]).sorted().prefix(8).map(String.init)
-        let others: String = lines.joined(separator: ", ") + (count > lines.count + 1 ? ", …" : "")
-        let evidence: String =
-            "\(first.evidence); \(isLowerBound ? "at least " : "")\(Grouped.count(count)) in all"
-            + (lines.isEmpty ? "" : ", also on lines \(others)")
-        return [finding(rule, line: first.line, evidence: evidence, limits: limits)]
+        let places: [String] = Set(examples.map(\.line)).subtracting([first.line]).sorted().map { "line \($0)" }
+        return [
+            finding(rule, line: first.line, evidence: first.evidence, limits: limits)
+                .folding(count - 1, at: places, isLowerBound: isLowerBound)
+        ]
     }
 }
 

@@ -13,7 +13,7 @@ struct ProfileTool: DataTool {
     private static let wrongKind = Rule(
         id: "data.wrong-kind", severity: .medium, certainty: .likely, title: "A value of another kind",
         description:
-            "Nearly all values of the column are of one kind and this one is not: programs will drop or misread it.",
+            "Most values of the column are of one kind and this one is not: programs will drop or misread it.",
         remediation: "Correct the values that do not fit their column.")
     private static let uneven = Rule(
         id: "data.uneven-row", severity: .medium, certainty: .measured, title: "A row of another length",
@@ -104,8 +104,9 @@ struct ProfileTool: DataTool {
             guard column.kind == .date || !column.isIdentifier else { return [] }
             guard !column.strays.items.allSatisfy({ Self.isDeliberate($0.text) }) else { return [] }
             let items = column.strays.items.filter { !table.hasOrderedColumns || reported.insert($0.line).inserted }
+            let kind: DataColumn.Kind = column.kind == .text ? .number : column.kind
             return table.findings(
-                Self.wrongKind, items.map { ($0.line, "\(column.name) = \($0.text) is no \(column.kind)") },
+                Self.wrongKind, items.map { ($0.line, "\(column.name) = \($0.text) is no \(kind)") },
                 count: items.count + column.strays.omitted, limits: limits)
         }
     }

@@ -13,7 +13,7 @@ enum ClearTextSecret {
     /// What people write where the value belongs.
     private static let placeholders = [
         "changeme", "change-me", "change_me", "placeholder", "replace", "redacted", "your-", "your_", "xxxx", "****",
-        "todo", "example", "dummy",
+        "todo", "example", "dummy", "fake",
     ]
     private static let words: Set<String> = [
         "true", "false", "yes", "no", "none", "null", "optional", "required", "disabled",
@@ -51,13 +51,28 @@ enum ClearTextSecret {
         return !placeholders.contains { text.contains($0) }
     }
 
+    /// Whether a value is a default to be replaced rather than a leak: `postgres`, `shop-secret`, or the user's name.
+    /// - Parameter names: of the service, its user and its database.
+    static func isDefault(_ value: String, names: [String]) -> Bool {
+        let usual: Set<String> = [
+            "password", "passwd", "pass", "pwd", "secret", "admin", "root", "user", "test", "guest", "postgres", "mysql",
+            "mariadb", "redis", "mongo", "db", "my", "key", "foobar", "super", "rootpassword", "mysecretpassword",
+        ]
+        let known: Set<String> = usual.union(names.map { $0.lowercased() })
+        let text: String = value.lowercased().replacing("passw0rd", with: "password")
+        let parts: [String] = text.split { !$0.isLetter }.map(String.init)
+        return known.contains(text) || (!parts.isEmpty && text.count(where: \.isNumber) <= 3 && parts.allSatisfy(known.contains))
+    }
+
     /// Whether a text is a URL such as `postgresql://user:pass@localhost/db`, which only satisfies a build or a test.
-    static func isSampleAddress(_ text: Substring) -> Bool {
+    /// - Parameter startsServers: whether the file starts its own servers, so that any local password is made up.
+    static func isSampleAddress(_ text: Substring, startsServers: Bool = false) -> Bool {
         guard !text.contains(" "), let rest = text.split(separator: "://").dropFirst().first.map(String.init),
             let (credentials, host) = rest.halves(at: "@"), let (user, password) = credentials.halves(at: ":")
         else { return false }
         let isLocal: Bool = ["localhost", "127.0.0.1"].contains(host.prefix { $0 != ":" && $0 != "/" })
-        return isLocal && (user == password || ["pass", "password", "secret", "test", "dummy"].contains(password))
+        return isLocal
+            && (startsServers || (!user.isEmpty && password.hasPrefix(user)) || ["pass", "password", "secret", "test", "dummy"].contains(password))
     }
 
     /// The evidence for a credential, or nil where name and value hold none.

@@ -11,7 +11,11 @@ enum CommandRules {
                 let isEncrypted = command.arguments.contains { $0.hasPrefix("https://") }
                 found.append((piped(place).with(isEncrypted ? .medium : .high), command.line))
             }
-            if isUnverified(command) { found.append((unverified(place), command.line)) }
+            if isUnverified(command), !isLocal(command) {
+                // Vendors document this way to install a package file that was downloaded before.
+                let isFile = command.program == "apk" && command.arguments.contains { $0.hasSuffix(".apk") }
+                found.append((unverified(place).with(isFile ? .medium : .high), command.line))
+            }
             if command.program == "chmod",
                 command.arguments.contains(where: { ["777", "0777", "a+rwx", "ugo+rwx"].contains($0) })
             {
@@ -41,6 +45,12 @@ enum CommandRules {
         if interpreters.contains(command.program) { return command.arguments.isEmpty || command.arguments == ["-"] }
         guard shells.contains(command.program), !command.has("c") else { return false }
         return command.has("s") || command.arguments.allSatisfy { $0.hasPrefix("-") }
+    }
+
+    /// Whether a request stays on the machine, as that of a smoke test does.
+    private static func isLocal(_ command: ShellScript.Command) -> Bool {
+        let hosts = command.arguments.compactMap { $0.split(separator: "://").dropFirst().first?.prefix { !":/".contains($0) } }
+        return !hosts.isEmpty && hosts.allSatisfy { ["localhost", "127.0.0.1"].contains($0) }
     }
 
     private static func isUnverified(_ command: ShellScript.Command) -> Bool {

@@ -30,6 +30,7 @@ struct ComposeFile {
         }
 
         var mounts: [ComposeMount] { node["volumes"]?.elements.compactMap(ComposeMount.init) ?? [] }
+        var mountsWorkingCopy: Bool { mounts.contains { [".", "./"].contains($0.source) } }
         var ports: [ComposePort] { node["ports"]?.elements.compactMap(ComposePort.init) ?? [] }
 
         /// Services that must start first, by name, with the condition for each.
@@ -88,6 +89,37 @@ struct ComposeFile {
         let words = parts.dropLast().dropFirst().suffix(2).flatMap { $0.lowercased().split { !$0.isLetter } }
         return file.isTest || parts.contains(".devcontainer") || Self.isForDevelopment(parts.last ?? "")
             || words.contains { ["dev", "development", "test", "tests"].contains($0) }
+    }
+
+    /// Whether it runs the sources from the working copy, or only the servers that a program on the host needs.
+    var servesWorkingCopy: Bool {
+        guard !file.path.split(separator: "/").suffix(2).contains(where: { $0.hasPrefix("prod") || $0.contains(".prod") })
+        else { return false }
+        let servers: [String] = [
+            "postgres", "postgis", "mysql", "mariadb", "mssql", "mongo", "redis", "valkey", "memcached", "rabbitmq",
+            "kafka", "zookeeper", "elasticsearch", "opensearch", "minio", "ldap", "mailhog", "mailpit", "adminer",
+        ]
+        return services.contains { $0.isBuilt && $0.mountsWorkingCopy }
+            || services.allSatisfy { service in
+                !service.isBuilt && servers.contains { service.image?.name.contains($0) == true }
+            }
+    }
+
+    /// The Dockerfiles of its services, other than a default one that is probably built for releases too.
+    var ownDockerfiles: [String] {
+        services.compactMap { service in
+            guard let build = service.node["build"] else { return nil }
+            let context: String = build.text ?? build["context"]?.text ?? "."
+            let name: String = build["dockerfile"]?.text ?? "Dockerfile"
+            // A context below the mounted working copy holds only the environment to run it in.
+            let isEnvironment: Bool = service.mountsWorkingCopy && context.contains(where: \.isLetter)
+            guard !name.contains("prod"), isEnvironment || !["Dockerfile", "./Dockerfile"].contains(name) else { return nil }
+            var parts: [Substring] = Array(file.path.split(separator: "/").dropLast())
+            for part in "\(context)/\(name)".split(separator: "/") where part != "." {
+                if part == ".." { _ = parts.popLast() } else { parts.append(part) }
+            }
+            return parts.joined(separator: "/")
+        }
     }
 
     /// `compose.dev.yaml`, `integration-tests`

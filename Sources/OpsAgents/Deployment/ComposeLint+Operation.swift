@@ -29,7 +29,7 @@ extension ComposeLint {
         if !service.isBuilt, let image = service.image, image.isMoving {
             // A variable lets the user choose the version.
             let isChosen = compose.isForDevelopment || node["image"]?.text?.contains("${") == true
-            if !isChosen { add(Self.movingImage, line: node.line(of: "image")) }
+            if !isChosen { add(Self.movingImage, line: node.line(of: "image"), image: image) }
         }
         // What runs once, or only when it is asked for, needs neither. Settings of `extends` stand elsewhere.
         guard !compose.isForDevelopment, !runsOnce(service), node["profiles"] == nil, node["extends"] == nil,

@@ -59,7 +59,9 @@ extension ComposeLint {
         }
         for mount in service.mounts {
             if HostAccess.isRuntimeSocket(mount.source) {
-                report(Self.runtimeSocket, line: mount.line)
+                // These proxies are documented to discover their routes through the socket.
+                let isProxy = ["traefik", "nginx-proxy", "docker-gen"].contains { service.image?.name.contains($0) == true }
+                report(Self.runtimeSocket.with(isProxy ? .medium : .high), line: mount.line)
             } else if HostAccess.isSensitive(mount.source) {
                 report(Self.sensitiveMount.with(mount.isReadOnly ? .medium : .high), line: mount.line)
             }
@@ -72,7 +74,9 @@ extension ComposeLint {
             else {
                 continue
             }
-            add(compose.isForDevelopment ? Self.secret.with(.low) : Self.secret, line: line, masked: masked)
+            let names = [service.name] + service.environment.filter { !ClearTextSecret.isTelling($0.name) }.compactMap(\.value)
+            let isDefault = ClearTextSecret.isDefault(ShellVariables.resolved(value), names: names)
+            add(Self.secret.with(compose.isForDevelopment ? .low : isDefault ? .medium : .high), line: line, masked: masked)
         }
     }
 

@@ -17,6 +17,7 @@ public struct ComposeTool: LintTool {
         for file in files {
             try sources.interrupt.check()
             lint.remarks += ComposeLint.remarks(on: file)
+            if file.servesWorkingCopy { lint.developmentPaths.insert(file.file.path) }
         }
         let services = files.reduce(0) { $0 + $1.services.count }
         lint.subject = "\(Grouped.many(services, "service")) of \(Grouped.many(files.count, "compose file"))"
@@ -42,7 +43,7 @@ struct ComposeLint {
         return lint.remarks
     }
 
-    mutating func add(_ rule: DeploymentRule, line: Int, masked: String? = nil) {
-        remarks.append(Remark(rule, compose.file, line: line, masked: masked))
+    mutating func add(_ rule: DeploymentRule, line: Int, masked: String? = nil, image: ImageReference? = nil) {
+        remarks.append(Remark(rule, compose.file, line: line, masked: masked, image: image))
     }
 }

@@ -12,7 +12,8 @@ extension AgentDeclaration {
                 + "rule's id silences it for that line and the next.",
             taskTypes: ["deployment"],
             tools: [
-                ImagesTool(), DockerfileTool(), ComposeTool(), KubernetesTool(), WorkflowTool(), RolloutTool(),
+                ImagesTool(), CondensedLintTool(linter: DockerfileTool()), CondensedLintTool(linter: ComposeTool()),
+                CondensedLintTool(linter: KubernetesTool()), CondensedLintTool(linter: WorkflowTool()), RolloutTool(),
                 ManifestsTool(),
             ],
             prompt: """

@@ -44,12 +44,15 @@ struct Remark: Sendable {
     var line: Int
     /// Shown instead of the line, which holds a credential: no other remark about that line may quote it either.
     var masked: String?
+    /// The image that lacks a version, where the project's own may lack one.
+    var image: ImageReference?
 
-    init(_ rule: DeploymentRule, _ file: SourceFile, line: Int, masked: String? = nil) {
+    init(_ rule: DeploymentRule, _ file: SourceFile, line: Int, masked: String? = nil, image: ImageReference? = nil) {
         self.rule = rule
         self.file = file
         self.line = max(1, min(line, file.lineStarts.count))
         self.masked = masked
+        self.image = image
     }
 
     struct Place: Hashable {

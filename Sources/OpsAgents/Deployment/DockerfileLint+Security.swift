@@ -40,7 +40,8 @@ extension DockerfileLint {
     mutating func checkImages() {
         for stage in dockerfile.stages
         where stage.parent == nil && stage.image.name != "scratch" && stage.image.isMoving {
-            add(Self.movingImage, line: stage.line)
+            // Distroless images have no version tags.
+            if !stage.image.name.contains("/distroless/") { add(Self.movingImage, line: stage.line, image: stage.image) }
         }
     }
 
@@ -49,24 +50,40 @@ extension DockerfileLint {
         guard let base = stages.first, let last = stages.last, !isBuildEnvironment else { return }
         guard let user = dockerfile.last("USER") else {
             let isSafe = Self.unprivileged.contains { base.image.text.contains($0) } || base.image.text.contains("$")
-            if !isSafe, !dropsRoot { add(Self.root, line: last.line) }
+            if !isSafe, Self.runsAsRoot(base.image), !dropsRoot { add(Self.root, line: last.line) }
             return
         }
         let name = user.text.trimmed.prefix { $0 != ":" }
         if name == "root" || name == "0", !dropsRoot { add(Self.root, line: user.line) }
     }
 
+    /// Whether a base image is known to leave its program running as root. Most other publishers set a user.
+    private static func runsAsRoot(_ image: ImageReference) -> Bool {
+        let parts = image.name.split(separator: "/").drop { $0.contains(".") || ["docker", "library"].contains($0) }
+        guard parts.count == 1, let name = parts.first else {
+            return ["dotnet/", "distroless/", "nvidia/", "astral-sh/", "oven/bun", "/ubi", "openjdk", "pytorch/"]
+                .contains { image.name.contains($0) }
+        }
+        // These servers start as root and then change the user themselves.
+        let servers: Set<Substring> = [
+            "postgres", "mysql", "mariadb", "mongo", "redis", "rabbitmq", "memcached", "elasticsearch", "wordpress",
+            "nextcloud", "httpd", "haproxy", "ghost", "solr", "sonarqube", "kibana", "logstash", "influxdb",
+        ]
+        return !servers.contains(name) && !(name == "php" && ["fpm", "apache"].contains { image.tag?.contains($0) == true })
+    }
+
     /// Whether the image builds packages or serves a developer, and so is never deployed.
     private var isBuildEnvironment: Bool {
         let directories: Set<Substring> = ["deb", "debian", "rpm", "linux"]
         let path: [Substring] = dockerfile.file.path.split(separator: "/")
-        return ["build", "builder"].contains(dockerfile.stages.last?.name ?? "") || path.contains(".devcontainer")
+        let stage: String = dockerfile.stages.last?.name ?? ""
+        return ["build", "builder"].contains(stage) || ComposeFile.isForDevelopment(stage) || path.contains(".devcontainer")
             || (path.contains("packaging") && !directories.isDisjoint(with: path))
     }
 
     /// Programs that begin as root to set up their files, and then change the user themselves.
     private var dropsRoot: Bool {
-        ["gosu", "su-exec", "setpriv", "s6-overlay"].contains { ByteSearch.contains($0, in: dockerfile.file.bytes) }
+        ["gosu", "su-exec", "setpriv", "s6-", "runuser", "chpst", "PUID"].contains { ByteSearch.contains($0, in: dockerfile.file.bytes) }
     }
 
     mutating func checkSecrets() {
@@ -115,7 +132,10 @@ extension DockerfileLint {
                 let isRemote = sources.contains { $0.hasPrefix("http://") || $0.hasPrefix("https://") }
                 if isRemote, instruction.flag("checksum") == nil { add(Self.remoteAdd, line: instruction.line) }
             case "EXPOSE":
-                if let port = instruction.words.first(where: { $0.text == "22" || $0.text == "22/tcp" }) {
+                if let port = instruction.words.first(where: { $0.text == "22" || $0.text == "22/tcp" }),
+                    // A file named after SSH offers it on purpose.
+                    !dockerfile.file.path.split(separator: "/").suffix(2).contains(where: { $0.contains("ssh") })
+                {
                     add(Self.sshPort, line: port.line)
                 }
             default: break

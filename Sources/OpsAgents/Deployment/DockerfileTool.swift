@@ -18,6 +18,16 @@ public struct DockerfileTool: LintTool {
             try sources.interrupt.check()
             lint.remarks += DockerfileLint.remarks(on: file)
         }
+        guard !lint.remarks.isEmpty else { return lint }
+        let setups: [ComposeFile] = try ComposeFile.read(sources).files
+        let shipped: [String] = setups.filter { !$0.servesWorkingCopy && !$0.isForDevelopment }.flatMap(\.ownDockerfiles)
+        lint.developmentPaths = Set(setups.filter(\.servesWorkingCopy).flatMap(\.ownDockerfiles)).subtracting(shipped)
+        // A Dockerfile that a workflow builds may be released, too.
+        let workflows: [SourceFile] = sources.files.filter { $0.path.contains(".github/workflows/") }
+        lint.developmentPaths = lint.developmentPaths.filter { path in
+            let relativePath: String = String(path.dropFirst(sources.tree.rootPrefix.count))
+            return !workflows.contains { ByteSearch.contains(relativePath, in: $0.bytes) }
+        }
         return lint
     }
 }
@@ -47,7 +57,7 @@ struct DockerfileLint {
         return lint.remarks
     }
 
-    mutating func add(_ rule: DeploymentRule, line: Int, masked: String? = nil) {
-        remarks.append(Remark(rule, dockerfile.file, line: line, masked: masked))
+    mutating func add(_ rule: DeploymentRule, line: Int, masked: String? = nil, image: ImageReference? = nil) {
+        remarks.append(Remark(rule, dockerfile.file, line: line, masked: masked, image: image))
     }
 }

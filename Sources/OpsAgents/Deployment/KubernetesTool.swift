@@ -82,6 +82,8 @@ struct KubernetesLint {
             lint.checkVersion(of: object)
             lint.checkAccess(of: object)
             lint.checkStoredSecrets(of: object)
+            // What a chart's plain file refers to is usually in its templates, which are not read.
+            guard !object.file.path.split(separator: "/").dropLast().contains("templates") else { continue }
             lint.checkReferences(of: object)
             lint.checkBudget(object)
             lint.checkAutoscaler(object)

@@ -63,7 +63,7 @@ struct KubernetesView {
         }
         let folder = file.path.split(separator: "/").dropLast()
         let merged = document["patchesStrategicMerge"]?.textElements ?? []
-        let named = document["patches"]?.elements.compactMap { $0["path"]?.text } ?? []
+        let named = document["patches"]?.elements.compactMap { $0["path"]?.text ?? $0.text } ?? []
         for path in merged + named {
             let parts = path.split(separator: "/").filter { $0 != "." }
             patches.insert((Array(folder) + parts).joined(separator: "/"))
@@ -71,7 +71,11 @@ struct KubernetesView {
     }
 
     /// True where what is missing in a workload may stand in another file.
-    func isPatch(_ workload: Workload) -> Bool { workload.isPartial || patches.contains(workload.object.file.path) }
+    func isPatch(_ workload: Workload) -> Bool {
+        // Even manifests from before selectors were required give their pods labels.
+        let isBare: Bool = workload.isScaled && workload.object.spec?["selector"] == nil && workload.labels.isEmpty
+        return workload.isPartial || isBare || patches.contains(workload.object.file.path)
+    }
 
     /// The objects of a kind that may concern another object.
     func objects(_ kind: String, beside object: KubernetesObject) -> [KubernetesObject] {

@@ -21,6 +21,8 @@ struct Lint {
     var subject = ""
     var notes: [String] = []
     var uncheckedParts: [String] = []
+    /// The files whose content shows that they set up a developer's machine.
+    var developmentPaths: Set<String> = []
 
     mutating func count(_ file: SourceFile, isRead: Bool) {
         coverage.seen += file.size
@@ -37,7 +39,11 @@ extension LintTool {
     }
 
     public func examine(_ sources: Sources) throws(AgentError) -> Evidence {
-        let lint = try lint(sources)
+        evidence(of: try lint(sources), in: sources) { $0 }
+    }
+
+    /// - Parameter listed: chooses the findings to list. The headline and the metric count all.
+    func evidence(of lint: Lint, in sources: Sources, listed: ([Finding]) -> [Finding]) -> Evidence {
         var evidence = Evidence(tool: name, headline: "", coverage: lint.coverage)
         evidence.notes = lint.notes
         evidence.uncheckedParts = lint.uncheckedParts
@@ -54,7 +60,7 @@ extension LintTool {
             guard seen.insert(key).inserted else { continue }
             findings.append(remark.finding(evidence: text, limits: sources.limits))
         }
-        evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
+        evidence.setFindings(listed(findings), limit: sources.limits.findingsPerTool)
         evidence.metrics = [Metric("\(name)_findings", "findings in \(lint.subject)", Double(findings.count))]
         evidence.headline =
             "\(lint.subject), \(findings.isEmpty ? "no finding" : Grouped.many(findings.count, "finding"))"

@@ -55,10 +55,11 @@ extension WorkflowLint {
 
     mutating func checkStoredSecrets() {
         let bytes = workflow.file.bytes
+        let startsServers: Bool = workflow.jobs.contains { $0.node["services"] != nil }
         for secret in SecretScanner.secrets(in: bytes, range: 0..<bytes.count, unquotedValues: true) {
             let start: Int = bytes[..<secret.range.lowerBound].lastIndex(where: Ascii.isSpace).map { $0 + 1 } ?? 0
             let word: String = String(decoding: bytes[start...].prefix { !Ascii.isSpace($0) }, as: UTF8.self)
-            guard !ClearTextSecret.isSampleAddress(word[...]) else { continue }
+            guard !ClearTextSecret.isSampleAddress(word[...], startsServers: startsServers) else { continue }
             add(Self.stored, line: workflow.file.line(at: secret.range.lowerBound))
         }
     }
@@ -87,7 +88,7 @@ extension WorkflowLint {
             guard let text = script.text else { continue }
             let first = workflow.firstLine(of: script)
             for expression in WorkflowExpression.all(in: text)
-            where WorkflowExpression.isForeign(expression.body, environment: step.environment) {
+            where WorkflowExpression.isForeign(expression.body, environment: step.environment) && isSet(expression.body) {
                 let rule = workflow.servesOutsiders ? Self.injection.with(.critical) : Self.injection
                 add(rule, line: first + expression.lines)
             }
@@ -103,6 +104,22 @@ extension WorkflowLint {
         if let run = step.node["run"], let text = run.text {
             checkCommands(text, line: workflow.firstLine(of: run), of: step)
         }
+    }
+
+    /// Whether an outsider can set an expression. The data of an event is empty unless that event starts the workflow.
+    private func isSet(_ expression: String) -> Bool {
+        guard !workflow.isAction, !workflow.triggers.contains("workflow_call"), !expression.contains("||") else { return true }
+        // A filter without patterns leaves an outsider no choice of the branch's name.
+        if expression == "github.event.workflow_run.head_branch",
+            let branches = workflow.node[path: "on", "workflow_run", "branches"]?.textElements,
+            !branches.isEmpty, !branches.contains(where: { $0.contains("*") })
+        {
+            return false
+        }
+        let event: String? = ["workflow_run", "pull_request", "discussion", "issue"].first {
+            expression.hasPrefix("github.event.\($0).")
+        }
+        return event.map { event in workflow.triggers.contains { $0.hasPrefix(event) } } ?? true
     }
 
     private mutating func checkCommands(_ text: String, line: Int, of step: Workflow.Step) {

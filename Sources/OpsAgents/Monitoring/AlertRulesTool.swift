@@ -19,36 +19,26 @@ struct AlertRulesTool: Tool {
                     try interrupt.check()
                     try found.read(file, isTarget: tree.files.count == 1, limits: limits)
                 }
-                return try evidence(found, limits: limits, interrupt)
+                return try evidence(found, in: tree, limits: limits, interrupt)
             }
         case .prometheus(let server):
             guard case .data(let data) = try await context.ask(server, "rules") else { return .nothingToDo(name) }
             return try await context.threads.run(deadline: context.deadline) { interrupt throws(AgentError) in
-                try evidence(RuleFiles(loadedBy: server, data, limits: limits), limits: limits, interrupt)
+                try evidence(RuleFiles(loadedBy: server, data, limits: limits), in: nil, limits: limits, interrupt)
             }
         case .files, .endpoint, .missing: return .nothingToDo(name)
         }
     }
 
-    /// Replaces the repeats of each convention rule by one finding at its first place: a team decides on it once.
-    private static func folded(_ findings: [Finding], limits: Limits) -> [Finding] {
-        let conventions: [String] = [
-            AlertRules.noRunbook, AlertRules.noSummary, AlertRules.noSeverity, AlertRules.noPending, AlertRules.cause,
-            AlertRules.recordName,
-        ].map(\.id)
-        return findings.filter { !conventions.contains($0.rule) }
-            + conventions.compactMap { rule in
-                let repeats: [Finding] = findings.filter { $0.rule == rule }
-                guard var first = repeats.first, repeats.count > 1 else { return repeats.first }
-                let names: String = repeats.dropFirst().prefix(20).map { $0.evidence.prefix { $0 != " " }.dropLast() }
-                    .joined(separator: ", ")
-                first.evidence = "\(first.evidence.shortened(toBytes: 120)); also \(repeats.count - 1) more: \(names)"
-                    .shortened(toBytes: limits.evidenceTextBytes)
-                return first
-            }
-    }
+    /// Rules whose repeats are one finding, because a team decides on them once.
+    private static let conventions: [String] = [
+        AlertRules.noRunbook, AlertRules.noSummary, AlertRules.noSeverity, AlertRules.noPending, AlertRules.cause,
+        AlertRules.recordName,
+    ].map(\.id)
 
-    private func evidence(_ found: RuleFiles, limits: Limits, _ interrupt: Interrupt) throws(AgentError) -> Evidence {
+    private func evidence(
+        _ found: RuleFiles, in tree: SourceTree?, limits: Limits, _ interrupt: Interrupt
+    ) throws(AgentError) -> Evidence {
         let rules = found.files.flatMap(\.rules)
         let alerts = rules.filter { $0.kind == .alert }
         let unjudged = rules.count { rule in
@@ -59,7 +49,8 @@ struct AlertRulesTool: Tool {
             tool: name, headline: "", coverage: Coverage(examined: rules.count - unjudged, seen: rules.count))
         var findings = found.findings
         for file in found.files { findings += try RuleLint(file, limits: limits).findings(interrupt) }
-        evidence.setFindings(Self.folded(findings, limits: limits), limit: limits.findingsPerTool)
+        findings = Finding.folded(findings, in: tree) { Self.conventions.contains($0.rule) || $0.severity == .info }
+        evidence.setFindings(findings, limit: limits.findingsPerTool)
         evidence.notes = found.templates.prefix(3).map { "\($0) is a template; render it first." }
         if !found.templates.isEmpty {
             evidence.uncheckedParts.append("rules in \(Grouped.many(found.templates.count, "unrendered template"))")

@@ -7,12 +7,15 @@ enum ConditionLint {
         let names = query.selectors.map(\.name)
         // `vector(1)` fires always, and is meant to: its silence tells that alerting is broken.
         if !names.isEmpty, !query.hasCondition, !testsPresence(query) {
-            problems.append(RuleProblem(rule: AlertRules.noThreshold, evidence: rule.expression.text.onOneLine))
+            var unconditional: Rule = AlertRules.noThreshold
+            // Some exporters have a series only while the selected state lasts.
+            if query.selectors.contains(where: selectsState) { unconditional.severity = .medium }
+            problems.append(RuleProblem(rule: unconditional, evidence: rule.expression.text.onOneLine))
         } else if rule.pending == nil, !names.isEmpty, !isSlow(query), !detectsEvents(query) {
             problems.append(
                 RuleProblem(rule: AlertRules.noPending, evidence: "\(rule.expression.text.onOneLine) without for"))
         }
-        if rule.isPaging, let cause = names.first(where: isCause), names.allSatisfy(isCause) {
+        if rule.isPaging, let cause = names.first(where: isCause), names.allSatisfy(isCause), !testsAbsence(query) {
             problems.append(
                 RuleProblem(rule: AlertRules.cause, evidence: "severity \(rule.severity ?? "") for \(cause)"))
         }
@@ -27,14 +30,27 @@ enum ConditionLint {
 
     /// An info metric has its state in its labels, so selecting by them is the condition. So is counting selected series.
     private static func testsPresence(_ query: PromQL) -> Bool {
+        // `and` and `unless` ignore values, so their author means the series' existence.
+        if case .binary(let join) = query, [.and, .unless].contains(join.sign), join.left.selectors.contains(where: selectsState) {
+            return true
+        }
         let counts = query.parts.contains { part in
             guard case .aggregate(let aggregate) = part else { return false }
             return aggregate.name == "count"
         }
         return query.selectors.contains { selector in
             (counts || selector.name.contains("_info") || selector.name.hasSuffix("_metadata"))
-                && selector.matchers.contains { !["job", "instance", "namespace", "cluster"].contains($0.label) }
+                && selectsState(selector)
         }
+    }
+
+    private static func selectsState(_ selector: PromQLSelector) -> Bool {
+        selector.matchers.contains { !["job", "instance", "namespace", "cluster"].contains($0.label) }
+    }
+
+    private static func testsAbsence(_ query: PromQL) -> Bool {
+        guard case .call(let function, _) = query else { return false }
+        return function.name.hasPrefix("absent")
     }
 
     /// What looks back over minutes, at other alerts or at a day to come does not fire for one bad scrape.

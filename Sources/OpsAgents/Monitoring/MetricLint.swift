@@ -33,9 +33,7 @@ struct MetricLint {
         return findings.compactMap { finding in
             guard let count = counts[finding.rule], count > Self.severally else { return finding }
             guard seen.insert(finding.rule).inserted else { return nil }
-            var first = finding
-            first.evidence += ", and \(Grouped.count(count - 1)) more like it"
-            return first
+            return finding.folding(count - 1, at: [])
         }
     }
 }

@@ -19,6 +19,10 @@ struct RuleLint {
             try interrupt.check()
             findings += judge(rule)
         }
+        // Many series without the usual form follow a scheme of their own, on which dashboards depend.
+        if findings.count(where: { $0.rule == AlertRules.recordName.id }) >= 5 {
+            findings.removeAll { $0.rule == AlertRules.recordName.id }
+        }
         return findings
     }
 
@@ -32,7 +36,7 @@ struct RuleLint {
         return file.rules.compactMap { rule in
             let labels = rule.labels.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value.text)" }
             // Parts of one recorded series may well come from several expressions.
-            let expression = rule.kind == .record ? rule.expression.text : ""
+            let expression = rule.kind == .record ? rule.expression.text : Self.selection(of: rule)
             let key = ([rule.kind.rawValue, rule.name.text, expression] + labels).joined(separator: "\u{0}")
             guard let other = first[key] else {
                 first[key] = rule
@@ -46,6 +50,13 @@ struct RuleLint {
             if other.expression.text != rule.expression.text { duplicate.severity = .info }
             return finding(duplicate, rule, place)
         }
+    }
+
+    /// The label values that a rule selects. One alert is often repeated for several of them.
+    private static func selection(of rule: PrometheusRule) -> String {
+        guard case .success(let query) = rule.query else { return "" }
+        let matchers: [String] = query.selectors.flatMap(\.matchers).map { "\($0.label)\($0.comparison.rawValue)\($0.value)" }
+        return Set(matchers).sorted().joined(separator: ",")
     }
 
     private func judge(_ rule: PrometheusRule) -> [Finding] {
@@ -80,7 +91,7 @@ struct RuleLint {
         var findings: [Finding] = []
         if (rule.severity ?? "").isEmpty { findings.append(finding(AlertRules.noSeverity, rule, "no label severity")) }
         func has(_ names: [String]) -> Bool { names.contains { !(rule.annotations[$0]?.text ?? "").trimmed.isEmpty } }
-        if !has(["summary", "description", "message", "title"]) {
+        if !has(["summary", "description", "message", "title"]), rule.labels["summary"] == nil, rule.labels["description"] == nil {
             findings.append(finding(AlertRules.noSummary, rule, "neither summary nor description"))
         }
         if rule.isPaging, !has(["runbook_url", "runbook", "runbook_link", "playbook"]) {

@@ -41,13 +41,14 @@ struct QueryLogTool: LogTool {
         var evidence = Evidence(tool: name, headline: "", coverage: log.coverage)
         guard !log.entries.isEmpty else { return evidence }
         let rows = try rows(in: log, sources.interrupt)
-        // One loop in the code gives a sequence for every request; the longest stands for all.
+        // One loop in the code gives a sequence for every request; the longest stands for all in its file.
         var sequences: Int = 0
         var seen: Set<String> = []
         let findings: [Finding] = rows.sorted { ($1.count, $0.first) < ($0.count, $1.first) }.compactMap { row in
             guard let finding = finding(row, log, sources.limits) else { return nil }
             sequences += 1
-            return seen.insert("\(finding.rule) \(log.entries[row.first].shape)").inserted ? finding : nil
+            let entry: QueryLog.Entry = log.entries[row.first]
+            return seen.insert("\(finding.rule) \(entry.file) \(entry.shape)").inserted ? finding : nil
         }
         evidence.setFindings(findings, limit: sources.limits.findingsPerTool)
         evidence.metrics = [Metric("logged_queries", "queries in the log", Double(log.entries.count))]
@@ -113,9 +114,8 @@ struct QueryLogTool: LogTool {
         } else {
             return nil
         }
-        return rule.finding(
-            in: log.files[Int(entry.file)], line: Int(entry.line),
-            evidence: "\(Grouped.count(row.count)) times in a row: \(shape)", limits: limits)
+        rule.title += " (\(Grouped.count(row.count)) times in a row)"
+        return rule.finding(in: log.files[Int(entry.file)], line: Int(entry.line), evidence: shape, limits: limits)
     }
 
     /// By the time that all queries of a shape took; by their number where the log has no durations.

@@ -23,6 +23,7 @@ struct APIDocument: Sendable {
     var notes: [String]
     /// The same, as `Evidence` lists it.
     var uncheckedParts: [String] = []
+    var suppressions: APISuppressions = APISuppressions()
     /// The named parts that exist to be referred to, as the author wrote them.
     let reusableParts: [ReusablePart]
     private let targets: [String: DocumentNode]

@@ -43,7 +43,10 @@ struct APILint {
     /// Adds a place to the one finding of this rule and cause. For faults that one decision corrects everywhere.
     mutating func group(_ rule: Rule, line: Int, _ name: String, cause: String = "") {
         guard reported.insert("\(rule.id) \(line) \(name)").inserted else { return }
-        if let index = groups.firstIndex(where: { $0.rule.id == rule.id && $0.cause == cause }) {
+        let single: Finding = document.finding(rule, line: line, evidence: name, limits: limits)
+        if document.suppressions.suppresses(single) {
+            findings.append(single)
+        } else if let index = groups.firstIndex(where: { $0.rule.id == rule.id && $0.cause == cause }) {
             groups[index].places.append((name, line))
         } else {
             groups.append((rule, cause, [(name, line)]))
@@ -127,13 +130,18 @@ extension APIDocument {
     /// One finding for all places, located at the first; nil without places.
     func finding(_ rule: Rule, at places: [APILint.Place], limits: Limits) -> Finding? {
         guard let first = places.first else { return nil }
-        let names: String = places.prefix(Self.namedPlaces).map(\.name).joined(separator: "; ")
-        let more: String = places.count > Self.namedPlaces ? "; …" : ""
-        let evidence: String = places.count == 1 ? names : "\(Grouped.count(places.count)) places: \(names)\(more)"
-        return finding(rule, line: first.line, evidence: evidence, limits: limits)
+        // The evidence names only the first place, because the fingerprint depends on it.
+        var folded: Finding = finding(rule, line: first.line, evidence: first.name, limits: limits)
+        guard places.count > 1 else { return folded }
+        let names: String = places.prefix(Self.namedPlaces).dropFirst().map(\.name).joined(separator: "; ")
+        folded.title += " (and \(Grouped.count(places.count - 1)) more like it)"
+        folded.description +=
+            " Also at \(SecretScanner.masked(names).shortened(toBytes: limits.evidenceTextBytes))"
+            + (places.count > Self.namedPlaces ? " and elsewhere." : ".")
+        return folded
     }
 
-    /// The places of such a finding; nil if its evidence names them all.
+    /// The places of such a finding; nil if its description names them all.
     func table(_ rule: Rule, at places: [APILint.Place], limits: Limits) -> EvidenceTable? {
         guard places.count > Self.namedPlaces else { return nil }
         return EvidenceTable(

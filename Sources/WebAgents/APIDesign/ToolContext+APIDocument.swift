@@ -30,9 +30,12 @@ extension ToolContext {
         let file: APIDocument? = try await threads.run(deadline: deadline) { interrupt throws(AgentError) in
             let opened: OpenedPath = try workspace.open(path)
             guard opened.kind == .file, !SourceReader.isArchive(path) else { return nil }
-            return try assemble(.path(path), interrupt) { name throws(AgentError) in
+            var document: APIDocument = try assemble(.path(path), interrupt) { name throws(AgentError) in
                 try workspace.read(name, limit: limits.web.apiDocumentBytes)
             }
+            let directory: String = path.lastIndex(of: "/").map { String(path[...$0]) } ?? ""
+            document.suppressions.addIgnoreFile(in: directory) { try? workspace.read($0, limit: limits.fileBytes) }
+            return document
         }
         if let file { return file }
         return try await examine(["target": .string(path)]) { tree, interrupt throws(AgentError) in
@@ -46,6 +49,8 @@ extension ToolContext {
                 guard tree.path != nil else { throw .targetNotFound(path: name) }
                 return try workspace.read(name, limit: limits.web.apiDocumentBytes)
             }
+            let root: String = tree.path.map { $0.shown == "." ? "" : $0.shown + "/" } ?? tree.wrapper
+            document.suppressions.addIgnoreFile(in: root) { files[$0]?.bytes }
             let read: Set<String> = Set(document.files.map(\.name))
             let others: [SourceFile] = candidates.filter { !read.contains($0.path) }
             document.notes.insert("Reviewed \(first.path).", at: 0)
@@ -79,20 +84,28 @@ extension ToolContext {
         _ origin: APIDocumentOrigin, _ interrupt: Interrupt, read: (String) throws(AgentError) -> [UInt8]
     ) throws(AgentError) -> APIDocument {
         var assembly: APIDocumentAssembly = APIDocumentAssembly(origin: origin, limits: limits)
-        try assembly.add(try read(origin.name), as: "")
+        var suppressions: APISuppressions = APISuppressions()
+        func load(_ path: String) throws(AgentError) -> [UInt8] {
+            let bytes: [UInt8] = try read(path)
+            suppressions.addComments(of: path, bytes)
+            return bytes
+        }
+        try assembly.add(try load(origin.name), as: "")
         for _ in 0..<Self.referenceRounds {
             let missing: [String] = assembly.missingFiles
             if missing.isEmpty { break }
             for file in missing {
                 try interrupt.check()
                 do throws(AgentError) {
-                    try assembly.add(try read(file), as: file)
+                    try assembly.add(try load(file), as: file)
                 } catch {
                     assembly.leaveOut(file, for: error)
                 }
             }
         }
-        return try assembly.document(interrupt)
+        var document: APIDocument = try assembly.document(interrupt)
+        document.suppressions = suppressions
+        return document
     }
 
     private func fetchedDocument(at url: EgressURL) async throws(AgentError) -> APIDocument {

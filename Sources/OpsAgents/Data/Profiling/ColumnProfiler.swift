@@ -39,6 +39,8 @@ struct ColumnProfiler {
     private var greatest = GreatestValues()
     private var least = GreatestValues()
     private var strays = Examples<(line: Int, text: String)>()
+    /// The values of a text column that are neither numbers nor dates.
+    private var words = Examples<(line: Int, text: String)>()
 
     init(name: String, plan: ColumnPlan) {
         self.name = name
@@ -87,6 +89,7 @@ struct ColumnProfiler {
         guard kind == plan.kind, !value.isNaN else {
             let hash = text.fingerprint
             if plan.isQuantity { strays.add((line, text.excerpt(120))) }
+            if plan.kind == .text, kind == .text { words.add((line, text.excerpt(120))) }
             counter.add(hash, text: text, budget: &budget)
             return hash
         }
@@ -118,8 +121,19 @@ struct ColumnProfiler {
         return DataColumn(
             name: name, kind: plan.kind, missing: rows - present, firstMissingLine: firstMissingLine,
             distinct: min(present, counter.distinct), isDistinctExact: counter.isExact,
-            frequent: plan.isQuantity ? [] : counter.mostFrequent(DataColumn.frequentValues), strays: strays,
+            frequent: plan.isQuantity ? [] : counter.mostFrequent(DataColumn.frequentValues),
+            strays: plan.kind == .text && holdsNumbers ? words : strays,
             summary: summary, sample: kept)
+    }
+
+    /// Whether a text column is mostly numbers, with a few words such as `unknown` that are too frequent for its kind to
+    /// be numeric. Codes and scales such as `2`, `4`, `more` are not.
+    private var holdsNumbers: Bool {
+        let numbers: Int = max(votes.numbers.valid(usingSecond: false), votes.numbers.valid(usingSecond: true))
+        guard 10 * numbers >= 7 * present, !votes.areCodes else { return false }
+        let texts: Set<String> = Set(words.items.map(\.text))
+        return texts.count <= 3 && counter.distinct >= texts.count + 4
+            && texts.allSatisfy { $0.count(where: \.isLetter) >= 2 && !$0.contains(where: \.isNumber) }
     }
 
     @inline(__always)

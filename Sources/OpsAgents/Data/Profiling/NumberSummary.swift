@@ -179,6 +179,17 @@ struct Outliers: Sendable {
                         value: value, line: line, next: next, isExtreme: isExtreme,
                         isPlaceholder: Self.isPlaceholder(value, next: next, isRepeated: isRepeated)))
             }
+            // A frequent placeholder widens the scale so much that it has no high score.
+            if found == 0, !isUpper, let value = extremes.first?.value, value <= -999 {
+                let next = values.lazy.filter { $0 > value }.min() ?? value
+                if Self.isPlaceholder(value, next: next, isRepeated: true) {
+                    let placeholders = extremes.prefix { $0.value == value }
+                    isolated += placeholders.map {
+                        Isolated(value: value, line: $0.line, next: next, isExtreme: false, isPlaceholder: true)
+                    }
+                    count += values.count { $0 == value } * weight
+                }
+            }
             count += found
             if found == extremes.count { isCut = true }
         }
