@@ -127,6 +127,7 @@ struct CodePrecisionTests {
             ("a.ini", "a = AccountKey=" + "Eby8vdM02xNOcqFl\(random)\(random)\(random)\(random)", nil),
             ("a.yaml", "url: redis://default:shopfront@cache:6379", .info),
             ("a.yaml", "url: redis://default:shopfront@cache.corp.net", .high),
+            ("a.yaml", "# token: \(random)", .low),
             ("a.yaml", "token: https://login.corp.net/oauth2/v1", nil),
             ("a.json", "{\"password\": \"Contraseña\"}", nil),
             ("a.yaml", "a: ${DB_PASSWORD:?Variable not set}", nil), ("a.ini", "PublicKeyToken=\(random)", nil),

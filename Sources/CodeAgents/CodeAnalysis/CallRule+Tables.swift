@@ -212,7 +212,7 @@ extension CallRule {
             "java.no-verify", [.java], "ALLOW_ALL_HOSTNAME_VERIFIER", .high, cwe: 295, "Host name not checked",
             "Any certificate is accepted for any host.", fix: "Use the default verifier."),
         CallRule(
-            "java.stack-trace", [.java], ". printStackTrace ( )", .low, cwe: 209, "Stack trace printed",
+            "java.stack-trace", [.java], ". printStackTrace ( )", .info, cwe: 209, "Stack trace printed",
             "It can expose internal details and bypasses the log.", fix: "Log the exception.", inTests: false),
     ]
 

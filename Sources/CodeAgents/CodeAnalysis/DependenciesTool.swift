@@ -49,7 +49,7 @@ struct DependenciesTool: SourceTool {
                 }
                 if dependency.pin == .none, !isLocked, !dependency.isPeer {
                     findings.add(
-                        matters ? Self.open.severity : .info, finding(Self.open), in: file,
+                        matters && !["mkdocs", "sphinx"].contains(where: { dependency.name.lowercased().hasPrefix($0) }) ? Self.open.severity : .info, finding(Self.open), in: file,
                         group: file.path)
                 }
                 if dependency.isFetchedInPlain { findings.add(finding(Self.plain)) }

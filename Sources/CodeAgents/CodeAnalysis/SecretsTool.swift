@@ -70,6 +70,9 @@ public struct SecretsTool: SourceTool {
             if !host.contains(UInt8(ascii: ".")) { return .info }
         }
         guard rule.id == SecretPattern.assigned.id else { return rule.severity }
+        // Configuration files show their optional settings as comments, with made-up values.
+        let first = file.lineBytes(file.line(at: offset)).first { !Ascii.isSpace($0) }
+        if file.language.isConfiguration, first == UInt8(ascii: "#") { return max(rule.severity, .low) }
         // A short or made-up value is more often a default for local use than a leak.
         let isLeak = secret.range.count >= 16 && Self.looksGenerated(file.bytes[secret.range])
         // The rules for Compose files judge their guessable passwords.

@@ -20,12 +20,12 @@ struct AdvertisedNames {
         }
     }
 
-    /// Whether the documents name a symbol and its type. A plain word such as `Server` or `run` may be prose.
+    /// Whether the documents name a symbol. A plain word such as `Server` or `run` may be prose.
     func contains(_ symbol: PublicSymbol) -> Bool {
         let isCompound: Bool =
             symbol.name.dropFirst().contains { $0.isUppercase || $0 == "_" }
             && symbol.name.contains(where: \.isLowercase)
         return isCompound
-            && symbol.qualifiedName.split(separator: ".").allSatisfy { hashes.contains(ByteHash.of(String($0))) }
+            && hashes.contains(ByteHash.of(symbol.name))
     }
 }

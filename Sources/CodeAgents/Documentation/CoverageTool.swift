@@ -56,8 +56,8 @@ struct CoverageTool: SourceTool {
                     !seen.insert(symbol.qualifiedName).inserted || documented.contains(symbol.qualifiedName)
                 let isShort = symbol.kind == .function && short.contains(symbol.name)
                 let needsComment =
-                    isInterface && !isOverload && !isShort && advertised.contains(symbol)
-                    && !isSelfExplanatory(symbol, in: file, heritage) && !followsComment(symbol, in: file)
+                    isInterface && symbol.container.isEmpty && !isOverload && !isShort && advertised.contains(symbol)
+                    && !isSelfExplanatory(symbol, in: file) && !followsComment(symbol, in: file)
                 report(symbol, in: file, needsComment: needsComment, to: &findings, sources.limits)
                 // Nobody writes documentation twice.
                 guard symbol.kind != .initialiser, !symbol.traits.contains(.inherited) else { continue }
@@ -125,22 +125,17 @@ struct CoverageTool: SourceTool {
     }
 
     /// Framework hooks, components, errors and option types, for which a comment would repeat the declaration.
-    private func isSelfExplanatory(_ symbol: PublicSymbol, in file: SourceFile, _ heritage: Heritage) -> Bool {
+    private func isSelfExplanatory(_ symbol: PublicSymbol, in file: SourceFile) -> Bool {
         if !symbol.traits.isDisjoint(with: [.annotated, .deprecated]) { return true }
         if file.path.hasSuffix("sx"), symbol.name.first?.isUppercase == true { return true }
         if symbol.kind == .type {
             let endings = ["Props", "Options", "Error", "Exception", "Config", "Meta", "Params", "Request", "Response"]
-            // The aliased type, the supertype or the enclosing type says what the type is.
-            let isAlias = file.language == .typescript && symbol.signature.hasPrefix("type ")
+            // The aliased type or the supertype says what the type is.
+            let isAlias = (file.language == .typescript && symbol.signature.hasPrefix("type ")) || symbol.signature.contains("typealias ")
             let isDerived = symbol.hasSupertype && [.python, .java].contains(file.language)
-            return isAlias || isDerived || !symbol.container.isEmpty
-                || endings.contains(where: { symbol.name.hasSuffix($0) })
+            return isAlias || isDerived || endings.contains(where: { symbol.name.hasSuffix($0) })
         }
-        // These languages do not mark a method that overrides one of a library's.
-        let mayOverride =
-            [.python, .javascript, .typescript].contains(file.language) && heritage.isHeir(symbol.container)
-        return mayOverride || symbol.name == "main" || (file.language == .go && heritage.isCommonMethod(symbol))
-            || (symbol.parameters.isEmpty && ["new", "len", "is_empty"].contains(symbol.name))
+        return symbol.name == "main"
     }
 
     private func report(
@@ -185,9 +180,8 @@ struct CoverageTool: SourceTool {
 /// kept as hashes.
 private struct Heritage {
     private var requirements: Set<UInt64> = []
-    /// Member names that are documented in some type, and those that any type declares.
+    /// Member names that are documented in some type.
     private var documented = Owners()
-    private var declared = Owners()
     private var heirs: Set<UInt64> = []
 
     /// For each member name, the type that has it; 0 if several do.
@@ -213,7 +207,6 @@ private struct Heritage {
         for symbol in symbols {
             if symbol.hasSupertype { heirs.insert(ByteHash.of(symbol.qualifiedName)) }
             guard symbol.kind != .type, !symbol.container.isEmpty else { continue }
-            declared.add(symbol)
             guard symbol.documentation != nil else { continue }
             documented.add(symbol)
             if symbol.traits.contains(.requirement) { requirements.insert(ByteHash.of(symbol.name)) }
@@ -221,9 +214,6 @@ private struct Heritage {
     }
 
     func isHeir(_ type: String) -> Bool { heirs.contains(ByteHash.of(type)) }
-
-    /// Several types have a method of this name, which in Go means that they implement an interface.
-    func isCommonMethod(_ symbol: PublicSymbol) -> Bool { !symbol.container.isEmpty && declared.hasOther(than: symbol) }
 
     func explains(_ symbol: PublicSymbol) -> Bool {
         guard !symbol.container.isEmpty, symbol.kind != .type else { return false }

@@ -52,8 +52,8 @@ extension DocComment {
         }
         let word = rest.trimmed.prefix { $0 != " " && $0 != "=" && $0 != "." && $0 != "]" && $0 != "\t" }
         let name = word.filter { $0 != "[" }
-        // `<T>` is a parameter of the type.
-        return name.isEmpty || name.hasPrefix("<") || name.hasPrefix("-") ? nil : name
+        // `<T>` is a parameter of the type, and `(String)` a type in the wrong brackets.
+        return name.first.map { "<-(".contains($0) } ?? true ? nil : name
     }
 
     /// The forms of Sphinx, Google and numpy.
