@@ -115,6 +115,12 @@ struct AlertRuleReadingTests {
         #expect(try await evidence("groups:\n- name: a\n  rules:\n" + lines.joined()).findings.count == count)
     }
 
+    @Test("the severity may have another label", arguments: [("level", false), ("team", true)])
+    func severityLabel(label: String, isReported: Bool) async throws {
+        let text: String = "groups:\n- name: a\n  rules:\n  - {alert: A, expr: up == 0, labels: {\(label): a}}\n"
+        #expect(try await evidence(text).findings.contains { $0.rule == AlertRules.noSeverity.id } == isReported)
+    }
+
     @Test("one alert may have several expressions, and may test for a label")
     func deliberate() async throws {
         let second: String = rules("sum(up) < 2", summary: "{{ if $labels.job }}{{ $labels.job }}{{ end }}")

@@ -57,6 +57,8 @@ struct DataPrecisionTests {
             "\($0 % 50 == 0 ? "3+" : "\($0 % 3)"),\([7: 12, 8: 30, 9: 4_000][$0] ?? 0)"
         }
         #expect(try await evidence(ProfileTool(), "children,loan", rows).findings.isEmpty)
+        let years: [String] = (0..<40).map { "a\($0),\($0 == 5 ? "c. " : "")\(1_500 + $0)" }
+        #expect(try await evidence(ProfileTool(), "painter,born", years).findings.isEmpty)
         let lists: [String] = (0..<40).map { $0 == 5 ? "\"3, 1\"," : "\($0)," }
         #expect(try await evidence(ProfileTool(), "region,address3", lists).findings.isEmpty)
         #expect(try await evidence(OutliersTool(), "children,loan", rows).findings.isEmpty)

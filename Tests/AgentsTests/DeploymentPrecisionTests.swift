@@ -201,6 +201,16 @@ struct DeploymentPrecisionTests {
         #expect(try await findings("kubernetes.selects-nothing", files).count == count)
     }
 
+    @Test(
+        "a start command may hand over to a server that drops root",
+        arguments: [("cron && exec apache2 -D FOREGROUND", 0), ("cron && shop", 1)])
+    func startCommands(command: String, count: Int) async throws {
+        for rule in ["dockerfile.shell-form", "dockerfile.root"] {
+            let files: [String: String] = ["Dockerfile": "FROM debian:13\nCMD \(command)\n"]
+            #expect(try await findings(rule, files, tool: DockerfileTool()).count == count)
+        }
+    }
+
     @Test("an image that Skaffold builds needs no tag")
     func builtImages() async throws {
         var files: [String: String] = ["a.yaml": workload().replacing("web:1", with: "web")]

@@ -111,8 +111,9 @@ struct ProfileTool: DataTool {
         }
     }
 
-    /// Whether a text is a bound or a list of numbers, such as `<5`, `3+` or `2, 7`.
+    /// Whether a text is a bound, an estimate or a list of numbers, such as `<5`, `3+`, `c. 1580` or `2, 7`.
     private static func isDeliberate(_ text: String) -> Bool {
+        if ["c. ", "ca. ", "~"].contains(where: { text.hasPrefix($0) }), text.last?.isNumber == true { return true }
         let isMarked: Bool =
             text.hasSuffix("+") || text.contains(", ") || ["<", ">", "≤", "≥"].contains { text.hasPrefix($0) }
         return isMarked && text.contains(where: \.isNumber) && !text.contains(where: \.isLetter)

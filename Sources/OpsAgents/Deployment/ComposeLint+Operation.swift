@@ -62,7 +62,9 @@ extension ComposeLint {
                 continue
             }
             let isChecked = service.node["healthcheck"] != nil || service.isBuilt || !compose.isMain
-            if dependency.condition == "service_healthy", !isChecked { add(Self.noHealthcheck, line: dependency.line) }
+            if dependency.condition == "service_healthy", !isChecked {
+add(Self.noHealthcheck, line: dependency.line, image: service.image)
+}
         }
         guard compose.isMain else { return }
         for service in compose.services {

@@ -20,7 +20,7 @@ struct CondensedLintTool: SourceTool {
     private static let helperWords: Set<Substring> = [
         "dev", "devcontainer", "develop", "development", "devel", "local", "test", "tests", "testing", "e2e",
         "playwright", "cypress", "ci", "circleci", "github", "builder", "packaging", "gitpod", "bench", "benchmark",
-        "benchmarks", "fuzz", "debug", "hack", "lint", "mock",
+        "benchmarks", "fuzz", "debug", "hack", "lint", "mock", "nightly", "newest",
     ]
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {

@@ -44,7 +44,7 @@ struct Remark: Sendable {
     var line: Int
     /// Shown instead of the line, which holds a credential: no other remark about that line may quote it either.
     var masked: String?
-    /// The image that lacks a version, where the project's own may lack one.
+    /// The image that the remark is about, if it does not apply to the project's own images.
     var image: ImageReference?
 
     init(_ rule: DeploymentRule, _ file: SourceFile, line: Int, masked: String? = nil, image: ImageReference? = nil) {

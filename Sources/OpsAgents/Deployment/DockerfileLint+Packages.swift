@@ -2,8 +2,8 @@ import AnalysisKit
 
 extension DockerfileLint {
     private static let prompt = DeploymentRule(
-        "dockerfile.prompt", .reliability, .high, "apt-get install without -y",
-        "apt-get prompts for confirmation, and the build fails there.", fix: "Add -y to apt-get install.")
+        "dockerfile.prompt", .reliability, .medium, "apt-get install without -y",
+        "Once a package needs another one, apt-get prompts and the build fails.", fix: "Add -y to apt-get install.")
     private static let staleIndex = DeploymentRule(
         "dockerfile.stale-index", .reliability, .medium, "A package index in a layer of its own",
         "The layer stays cached for months, and a later install requests versions that no longer exist.",

@@ -83,7 +83,9 @@ extension DockerfileLint {
 
     /// Programs that begin as root to set up their files, and then change the user themselves.
     private var dropsRoot: Bool {
-        ["gosu", "su-exec", "setpriv", "s6-", "runuser", "chpst", "PUID"].contains { ByteSearch.contains($0, in: dockerfile.file.bytes) }
+        let start: String = ["ENTRYPOINT", "CMD"].compactMap { dockerfile.last($0)?.text }.joined(separator: " ")
+        if ["apache2", "httpd", "php-fpm"].contains(where: { start.contains($0) }) { return true }
+        return ["gosu", "su-exec", "setpriv", "s6-", "runuser", "chpst", "PUID"].contains { ByteSearch.contains($0, in: dockerfile.file.bytes) }
     }
 
     mutating func checkSecrets() {

@@ -82,7 +82,7 @@ extension DockerfileLint {
             guard let start = dockerfile.last(keyword), start.execForm == nil else { continue }
             // A shell form of ENTRYPOINT ignores CMD; and a program that a shell starts last is told by `exec`.
             let words = start.words.map(\.text)
-            if !words.isEmpty, words.first != "exec" { add(Self.shellForm, line: start.line) }
+            if !words.isEmpty, !words.contains("exec") { add(Self.shellForm, line: start.line) }
         }
     }
 }

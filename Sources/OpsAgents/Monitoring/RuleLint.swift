@@ -89,7 +89,9 @@ struct RuleLint {
     /// What the people who are called need.
     private func words(_ rule: PrometheusRule) -> [Finding] {
         var findings: [Finding] = []
-        if (rule.severity ?? "").isEmpty { findings.append(finding(AlertRules.noSeverity, rule, "no label severity")) }
+        if (rule.severity ?? "").isEmpty, rule.labels["level"] == nil, rule.labels["priority"] == nil {
+            findings.append(finding(AlertRules.noSeverity, rule, "no label severity"))
+        }
         func has(_ names: [String]) -> Bool { names.contains { !(rule.annotations[$0]?.text ?? "").trimmed.isEmpty } }
         if !has(["summary", "description", "message", "title"]), rule.labels["summary"] == nil, rule.labels["description"] == nil {
             findings.append(finding(AlertRules.noSummary, rule, "neither summary nor description"))
