@@ -14,7 +14,6 @@ struct GitCheckout: Sendable {
     static let depth: Int = 100
     /// Older versions ignore `http.curloptResolve`, and would resolve the host again.
     private static let oldestVersion: [Int] = [2, 37]
-    private static let programs: [String] = ["/usr/bin/git", "/usr/local/bin/git", "/bin/git"]
     private static let listingBytes: Int = 64 << 20
     private static let messageBytes: Int = 1 << 20
 
@@ -72,7 +71,7 @@ struct GitCheckout: Sendable {
     private func git(_ arguments: [String], _ interrupt: Interrupt, limit: Int = messageBytes) throws(AgentError)
         -> String
     {
-        guard let program = Self.programs.first(where: { access($0, X_OK) == 0 }) else {
+        guard let program = ChildProcess.git else {
             throw .childProcess(program: "git", reason: "is not installed on this node")
         }
         let output = try ChildProcess.run(
