@@ -48,7 +48,7 @@ struct CronTests {
     func year(zone: String, hour: Int) throws {
         var calendar = Calendar(identifier: .gregorian)
         calendar.timeZone = try #require(TimeZone(identifier: zone))
-        let days = try times("30 \(hour) * * *", zone, after: "2027-01-01T00:00", count: 360).map {
+        let days = try times("30 \(hour) * * *", zone, after: "2027-01-02T00:00", count: 360).map {
             calendar.ordinality(of: .day, in: .year, for: try Date($0 + ":00Z", strategy: .iso8601)) ?? 0
         }
         #expect(days == Array(days[0]..<days[0] + 360))

@@ -33,10 +33,11 @@ struct CronExpression: Sendable {
 
     /// An IANA name, in any case.
     static func zone(named name: String) -> TimeZone? {
-        // The list is also what makes a static build link the time zone database.
-        TimeZone(identifier: name)
-            ?? TimeZone.knownTimeZoneIdentifiers.first { $0.lowercased() == name.lowercased() }.flatMap(
-                TimeZone.init(identifier:))
+        // The list is also what makes a static build link the time zone database. It lacks renamed zones such as
+        // Asia/Kolkata.
+        let known = TimeZone.knownTimeZoneIdentifiers.first { $0.lowercased() == name.lowercased() }
+        let capitalized = zip("/" + name, name).map { "/_".contains($0) ? $1.uppercased() : $1.lowercased() }.joined()
+        return TimeZone(identifier: known ?? name) ?? TimeZone(identifier: capitalized)
     }
 
     init(_ text: String, in zone: TimeZone) throws(Fault) {
