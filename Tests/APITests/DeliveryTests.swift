@@ -141,6 +141,23 @@ struct DeliveryTests {
         }
     }
 
+    @Test("a rate limit ends with the integration's deletion or new credentials", arguments: [true, false])
+    func liftedLimit(deletes: Bool) async throws {
+        try await AutomationRig.run { _, earlier in
+            earlier.isEmpty ? .json(429, "{}", headers: ["Retry-After: 900"]) : Self.posted
+        } _: { rig in
+            try await rig.connectSlack()
+            let path = try await rig.trigger("slack", "custom_message", ["text": "a"])
+            try await rig.until("/integrations/slack") { $0["status"] == "rate_limited" }
+            if deletes {
+                try await rig.call("DELETE", "/integrations/slack")
+            } else {
+                try await rig.call("PATCH", "/integrations/slack", ["credentials": ["token": "slack-token-2"]])
+            }
+            try await rig.until(path) { $0["status"]?.stringValue == (deletes ? "failed" : "delivered") }
+        }
+    }
+
     @Test("an unreachable platform opens the breaker, and a delivery is given up after 72 hours")
     func breaker() async throws {
         try await AutomationRig.run { rig in

@@ -40,4 +40,9 @@ struct Lane {
     func closeBreaker(in transaction: inout Transaction) {
         if failures > 0 { transaction.remove(.status, "breaker/\(queue)") }
     }
+
+    /// For a destination that is gone, or has other credentials and so another quota.
+    func liftLimit(in transaction: inout Transaction) {
+        if limitedUntil > 0 { transaction.remove(.status, "limit/\(queue)") }
+    }
 }

@@ -43,7 +43,9 @@ extension Automation {
             let record = DocumentRecord(integration, tags: [integration.platform.rawValue])
             var transaction = try Integration.registry.save(integration, as: record, replacing: old, in: state)
             transaction.command.secret = try await sealing(credentials, of: integration, in: state)
-            Lane(Lane.prefix + integration.id, in: state).closeBreaker(in: &transaction)
+            let lane = Lane(Lane.prefix + integration.id, in: state)
+            lane.closeBreaker(in: &transaction)
+            if body["credentials"] != nil { lane.liftLimit(in: &transaction) }
             return transaction
         }
         return try await integration(id)
@@ -102,7 +104,9 @@ extension Automation {
             }
             var transaction = Integration.registry.delete(old)
             transaction.command.secret = removing(secretOf: old.value, in: state)
-            Lane(Lane.prefix + old.value.id, in: state).closeBreaker(in: &transaction)
+            let lane = Lane(Lane.prefix + old.value.id, in: state)
+            lane.closeBreaker(in: &transaction)
+            lane.liftLimit(in: &transaction)
             return transaction
         }
     }
