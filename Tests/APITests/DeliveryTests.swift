@@ -1,9 +1,12 @@
 import Access
+import AgentRuntime
+import Automation
 import ClusterState
 import Foundation
 import JSON
 import LoopbackClient
 import LoopbackServer
+@testable import Orchestration
 import SwiftProtobuf
 import Testing
 
@@ -29,8 +32,11 @@ struct DeliveryTests {
             #expect(!"\(rig.node.cluster.proposals)".contains("slack-token-1"))
             let moved: JSONValue = ["base_url": "http://127.0.0.1:1"]
             try await rig.call("PATCH", "/integrations/slack", ["config": moved], expect: 422)
+            try await rig.call(
+                "PATCH", "/integrations/slack", ["config": moved, "credentials": ["webhook_secret": "w"]], expect: 422)
             let changed = try await rig.call(
-                "PATCH", "/integrations/slack", ["config": moved, "credentials": ["webhook_secret": "w"]])
+                "PATCH", "/integrations/slack",
+                ["config": moved, "credentials": ["webhook_secret": "w", "token": .null]])
             #expect(changed["credential_names"] == ["webhook_secret"] && changed["config"]?["channel"] == "C1")
             let secret = try #require(try await rig.call("GET", "/secrets")["secrets"]?[0]?["name"]?.stringValue)
             try await rig.call("DELETE", "/secrets/\(secret)", expect: 403)
@@ -155,6 +161,61 @@ struct DeliveryTests {
                 try await rig.call("PATCH", "/integrations/slack", ["credentials": ["token": "slack-token-2"]])
             }
             try await rig.until(path) { $0["status"]?.stringValue == (deletes ? "failed" : "delivered") }
+        }
+    }
+
+    @Test("a discarded delivery frees its key")
+    func discardedKey() async throws {
+        try await AutomationRig.run { rig in
+            try await rig.connectSlack()
+            try await rig.call("POST", "/automation/pause")
+            let body: JSONValue = ["action": "custom_message", "parameters": ["text": "a"], "dedupe_key": "k"]
+            let first = try await rig.call("POST", "/integrations/slack/trigger", body)["delivery_id"]
+            try await rig.call("POST", "/deliveries/\(first?.stringValue ?? "")/resolve", ["status": "failed"])
+            let second = try await rig.call("POST", "/integrations/slack/trigger", body)
+            #expect(second["delivery_id"] != first && second["status"] == "pending" && second["integration"] == "slack")
+        }
+    }
+
+    private static let actionTask: JSONValue = [
+        "title": "Post", "task_type": "integration", "target": ".",
+        "parameters": ["integration": "slack", "action": "custom_message", "arguments": #"{"text":"a"}"#],
+    ]
+
+    @Test("whoever starts somebody else's action needs the permission to use integrations")
+    func borrowedPermission() async throws {
+        try await AutomationRig.run { rig in
+            try await rig.connectSlack()
+            let key = try await rig.node.newcomer("ann", .analyst)
+            try await rig.call(
+                "POST", "/schedules", ["name": "s", "every_seconds": 600, "enabled": false, "task": Self.actionTask])
+            try await rig.call("POST", "/schedules/s/run", expect: 403, key: key)
+            try await rig.call("PATCH", "/schedules/s", ["enabled": true], expect: 403, key: key)
+            #expect(rig.tasks.isEmpty)
+            let id = try await rig.call("POST", "/schedules/s/run")["recent_runs"]?[0]?["task_id"]?.stringValue
+            let refusal = try await rig.call("POST", "/tasks/\(id ?? "")/execute", expect: 403, key: key)
+            #expect(refusal.text.contains("integration:use"))
+        }
+    }
+
+    @Test("cancelling a task withdraws its unsent delivery")
+    func withdrawn() async throws {
+        try await AutomationRig.run { rig in
+            try await rig.connectSlack()
+            try await rig.call("POST", "/automation/pause")
+            let id = try #require(try await rig.call("POST", "/tasks", Self.actionTask)["task_id"]?.stringValue)
+            let call = try #require(Self.actionTask["parameters"].flatMap { ActionCall($0) })
+            let step = StepAction(
+                call: call, identity: id, taskID: id, user: rig.tasks[0].spec.createdBy, title: "", target: "",
+                earlier: [])
+            let running = Task { try await rig.node.automation.perform(step) }
+            try await rig.until("/automation") { $0["pending_deliveries"] == 1 }
+            try await rig.call("POST", "/tasks/\(id)/cancel")
+            running.cancel()
+            try await rig.call("POST", "/automation/resume")
+            try await rig.settle()
+            #expect(try await rig.call("GET", "/deliveries")["deliveries"]?[0]?["error"] == "the task was cancelled")
+            #expect(rig.requests.isEmpty)
         }
     }
 

@@ -58,7 +58,7 @@ extension Handlers {
         if draft.namesSecretFile, !allowsSecretFiles {
             throw .invalid(FieldError.secretFileDisabled.field, FieldError.secretFileDisabled.message)
         }
-        guard draft.spec.hasAutomation || !draft.actions.isEmpty else { return }
+        guard draft.spec.hasAutomation else { return }
         let (automation, settings) = (try requireAutomation(), draft.spec.automation)
         if !draft.actions.isEmpty { try await require(.useIntegrations, for: "parameters.integration", call) }
         let state = draft.actions.isEmpty ? cluster.state : try await newest()

@@ -76,6 +76,7 @@ extension Schemas {
             record(
                 [
                     "delivery_id": string, "integration_id": optionalText, "platform": string, "action": string,
+                    "integration": optionalText,
                     "status": deliveryStatus, "source": string, "task_id": optionalText, "marker": string,
                     "attempts": integer, "result": anything, "error": optionalText, "created_at": time,
                     "updated_at": time, "next_attempt_at": nullable(time),

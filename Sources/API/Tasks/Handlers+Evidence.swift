@@ -10,6 +10,7 @@ extension Handlers {
     func propose(_ command: Provable, _ call: Call) async throws(Problem) -> Accepted {
         var command = command
         for read in 0...limits.evidenceReads {
+            try await checkActions(of: command, call)
             let rejection: Rejection
             switch try await propose(command.body, call) {
             case .accepted(let accepted): return accepted
@@ -38,6 +39,18 @@ extension Handlers {
             command.take(found, about: ids)
         }
         throw Problem(.storeUnavailable, "PostgreSQL has not caught up with the tasks evicted from the live state")
+    }
+
+    /// A task runs as its creator, which must not let whoever starts it do more.
+    private func checkActions(of command: Provable, _ call: Call) async throws(Problem) {
+        guard case .execute(let execute) = command.kind, let key = TaskKey(tenant: call.tenant, id: execute.taskID) else {
+            return
+        }
+        var live = cluster.state.task(key)
+        if live == nil { live = try await newest().task(key) }
+        if (live?.spec ?? execute.archive.spec).automation.performsActions {
+            try await require(.useIntegrations, for: "the task performs an action", call)
+        }
     }
 
     /// While a node of the cluster does not know evidence, a task that has left can only be read.

@@ -65,6 +65,7 @@ struct TaskDraft {
         guard draft.problems.isEmpty, let ranking = draft.ranking else {
             throw Problem(draft.isTooLarge ? .tooLarge : .invalid, draft.summary, fields: draft.problems)
         }
+        if !draft.actions.isEmpty { draft.spec.automation.performsActions = true }
         let prediction = Prediction(draft.spec, ranking: ranking, learned: context.learned)
         draft.spec.prediction = Payload(bytes: prediction.document(with: draft.selection))
         return Accepted(

@@ -154,6 +154,7 @@ extension Automation {
             }
             (delivery.status, delivery.doubtWall) = (isDelivered ? .delivered : .failed, nil)
             delivery.error = isDelivered ? nil : "discarded by \(caller.principal.name)"
+            if delivery.freesKey { transaction.remove(.receipt, delivery.marker) }
         }
     }
 

@@ -26,6 +26,8 @@ package struct Delivery: Codable, Sendable {
     var id: String
     /// Nil for a callback.
     var integrationID: String?
+    /// The integration's name when the delivery was created.
+    var integrationName: String?
     var callback: Callback?
     var platform: String
     var action: String
@@ -59,7 +61,7 @@ package struct Delivery: Codable, Sendable {
         to integration: Integration?, action: String, parameters: JSONValue, marker: String, source: String,
         taskID: String?, receiptLifetime: Duration = .seconds(7 * 86_400), now: Wall
     ) {
-        (id, integrationID) = (now.newID("dlv"), integration?.id)
+        (id, integrationID, integrationName) = (now.newID("dlv"), integration?.id, integration?.name)
         (platform, receiptSeconds) = (
             integration?.platform.rawValue ?? Self.callback, Int(receiptLifetime / .seconds(1))
         )
@@ -71,9 +73,22 @@ package struct Delivery: Codable, Sendable {
 
     var isOpen: Bool { status == .pending || status == .sending }
 
-    /// Each integration, and each server that receives callbacks, has a queue of its own.
+    /// Each integration has a queue of its own, and so has each user for each server that receives callbacks.
     var queue: String {
-        Lane.prefix + (integrationID ?? callback.flatMap { try? EgressURL($0.url) }?.endpoint.description ?? "")
+        guard let callback else { return Lane.prefix + (integrationID ?? "") }
+        return Lane.prefix + digest((try? EgressURL(callback.url))?.endpoint.description ?? "", callback.user)
+    }
+
+    /// Whether a later request with its key may try again. A step must find its failed delivery, so only keys are freed.
+    var freesKey: Bool { status == .failed && progress == nil && .seconds(receiptSeconds) == Automation.keyLifetime }
+
+    /// Whether it is a step's action of which nothing was sent, and the task was cancelled.
+    func isWithdrawn(in state: ClusterState) -> Bool {
+        guard callback == nil, doubtWall == nil, progress == nil, startedWall == createdWall, let taskID,
+            source == "task/\(taskID)", let key = TaskKey(tenant: tenant, id: taskID)
+        else { return false }
+        let status = state.task(key)?.status ?? state.tombstone(key)?.status
+        return status == .cancelled || status == .cancelling
     }
 
     /// - Parameter due: when an open delivery is looked at next.
@@ -100,7 +115,8 @@ package struct Delivery: Codable, Sendable {
     func json(due: Wall, isFull: Bool) -> JSONValue {
         let summary: JSONValue = [
             "delivery_id": .string(id), "integration_id": JSONValue(integrationID), "platform": .string(platform),
-            "action": .string(action), "status": .string(status.rawValue), "source": .string(source),
+            "integration": JSONValue(integrationName), "action": .string(action), "status": .string(status.rawValue),
+            "source": .string(source),
             "task_id": JSONValue(taskID), "marker": .string(marker), "attempts": JSONValue(attempts),
             "result": result ?? .null, "error": JSONValue(error), "created_at": createdWall.json,
             "updated_at": updatedWall.json, "next_attempt_at": JSONValue(time: status == .pending ? due : nil),

@@ -45,6 +45,10 @@ struct DeliveryAttempt {
     }
 
     mutating func run() async throws(AutomationError) -> Dispatcher.Progress {
+        guard !delivery.isWithdrawn(in: automation.log.state) else {
+            try await commit(.failed("the task was cancelled"))
+            return .now
+        }
         delivery.attempts += 1
         let end: End
         do throws(AutomationError) {
@@ -211,8 +215,7 @@ struct DeliveryAttempt {
             }
         }
         delivery.error = delivery.error?.cut(toBytes: 1_000)
-        // A later event with the same key may try again.
-        if delivery.status == .failed, delivery.progress == nil { transaction.remove(.receipt, delivery.marker) }
+        if delivery.freesKey { transaction.remove(.receipt, delivery.marker) }
         return (transaction, due)
     }
 

@@ -75,8 +75,13 @@ extension Automation {
             return name == "base_url" || config[name] != nil ? objection.map { FieldFault("config.\(name)", $0) } : nil
         }.check()
         let isMoved = old != nil && old?.addresses != integration.addresses
-        guard !isMoved || body["credentials"]?.objectValue != nil || old?.credentialNames.isEmpty == true else {
-            throw .invalid("credentials", "must all be given again when an address in config changes")
+        let given = body["credentials"]?.objectValue ?? [:]
+        let missing = (old?.credentialNames ?? []).filter { given[$0] == nil }
+        guard !isMoved || missing.isEmpty else {
+            throw .invalid(
+                "credentials",
+                "must all be given again when an address in config changes; missing: \(missing.joined(separator: ", "))"
+            )
         }
         return (integration, isMoved)
     }

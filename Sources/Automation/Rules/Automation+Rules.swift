@@ -189,10 +189,13 @@ extension Automation {
             guard let document = state.document(.event, "\(id)/\(event)"), let entry = EventEntry(document) else {
                 return .null
             }
+            // Failures first, because lists show only the first few.
+            let firings =
+                entry.firings.filter { $0.outcome == .failed } + entry.firings.filter { $0.outcome != .failed }
             return [
                 "event_id": .string(event), "type": .string(entry.type), "data": entry.data,
                 "received_at": entry.receivedWall.json, "processed": .bool(document.record.queue.isEmpty),
-                "firings": .array(entry.firings.map(\.json)),
+                "firings": .array(firings.map(\.json)),
             ]
         }
     }

@@ -82,6 +82,7 @@ struct TaskTemplate {
         (submission.spec.automation.callbackURL, submission.spec.automation.callbackSecret) = (
             own.callbackURL, own.callbackSecret
         )
+        submission.spec.automation.performsActions = own.performsActions
         return submission
     }
 

@@ -45,6 +45,8 @@ extension Automation {
                 try schedule.task.faults(examples: [schedule.context(at: first)]).check()
                 try await schedule.task.check(
                     with: schedule.context(at: first), for: try await owners.submitter(schedule.owner), intake)
+            } else if schedule.isEnabled {
+                try await schedule.task.check(with: schedule.context(at: first), for: caller.principal, intake)
             }
             let isRetimed = ["cron", "timezone", "every_seconds"].contains {
                 old?.value.definition[$0] != definition[$0]
@@ -69,6 +71,8 @@ extension Automation {
     {
         let id = try await Schedule.registry.change(on: log, by: caller) { state throws(AutomationError) in
             var (old, transaction) = (try own(reference, caller.principal, in: state), Transaction())
+            // It runs as its owner, which must not let the caller do more.
+            try await old.value.task.check(with: old.value.context(at: now), for: caller.principal, intake)
             let task = try await task(of: old.value, at: now, intake)
             old.value.note(Schedule.Run(scheduledWall: now, taskID: task.taskID))
             transaction.put(old.value.record, in: .schedule, old.value.id, if: .as(old.document))

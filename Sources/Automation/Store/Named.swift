@@ -107,11 +107,13 @@ extension [Field] {
         var faults = faults(inBody: body)
         if let name = body["name"]?.stringValue, !name.isEmpty,
             name.utf8.count > 100 || name.utf8.contains(where: { $0 < 0x20 || $0 == UInt8(ascii: "/") })
-                || name.allSatisfy({ " .".contains($0) }) || name == DocumentName.tasks || name == "webhooks"
+                || name.allSatisfy({ " .".contains($0) })
+                || [DocumentName.tasks, "webhooks", Delivery.callback].contains(name)
         {
             faults.append(
                 FieldFault(
-                    "name", "must be at most 100 bytes without slashes or control characters, and not tasks or webhooks"
+                    "name",
+                    "must be at most 100 bytes without slashes or control characters, and not tasks, webhooks or callback"
                 ))
         }
         if body.written().count > 64 << 10 { faults.append(FieldFault("body", "must be at most 64 KiB")) }

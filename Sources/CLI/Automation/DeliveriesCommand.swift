@@ -10,7 +10,7 @@ struct DeliveriesCommand: ParsableCommand {
     static let resource = Resource(
         name: "deliveries",
         columns: [
-            ("DELIVERY", "delivery_id"), ("PLATFORM", "platform"), ("ACTION", "action"), ("STATUS", "status"),
+            ("DELIVERY", "delivery_id"), ("INTEGRATION", "integration"), ("ACTION", "action"), ("STATUS", "status"),
             ("ATTEMPTS", "attempts"), ("URL", "result.url"), ("ERROR", "error"),
         ])
 

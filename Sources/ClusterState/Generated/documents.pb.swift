@@ -56,6 +56,9 @@ public nonisolated struct TaskAutomation: Sendable {
   /// No rule sees the task's events.
   public var isSilent: Bool = false
 
+  /// A step performs an integration's action, so running the task needs the permission for that.
+  public var performsActions: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -166,7 +169,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskAutomation"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}callback_url\0\u{3}callback_secret\0\u{3}run_at_wall\0\u{1}source\0\u{1}context\0\u{1}depth\0\u{3}is_silent\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}callback_url\0\u{3}callback_secret\0\u{3}run_at_wall\0\u{1}source\0\u{1}context\0\u{1}depth\0\u{3}is_silent\0\u{3}performs_actions\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -181,6 +184,7 @@ nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 5: try { try decoder.decodeSingularBytesField(value: &self.context) }()
       case 6: try { try decoder.decodeSingularUInt32Field(value: &self.depth) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isSilent) }()
+      case 8: try { try decoder.decodeSingularBoolField(value: &self.performsActions) }()
       default: break
       }
     }
@@ -208,6 +212,9 @@ nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.isSilent != false {
       try visitor.visitSingularBoolField(value: self.isSilent, fieldNumber: 7)
     }
+    if self.performsActions != false {
+      try visitor.visitSingularBoolField(value: self.performsActions, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -219,6 +226,7 @@ nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.context != rhs.context {return false}
     if lhs.depth != rhs.depth {return false}
     if lhs.isSilent != rhs.isSilent {return false}
+    if lhs.performsActions != rhs.performsActions {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -102,6 +102,12 @@ function Navigation(): ReactElement {
     () => read("GET /api/v1/tasks", { query: { status: "waiting_approval", detail: "summary", limit: 1 } }),
     { pollSeconds: 5 },
   ).data?.total;
+  const uncertain = useResource(
+    may("integration:read") ? "uncertain deliveries" : undefined,
+    () => read("GET /api/v1/deliveries", { query: { status: "uncertain", limit: 1 } }),
+    { pollSeconds: 5 },
+  ).data?.total;
+  const waiting = (approvals ?? 0) + (uncertain ?? 0);
   return (
     <nav aria-label="Main">
       {sections
@@ -116,9 +122,9 @@ function Navigation(): ReactElement {
               <path d={section.icon} />
             </svg>
             {section.label}
-            {section.path === "/inbox" && !!approvals && (
-              <span className="count" title="Tasks awaiting approval">
-                {approvals}
+            {section.path === "/inbox" && waiting > 0 && (
+              <span className="count" title="Tasks awaiting approval, and uncertain deliveries">
+                {waiting}
               </span>
             )}
           </Link>

@@ -59,7 +59,7 @@ export function Deliveries({ title, note, integration, task, status }: Props): R
                   cell: (one) => (
                     <>
                       <Link className="strong" to={`/integrations/-/deliveries/${one.delivery_id}`}>
-                        {one.platform}: {words(one.action)}
+                        {one.integration ?? one.platform}: {words(one.action)}
                       </Link>
                       <span className="muted small block">{one.error}</span>
                     </>
@@ -143,7 +143,7 @@ export function DeliveryPage({ id }: { id: string }): ReactElement {
     <Loaded resource={delivery}>
       {(one) => (
         <Page
-          title={`${one.platform}: ${words(one.action)}`}
+          title={`${one.integration ?? one.platform}: ${words(one.action)}`}
           subtitle={<Badge status={one.status} />}
           actions={<Decisions delivery={one} />}
         >

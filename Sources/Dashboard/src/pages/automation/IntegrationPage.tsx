@@ -165,7 +165,10 @@ export function Events({ source, title = "Inbound events" }: { source: string; t
                   kind: "main",
                   cell: (event) => (
                     <details>
-                      <summary>{event.type}</summary>
+                      <summary>
+                        {event.type}
+                        {source === "tasks" && <span className="muted"> {String(event.data.task_id)}</span>}
+                      </summary>
                       <CodeBlock label="event" text={pretty({ event_id: event.event_id, ...event.data })} />
                     </details>
                   ),
