@@ -305,7 +305,8 @@ let package = Package(
         tests(of: "Programs"),
         .testTarget(name: "BenchTests", dependencies: ["amas-bench", "TestSupport"], swiftSettings: settings),
         tests(
-            of: "Storage", with: ["TestSupport", "Postgres", "ClusterState", "Raft", "Telemetry", logging, protobuf]),
+            of: "Storage",
+            with: ["TestSupport", "LoopbackServer", "Postgres", "ClusterState", "Raft", "Telemetry", logging, protobuf]),
         .executableTarget(
             name: "faulty-worker", dependencies: agentBase + ["BuiltinAgents", logging], path: "Tests/FaultyWorker",
             swiftSettings: settings),

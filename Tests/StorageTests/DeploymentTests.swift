@@ -1,5 +1,6 @@
 import Foundation
 import Logging
+import LoopbackServer
 import Postgres
 import Storage
 import TestSupport

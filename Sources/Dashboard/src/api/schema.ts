@@ -1219,6 +1219,7 @@ export interface Schemas {
     "delivery_id": string;
     "error": string | null;
     "exchanges"?: Array<Schemas["Exchange"]>;
+    "integration": string | null;
     "integration_id": string | null;
     "marker": string;
     "next_attempt_at": string | null;

@@ -1,5 +1,5 @@
 import { createContext, type ReactElement, type ReactNode, useContext, useEffect, useRef } from "react";
-import { hasQuorum, passwordRequest, read } from "../api/client";
+import { api, hasQuorum, passwordRequest, read } from "../api/client";
 import { type Channel, connection, followEvents, subscribe } from "../api/events";
 import { send } from "../api/http";
 import type { Schemas } from "../api/schema";
@@ -104,7 +104,7 @@ function Navigation(): ReactElement {
   ).data?.total;
   const uncertain = useResource(
     may("integration:read") ? "uncertain deliveries" : undefined,
-    () => read("GET /api/v1/deliveries", { query: { status: "uncertain", limit: 1 } }),
+    () => api("GET /api/v1/deliveries", { query: { status: "uncertain", limit: 1 } }),
     { pollSeconds: 5 },
   ).data?.total;
   const waiting = (approvals ?? 0) + (uncertain ?? 0);
