@@ -1,0 +1,1 @@
+"""Stateful stand-ins for the platforms, written from the vendors' documentation."""
