@@ -10,6 +10,7 @@ import urllib.request
 import uuid
 from collections.abc import Callable, Iterable
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, TypeVar
 
 from demo_cluster import FINISHED, Cluster
@@ -168,10 +169,11 @@ class Amas:
     def sql(self, query: str) -> list[str]:
         return self.postgres("psql", "-XAtc", query).splitlines()
 
-    def files_with(self, texts: Iterable[str]) -> list[str]:
-        """The nodes' logs and data files that contain one of the texts."""
-        command = ["grep", "-rlF", "--file=-", self.cluster.data / "nodes", self.cluster.data / "haproxy.log"]
-        result = subprocess.run(command, input="\n".join(texts), capture_output=True, text=True)
+    def files_with(self, texts: Iterable[str], *others: Path) -> list[str]:
+        """The files that contain one of the texts, among the cluster's logs, the nodes' data and `others`."""
+        command = ["grep", "-rlF", "--file=-", self.cluster.data / "nodes", self.cluster.data / "haproxy.log", *others]
+        environment = {"PATH": os.environ["PATH"], "LC_ALL": "C"}
+        result = subprocess.run(command, env=environment, input="\n".join(texts), capture_output=True, text=True)
         assert result.returncode in (0, 1), result.stderr
         return result.stdout.splitlines()
 

@@ -104,7 +104,8 @@ WRITES = [
           ("custom_message", {"text": f"Nightly scan\n\n{MARKDOWN}"}),
           ("custom_message", {"blocks": [{"type": "section", "text": {"type": "mrkdwn", "text": "Nightly scan"}}]}),
       ]),
-    *(Write(N8n, action, {**parameters, "payload": {"n": 1}}, "POST /webhook", lambda mock: mock.runs, "{'n': 1}", **how)
+    *(Write(N8n, action, {**parameters, "payload": {"n": 1}},
+            "POST /webhook", lambda mock: mock.runs, "{'n': 1}", **how)
       for action, parameters in [("trigger_webhook", {"path": "triage"}), ("run_workflow", {"workflow_id": "wf1"})]
       for how in ({"outcomes": UNSAFE}, {"prepare": deduplicating})),
     Write(Notion, "create_page", {"title": "Page", "content": MARKDOWN}, "POST /v1/pages", pages, "['Report', 'Some"),

@@ -144,10 +144,12 @@ def test_nothing_is_lost_or_doubled(amas, start, capsys):
     assert counts == {"fired": len(instants), "missed": 0, "skipped": 0, "failed": 0}
 
     look_ups = sum(len(mock.received("^GET ")) for mock in mocks)
+    assert ROUNDS is not FULL or (look_ups and uncertain), "no fault has met a request in flight"
+    failures = len(responses) - responses.count(200)
     with capsys.disabled():
         print(
             f"\ndrill: {dict(Counter(ROUNDS))}\n"
-            f"  {total} webhooks and {redeliveries} redeliveries; {len(responses) - responses.count(200)} attempts failed\n"
+            f"  {total} webhooks and {redeliveries} redeliveries; {failures} attempts failed\n"
             f"  {total} actions, of which {total // 4} unsafe; {len(uncertain)} uncertain, of which "
             f"{len(uncertain & set(actions))} had happened; {look_ups} look-up requests, "
             f"{len(crm.received('^PATCH ')) - total // 4} repeated upserts\n"

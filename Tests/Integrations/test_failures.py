@@ -175,12 +175,11 @@ def test_salesforce_accepts_the_signed_assertion(amas, start):
     assert len(crm.received("jwt-bearer")) == effects(crm) == 1
 
 
-def test_a_new_address_does_not_receive_the_old_credentials(amas, start):
+def test_a_new_address_needs_the_credentials_again(amas, start):
     old, new = start(N8n), start(N8n)
     path = f"/integrations/{amas.connect(old)['name']}"
-    amas.request("PATCH", path, {"config": {"base_url": new.url}})
-    amas.request("POST", f"{path}/test")
-    assert not any(old.token in str(request.headers) for request in new.requests)
+    assert amas.request("PATCH", path, {"config": {"base_url": new.url}}).status == 422
+    assert amas.api("POST", f"{path}/test")["ok"] and new.requests == []
     amas.api("PATCH", path, {"config": {"base_url": new.url}, "credentials": new.credentials})
     assert amas.api("POST", f"{path}/test")["ok"]
 

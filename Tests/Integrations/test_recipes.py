@@ -130,6 +130,7 @@ def test_the_evidence_of_a_secret_reaches_no_platform(amas, start, repository):
     for integration in integrations:
         amas.deliveries(integration, 1)
     amas.settle()
+    assert n8n.received(r'"rule":"[^"]*(secret|credential)'), n8n.runs
     for mock in (github, jira, notion, n8n):
         assert mock.received(r"settings\W+py"), mock.platform
         assert not mock.received(f"{token[:8]}|{token[-8:]}|{password[:8]}|{password[-8:]}|{remark}"), mock.platform

@@ -18,7 +18,7 @@ def test_integrations_and_deliveries_are_projected(amas, start, tmp_path):
     eventually(lambda: amas.sql(query) == [row], "the rows")
 
 
-def test_no_credential_is_in_a_response_a_node_s_files_or_postgresql(amas, start):
+def test_no_credential_is_in_a_response_a_node_s_files_or_postgresql(amas, start, tmp_path):
     slack = start(Slack)
     slack.fail("POST .*postMessage", Response(200, {"ok": False, "error": f"bad token {slack.token}"}))
     integration = amas.connect(slack)
@@ -28,9 +28,8 @@ def test_no_credential_is_in_a_response_a_node_s_files_or_postgresql(amas, start
     amas.listed("/deliveries")
     query = f"SELECT status FROM integration_deliveries WHERE delivery_id = '{delivery['delivery_id']}'"
     eventually(lambda: amas.sql(query) == ["failed"], "the delivery's row")
-    for place, text in [("the database", amas.postgres("pg_dump")), ("the responses", "\n".join(set(amas.outputs)))]:
+    for name, text in [("database", amas.postgres("pg_dump")), ("responses", "\n".join(set(amas.outputs)))]:
         assert delivery["delivery_id"] in text
-        leaks = [text[max(at - 200, 0) : at + 60] for value in CREDENTIALS if (at := text.find(value)) >= 0]
-        assert leaks == [], place
+        (tmp_path / name).write_text(text)
     assert amas.files_with([delivery["delivery_id"]]), "the search cannot read the Raft log"
-    assert amas.files_with(CREDENTIALS) == []
+    assert amas.files_with(CREDENTIALS, tmp_path) == []

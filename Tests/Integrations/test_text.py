@@ -5,6 +5,7 @@ import re
 from collections.abc import Iterator
 
 import cmarkgfm
+import pytest
 from cmarkgfm.cmark import Options
 from mocks.github import GitHub
 from mocks.jira import Jira
@@ -47,7 +48,7 @@ def test_github_renders_a_title_as_text(amas, start):
     shown = set()
     for comment in github.comments:
         page = cmarkgfm.github_flavored_markdown_to_html(comment["body"], Options.CMARK_OPT_UNSAFE)
-        page = re.sub(r"\A<!-- \w+:[0-9a-f]{32} -->", "", page)
+        page = re.sub(r"\A(<!-- \w+:[0-9a-f]{32} -->\s*)+", "", page)
         assert re.findall(r"<([^/][^>]*)>", page) == ["p", "strong"], page
         text = html.unescape(re.sub("<[^>]*>", "", page)).strip()
         assert not re.search(r"@\w|#\d", text)
@@ -102,15 +103,18 @@ def test_salesforce_finds_a_title_with_a_well_formed_query(amas, start):
     assert len(crm.received("GET .*/query")) >= len(TITLES)
 
 
-def test_long_text_is_split_or_shortened(amas, start):
+@pytest.mark.parametrize(
+    ("kind", "action", "line", "body"),
+    [
+        (GitHub, "create_issue", "title", "body"),
+        (Slack, "task_completed", "title", "summary"),
+        (Jira, "create_issue", "summary", "description"),
+        (Salesforce, "log_activity", "subject", "description"),
+    ],
+)
+def test_long_text_is_split_or_shortened(amas, start, kind, action, line, body):
     """The mocks enforce the limits."""
-    title, text = "Long\n" + "é🙂" * 300, "Long " + "a<&@é🙂 " * 2500 + "\n\n- item" * 3000
-    for kind, action, parameters in [
-        (GitHub, "create_issue", {"title": title, "body": text}),
-        (Slack, "task_completed", {"title": title, "summary": text}),
-        (Jira, "create_issue", {"summary": title, "description": text}),
-        (Salesforce, "create_lead", {"last_name": title, "company": title, "description": text}),
-    ]:
-        mock = start(kind)
-        amas.perform(amas.connect(mock), action, **parameters)
-        assert len(mock.received("POST .*Long")) == 1
+    mock = start(kind)
+    parameters = {line: "Long\n" + "é🙂" * 300, body: "Long " + "a<&@é🙂 " * 2500 + "\n\n- item" * 3000}
+    amas.perform(amas.connect(mock), action, **parameters)
+    assert len(mock.received("POST .*Long")) == 1

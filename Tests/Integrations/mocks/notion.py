@@ -171,9 +171,14 @@ class Notion(Mock):
         body, page = self.body(request, "UpdatePage"), self.page(request, identifier)
         self.set_properties(page, body.get("properties", {}))
         page["in_trash"] = body.get("in_trash", page["in_trash"])
-        if body.get("erase_content"):
-            self.children[page["id"]] = []
         return page
+
+    @route("PATCH", f"/v1/pages/{ID}/markdown")
+    def replace_content(self, request: Request, identifier: str) -> dict:
+        markdown = self.body(request, "UpdatePageMarkdown")["replace_content"]["new_str"]
+        assert markdown == "", "this mock cannot parse Notion's Markdown"
+        self.children[self.page(request, identifier)["id"]] = []
+        return {"object": "page_markdown", "id": identifier, "markdown": "", "truncated": False}
 
     @route("GET", f"/v1/blocks/{ID}/children")
     def list_children(self, request: Request, identifier: str) -> dict:
