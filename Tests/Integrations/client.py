@@ -26,7 +26,7 @@ def eventually(read: Callable[[], Value | None], what: str, seconds: float = 90)
     end = time.monotonic() + seconds
     while not (value := read()):
         assert time.monotonic() < end, f"timed out waiting for {what}"
-        time.sleep(0.1)
+        time.sleep(0.05)
     return value
 
 

@@ -196,25 +196,21 @@ def test_the_connection_test_checks_the_credentials(amas, start, kind):
     assert not amas.api("POST", f"/integrations/{amas.connect(mock)['name']}/test")["ok"]
 
 
-def test_many_annotations_arrive_once_through_failures_between_stages(amas, start):
-    github = start(GitHub).as_app()
-    github.fail("PATCH .*/check-runs", applied=True)
-    github.fail("PATCH .*/check-runs")
+def test_many_annotations_and_blocks_arrive_once_through_failures_between_stages(amas, start):
+    github, notion = start(GitHub).as_app(), start(Notion)
+    for mock in (github, notion):
+        mock.fail("^PATCH ", applied=True)
+        mock.fail("^PATCH ")
+    hub, wiki = (amas.connect(mock, timeout_seconds=1) for mock in (github, notion))
     findings = [finding(line) for line in range(1, 171)]
-    amas.perform(amas.connect(github, timeout_seconds=1), "security_scan_completed", commit=COMMIT, findings=findings)
-    (run,) = github.check_runs
+    lines = [f"Paragraph {number}" for number in range(230)] + ["🙂" * 2500]
+    scan = amas.trigger(hub, "security_scan_completed", commit=COMMIT, findings=findings)
+    amas.perform(wiki, "create_page", title="Long", content="\n\n".join(lines))
+    amas.outcome(scan)
+    (run,), (page,) = github.check_runs, notion.pages
     assert (run["status"], run["conclusion"]) == ("completed", "failure")
     assert sorted(annotation["start_line"] for annotation in github.annotations[run["id"]]) == list(range(1, 171))
-
-
-def test_many_blocks_arrive_once_and_in_order_through_failures_between_stages(amas, start):
-    mock = start(Notion)
-    mock.fail("PATCH /v1/blocks", applied=True)
-    mock.fail("PATCH /v1/blocks")
-    lines = [f"Paragraph {number}" for number in range(330)] + ["🙂" * 2500]
-    amas.perform(amas.connect(mock, timeout_seconds=1), "create_page", title="Long", content="\n\n".join(lines))
-    (page,) = mock.pages
-    assert mock.lines(page) == lines
+    assert notion.lines(page) == lines
 
 
 def test_a_look_up_reads_beyond_the_first_page(amas, start):

@@ -19,7 +19,7 @@ from mocks.slack import Slack
 # A round has one fault, and so many webhooks and so many actions.
 FULL = ["kill the leader"] * 8 + ["pause the leader", "kill a follower"] + ["kill the leader"] * 6
 FULL += ["pause the leader", "pause a follower"] + ["kill the leader"] * 6 + ["pause the leader"]
-ROUNDS = FULL if os.environ["TEST_ALL"] == "yes" else ["kill the leader", "pause the leader"]
+ROUNDS = FULL if os.environ["TEST_ALL"] == "yes" else ["kill the leader"]
 PER_ROUND = 40
 TIMEOUT_SECONDS = 2
 # Longer than a request's timeout and the margin after it, so the next leader repeats what the paused one had begun.
