@@ -12,7 +12,7 @@ struct AccessTests {
     static let open: Set = [
         "/", "/livez", "/readyz", "/startupz", "/api/v1/health", "/api/v1/ready", "/api/v1/auth/login",
         "/api/v1/auth/refresh", "/.well-known/jwks.json", "/api/v1/auth/methods", "/api/v1/auth/session",
-        "/api/v1/auth/session/refresh", "/ui", "/ui/", "/ui/{path*}",
+        "/api/v1/auth/session/refresh", "/ui", "/ui/", "/ui/{path*}", "/api/v1/integrations/webhooks/{platform}",
     ]
 
     /// What `Role` must say, written down a second time: the product's own table cannot judge itself.
@@ -28,14 +28,15 @@ struct AccessTests {
             [
                 .readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract,
                 .createTasks, .executeTasks, .cancelTasks, .useProviders, .changeAgents, .approveSteps,
-                .useSecrets, .writeSecrets,
+                .useSecrets, .writeSecrets, .readIntegrations, .useIntegrations, .changeIntegrations,
             ]
         case .admin:
             [
                 .readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract,
                 .createTasks, .executeTasks, .cancelTasks, .useProviders, .changeAgents, .approveSteps,
                 .changeProviders, .readUsers, .changeUsers, .readAudit, .monitorSystem, .readCluster, .changeCluster,
-                .backUp, .useSecrets, .writeSecrets, .changeSecrets,
+                .backUp, .useSecrets, .writeSecrets, .changeSecrets, .readIntegrations, .useIntegrations,
+                .changeIntegrations,
             ]
         case .clusterAdmin: [.readCluster, .changeCluster, .monitorSystem, .useAccount, .readContract]
         }
