@@ -163,7 +163,11 @@ def awaiting(cluster):
         ("viewer", ["Overview", "Tasks", "Inbox", "Agents", "Providers", "Schedules", "Models", "Access"], set()),
         ("user", [*WORK, "Models", "Access"], {"New task"}),
         ("analyst", [*WORK, "Models", "Access"], {"New task", "Cancel task"}),
-        ("manager", [*WORK, *AUTOMATION, "Models", "Access"], {"New task", "Cancel task", "Approve", "New agent", "Retrain"}),
+        (
+            "manager",
+            [*WORK, *AUTOMATION, "Models", "Access"],
+            {"New task", "Cancel task", "Approve", "New agent", "Retrain"},
+        ),
         (
             "admin",
             [*WORK, *AUTOMATION, "System", "Models", "Access"],
