@@ -118,7 +118,9 @@ extension ClusterState {
             if !spec(of: key).automation.callbackURL.isEmpty { tenant = key.tenant }
         }
         guard let tenant else { return }
-        putDocument(.with { $0.tags = [DocumentName.restored] }, at: documentKey(tenant, DocumentName.status, DocumentName.pause))
+        putDocument(
+            .with { $0.tags = [DocumentName.restored] },
+            at: documentKey(tenant, DocumentName.status, DocumentName.pause))
     }
 
     // MARK: Rows

@@ -7,7 +7,8 @@ public struct StoredDocument: Sendable {
 
     /// Nil unless apply wrote the document for a task event.
     public var taskEvent: EventRecord? {
-        record.taskEvent.isEmpty ? nil : (try? EventRecord(serializedBytes: record.taskEvent)).flatMap { $0.isSound ? $0 : nil }
+        record.taskEvent.isEmpty
+            ? nil : (try? EventRecord(serializedBytes: record.taskEvent)).flatMap { $0.isSound ? $0 : nil }
     }
 }
 
@@ -18,7 +19,8 @@ extension ClusterState {
     }
 
     /// Sorted by ID.
-    public func documents(_ tenant: String, _ collection: String, prefix: String = "") -> some Sequence<StoredDocument> {
+    public func documents(_ tenant: String, _ collection: String, prefix: String = "") -> some Sequence<StoredDocument>
+    {
         let (start, head) = (documentKey(tenant, collection, prefix), documentKey(tenant, collection, "").bytes.count)
         return tables.documents.rows.from(start).lazy.prefix { $0.key.bytes.starts(with: start.bytes) }.map {
             StoredDocument(id: String(decoding: $0.key.bytes.dropFirst(head), as: UTF8.self), record: $0.value.record)

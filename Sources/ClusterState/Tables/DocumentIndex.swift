@@ -26,14 +26,20 @@ struct DocumentIndex: Sendable {
 
     mutating func insert(_ record: DocumentRecord, at key: BytesKey) {
         if let place = Self.place(of: record, key) { queued.insert(place) }
-        guard record.isHistory else { return liveBytes += Self.size(of: record, key) }
+        guard record.isHistory else {
+            liveBytes += Self.size(of: record, key)
+            return
+        }
         history.insert(Due(time: ClusterTime(microseconds: record.expiresAt), subject: key))
         historyBytes += Self.size(of: record, key)
     }
 
     mutating func remove(_ record: DocumentRecord, at key: BytesKey) {
         if let place = Self.place(of: record, key) { queued.remove(place) }
-        guard record.isHistory else { return liveBytes -= Self.size(of: record, key) }
+        guard record.isHistory else {
+            liveBytes -= Self.size(of: record, key)
+            return
+        }
         history.remove(Due(time: ClusterTime(microseconds: record.expiresAt), subject: key))
         historyBytes -= Self.size(of: record, key)
     }
