@@ -42,7 +42,7 @@ struct AutomationMetrics: Sendable {
             labels: [destinations, .known("status", ["delivered", "failed", "uncertain"])])
         requests = registry.counters(
             "amas_integration_requests_total", help: "Requests that this node has sent to platforms and callback URLs.",
-            labels: [destinations, .known("outcome", ["accepted", "refused", "limited", "unknown", "not_sent"])])
+            labels: [destinations, .known("outcome", ["accepted", "refused", "limited", "indeterminate", "not_sent"])])
         webhooks = registry.counters(
             "amas_webhooks_total", help: "Inbound webhooks by outcome.",
             labels: [.known("platform", platforms), .known("outcome", WebhookOutcome.allCases.map(\.rawValue))])

@@ -120,7 +120,7 @@ DASHBOARDS = {
               rate("amas_input_fetches_total", "kind, outcome")),
         row("Integrations, rules and schedules"),
         graph("Deliveries", "Actions and callbacks that have ended.", "ops", rate("amas_deliveries_total", "status")),
-        graph("Platform requests", "By outcome; unknown ones are looked up before they are repeated.", "reqps",
+        graph("Platform requests", "By outcome; indeterminate ones are looked up before they are repeated.", "reqps",
               rate("amas_integration_requests_total", "outcome")),
         graph("Waiting work", "Uncertain deliveries wait for a user.", "short",
               {"deliveries": by("max", "amas_deliveries_pending"), "uncertain": by("max", "amas_deliveries_uncertain"),

@@ -185,7 +185,7 @@ struct PlatformSession: Sendable {
             response = try await transfer(
                 request.method, url, (headers ?? []) + request.headers, request.body, deadline)
         } catch {
-            if case .unknown = error { outcome = "unknown" }
+            if case .unknown = error { outcome = "indeterminate" }
             exchange.error = masked(error.reason)
             throw error
         }
@@ -199,7 +199,7 @@ struct PlatformSession: Sendable {
             case .accepted: "accepted"
             case .refused, .unauthorized: "refused"
             case .limited: "limited"
-            case .unknown: "unknown"
+            case .unknown: "indeterminate"
             }
         return (response, verdict)
     }

@@ -12,7 +12,8 @@ struct DoctorTests {
     {
         let yaml = try String(contentsOfFile: nodes.file(1), encoding: .utf8)
         let sources = ConfigurationSources(
-            yaml: yaml, environment: [:], overrides: ["postgres.url=postgresql://u@h/d"] + settings)
+            yaml: yaml, environment: [:],
+            overrides: ["postgres.url=postgresql://u@h/d", "integrations.allow_secret_files=false"] + settings)
         let configuration = try NodeConfiguration(sources, secret: { _ in nil }, canRead: { _ in true })
         return NodeCheckup(configuration: configuration, file: nil, now: now).findings.map(\.subject)
             // How much room there is is the machine's business.
@@ -30,6 +31,7 @@ struct DoctorTests {
         #expect(try subjects(nodes, "http.listen=0.0.0.0:80", tls[0], tls[1]) == [])
         #expect(try subjects(nodes, "egress.allow_private=10.0.0.0/8") == ["egress.allow_private"])
         #expect(try subjects(nodes, "egress.allow_http=true") == ["egress.allow_http"])
+        #expect(try subjects(nodes, "integrations.allow_secret_files=true") == ["integrations.allow_secret_files"])
         #expect(try subjects(nodes, "postgres.url=") == ["postgres.url"])
         #expect(try subjects(nodes, now: .max / 2) == [nodes.folder + "/certs/node-1.crt"])
         try FileManager.default.setAttributes([.posixPermissions: 0o640], ofItemAtPath: key)

@@ -317,6 +317,64 @@ spec:
         summary: The prediction models are {{ $labels.health }}; agents are selected from the table.
         runbook: observability/runbooks.md#amaspredictionmodelsunhealthy
         dashboard: /d/amas-tasks
+  - name: amas-integrations
+    rules:
+    - alert: AmasAutomationPaused
+      expr: max by (job) (amas_automation_paused) > 0
+      for: 15m
+      labels:
+        severity: ticket
+      annotations:
+        summary: Deliveries, rules and schedules are paused.
+        runbook: observability/runbooks.md#amasautomationpaused
+        dashboard: /d/amas-tasks
+    - alert: AmasDeliveriesUncertain
+      expr: max by (job) (amas_deliveries_uncertain) > 0
+      for: 15m
+      labels:
+        severity: ticket
+      annotations:
+        summary: '{{ $value }} deliveries wait for a decision on whether they have happened.'
+        runbook: observability/runbooks.md#amasdeliveriesuncertain
+        dashboard: /d/amas-tasks
+    - alert: AmasDeliveriesFailed
+      expr: sum by (job, platform) (increase(amas_deliveries_total{status="failed"}[1h])) > 0
+      labels:
+        severity: ticket
+      annotations:
+        summary: Deliveries to {{ $labels.platform }} have failed in the last hour.
+        runbook: observability/runbooks.md#amasdeliveriesfailed
+        dashboard: /d/amas-tasks
+    - alert: AmasDeliveriesDelayed
+      expr: max by (job) (amas_delivery_oldest_age_seconds) > 3600
+      for: 10m
+      labels:
+        severity: ticket
+      annotations:
+        summary: A delivery has been pending for more than an hour.
+        runbook: observability/runbooks.md#amasdeliveriesdelayed
+        dashboard: /d/amas-tasks
+    - alert: AmasAutomationBudgetHigh
+      expr: max by (job) (amas_automation_budget_used_ratio) > 0.8
+      for: 10m
+      labels:
+        severity: ticket
+      annotations:
+        summary: Pending deliveries, events and receipts use most of their memory budget.
+        runbook: observability/runbooks.md#amasautomationbudgethigh
+        dashboard: /d/amas-tasks
+    - alert: AmasRulesOrSchedulesFailing
+      expr: 'sum by (job) (increase(amas_rule_firings_total{outcome="failed"}[1h])) > 0
+
+        or sum by (job) (increase(amas_schedule_runs_total{outcome="failed"}[1h])) > 0
+
+        '
+      labels:
+        severity: ticket
+      annotations:
+        summary: A rule or schedule could not submit its task or action in the last hour.
+        runbook: observability/runbooks.md#amasrulesorschedulesfailing
+        dashboard: /d/amas-tasks
   - name: amas-providers
     rules:
     - alert: AmasNoProviderUsable
