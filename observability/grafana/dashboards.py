@@ -31,7 +31,7 @@ DASHBOARDS = {
         graph("Error budget burn rate", "At 1, the budget lasts exactly 30 days.", "short",
               {window: f"{errors(window)} / 0.001" for window in ["5m", "1h", "6h", "3d"]}),
         graph("Top routes by error rate", "Fraction of responses with status 5xx.", "percentunit",
-              "topk(5, %s > 0)" % share(HTTP + "_count", "http_route", 'http_response_status_code=~"5.."', COUNTED)),
+              "topk(5, %s >= 0)" % share(HTTP + "_count", "http_route", 'http_response_status_code=~"5.."', COUNTED)),
         graph("Slowest routes", "Latency p95, excluding long polls, model calls and streams.", "s",
               f"topk(5, {quantile(0.95, HTTP, 'http_route', IMMEDIATE)} > 0)"),
         graph("Task failure rate", "Fraction of finished tasks that failed.", "percentunit",
