@@ -107,7 +107,8 @@ extension AutomationRoutes {
             route(
                 .get, "/deliveries", .needs(.readIntegrations), "list_deliveries",
                 "List recent deliveries, newest first.",
-                query: PageRequest.parameters + [status] + filters, responses: page
+                query: PageRequest.parameters + [status] + filters,
+                responses: page + [.init(404, "There is no such integration.", schema: "Problem")]
             ) {
                 try await $1.deliveries($0, integration: $1.call.query["integration"], task: $1.call.query["task_id"])
             },
@@ -160,6 +161,8 @@ extension AutomationRoutes.Request {
             throw Problem.badRequest(
                 "status", "must be one of \(Delivery.Status.allCases.map(\.rawValue).joined(separator: ", "))")
         }
+        if task == "" { throw Problem.badRequest("task_id", "must not be empty") }
+        if integration == "" { throw Problem.badRequest("integration", "must not be empty") }
         return try page(
             "deliveries", try await automation.deliveries(integration: integration, status: status ?? nil, task: task))
     }

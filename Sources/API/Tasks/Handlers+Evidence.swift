@@ -41,7 +41,7 @@ extension Handlers {
         throw Problem(.storeUnavailable, "PostgreSQL has not caught up with the tasks evicted from the live state")
     }
 
-    /// A task runs as its creator, which must not let whoever starts it do more.
+    /// A task runs as its creator, so the caller who starts it needs the same permission.
     private func checkActions(of command: Provable, _ call: Call) async throws(Problem) {
         guard case .execute(let execute) = command.kind, let key = TaskKey(tenant: call.tenant, id: execute.taskID) else {
             return

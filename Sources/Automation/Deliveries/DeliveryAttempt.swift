@@ -11,8 +11,8 @@ import Threads
 
 /// One attempt at the current stage of a delivery.
 ///
-/// A write is announced in the log with a deadline before it is sent. Whoever finds an announcement without an outcome
-/// waits for that deadline, and then follows the action's `Recovery`.
+/// A write is announced in the log with a deadline before it is sent. An attempt that finds an announcement without an
+/// outcome waits for that deadline, and then follows the action's `Recovery`.
 struct DeliveryAttempt {
     private enum End {
         case delivered(JSONValue)

@@ -29,7 +29,7 @@ extension Automation {
             }
             var (integration, isMoved) = try changed(old?.value, by: body, caller: caller)
             var credentials = Credentials(values: [:])
-            // Whoever redirects an integration must not get its credentials.
+            // A new address must not receive the stored credentials.
             if let old = old?.value, !isMoved {
                 do throws(AutomationError) {
                     credentials = try await self.credentials(of: old, in: state)

@@ -3,7 +3,7 @@ import TextEncoding
 
 /// An outbound message of Salesforce, or the answer to one: a SOAP envelope, as far as a receiver checks it.
 public final class OutboundMessage: XMLHandler {
-    /// Of 18 letters and digits.
+    /// 18 letters and digits.
     public private(set) var organisation = ""
     public private(set) var carriesSession = false
     /// The id of each notification, by which repeated ones are known.
