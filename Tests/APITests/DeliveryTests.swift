@@ -182,7 +182,7 @@ struct DeliveryTests {
         "parameters": ["integration": "slack", "action": "custom_message", "arguments": #"{"text":"a"}"#],
     ]
 
-    @Test("whoever starts somebody else's action needs the permission to use integrations")
+    @Test("starting another user's action needs the permission to use integrations")
     func borrowedPermission() async throws {
         try await AutomationRig.run { rig in
             try await rig.connectSlack()
