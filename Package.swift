@@ -88,6 +88,7 @@ let package = Package(
         .systemLibrary(name: "CCmark", pkgConfig: "libcmark", providers: [.apt(["libcmark-dev"])]),
         .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
         .systemLibrary(name: "CArchive", pkgConfig: "libarchive", providers: [.apt(["libarchive-dev"])]),
+        .systemLibrary(name: "CHiredis", pkgConfig: "hiredis", providers: [.apt(["libhiredis-dev"])]),
         .systemLibrary(name: "CResolver"),
         .target(name: "CTun"),
         .target(name: "CPlatform", cSettings: [.unsafeFlags(["-O2"])]),
@@ -104,6 +105,7 @@ let package = Package(
                 "JSON", "TextEncoding", "Threads", logging, tracing,
                 .product(name: "CoreMetrics", package: "swift-metrics"),
             ]),
+        room("Redis", imports: ["CHiredis", logging, .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
         room("SecretFormats"),
         room("Programs", imports: ["CPlatform", "Threads"]),
         room(
@@ -126,6 +128,7 @@ let package = Package(
                 .product(name: "NIOTLS", package: "swift-nio"),
             ] + nio),
         room("Egress", imports: ["CCurl", "Threads", logging]),
+        room("Cache", imports: ["COpenSSL", "Redis", "Telemetry", logging]),
         // Services
         room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams]),
         room(
@@ -141,7 +144,7 @@ let package = Package(
                 "COpenSSL", "CPlatform", logging, protobuf,
             ], exclude: ["Policy/Rego"]),
         room(
-            "Providers", imports: ["Egress", "JSON", "Telemetry", "COpenSSL", logging, tracing],
+            "Providers", imports: ["Cache", "Egress", "JSON", "Telemetry", "COpenSSL", logging, tracing],
             resources: [.embedInCode("Catalogue/providers.yaml")]
         ),
         room("Secrets", imports: ["COpenSSL", "ClusterState", "Egress", "TextEncoding", "Threads", protobuf]),
@@ -270,6 +273,8 @@ let package = Package(
         tests(of: "Raft", with: ["TestSupport"], exclude: ["Scenarios/Files"]),
         tests(of: "WriteAheadLog", with: ["TestSupport"]),
         tests(of: "Postgres", with: ["TestSupport", logging]),
+        tests(of: "Redis", with: ["LoopbackServer", "TestSupport", logging] + nio),
+        tests(of: "Cache", with: ["LoopbackServer", "Redis", "Telemetry", "TestSupport", logging]),
         tests(
             of: "Telemetry",
             with: [
@@ -286,7 +291,8 @@ let package = Package(
         tests(
             of: "Providers",
             with: [
-                "Egress", "JSON", "LoopbackServer", "TestSupport", logging, .product(name: "Yams", package: "Yams"),
+                "Cache", "Egress", "JSON", "LoopbackServer", "Redis", "Telemetry", "TestSupport", logging,
+                .product(name: "Yams", package: "Yams"),
             ],
             exclude: ["Conformance/Files"]),
         .testTarget(
