@@ -1,4 +1,5 @@
 import Synchronization
+import Telemetry
 
 extension ProviderRouter {
     /// A whole answer from the first provider that gives one.
@@ -7,9 +8,11 @@ extension ProviderRouter {
         _ request: ChatRequest, _ options: RoutingOptions, fit: (@Sendable (Int) -> ChatRequest)? = nil
     ) async throws(RoutingError) -> RoutedAnswer<ChatCompletion> {
         try check(request)
-        let key = { ResponseCache.Key(account: options.account, request: request, providers: options.providers ?? []) }
-        if let age = options.cacheLifetime {
-            let kept = state.withLock { $0.cache.answer(to: key(), notOlderThan: age, at: .now) }
+        let slot = options.cacheLifetime.map { lifetime in
+            state.withLock { $0.cache }.slot(for: request, options, providers: providers, lifetime: lifetime)
+        }
+        if let slot {
+            let kept = await slot.read(at: .system())
             hooks.observe(.cacheLookup(isHit: kept != nil))
             if let kept {
                 return RoutedAnswer(
@@ -47,12 +50,8 @@ extension ProviderRouter {
             return part
         }
         finish(won, .succeeded, won.usage, for: options.account)
-        if let lifetime = options.cacheLifetime {
-            let entry = ResponseCache.Entry(
-                completion: won.value, provider: won.provider.id, changes: won.changes, made: .now, end: .now + lifetime
-            )
-            state.withLock { $0.cache.insert(entry, for: key()) }
-        }
+        slot?.write(
+            CachedResponse(completion: won.value, provider: won.provider.id, changes: won.changes, created: .system()))
         return RoutedAnswer(value: won.value, provider: won.provider.id, attempts: won.attempts, changes: won.changes)
     }
 

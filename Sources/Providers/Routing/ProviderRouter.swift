@@ -1,3 +1,4 @@
+public import Cache
 public import Egress
 import FoundationEssentials
 public import Logging
@@ -71,19 +72,24 @@ public final class ProviderRouter: Sendable {
         state = Mutex(
             State(
                 board: ProviderBoard(Self.ordered(providers), policy: settings.breaker, run: run, at: .now),
-                settings: settings, cache: ResponseCache(capacityBytes: settings.cacheBytes)))
+                settings: settings, cache: ResponseCache(capacityBytes: settings.cacheBytes, logger: logger)))
     }
 
     /// Another configuration, from the next request on. What is known of providers that stay as they are is kept.
     public func reload(_ providers: [ProviderConfiguration], settings: RouterSettings) {
         state.withLock { state in
             state.board.replace(Self.ordered(providers), policy: settings.breaker, at: .now)
-            if settings.cacheBytes != state.settings.cacheBytes {
-                state.cache = ResponseCache(capacityBytes: settings.cacheBytes)
-            }
+            state.cache.resize(to: settings.cacheBytes)
             state.settings = settings
             state.learned = [:]
         }
+    }
+
+    /// Stores opted-in responses in the node's cache, so that nodes with the same Redis share them. Until this is
+    /// called they stay in the router's own memory.
+    /// - Parameter scope: returns the cluster's ID, which separates clusters that use the same Redis.
+    public func shareResponses(through cache: TieredCache, scope: @escaping @Sendable () -> String) {
+        state.withLock { $0.cache = ResponseCache(cache, capacityBytes: $0.settings.cacheBytes, scope: scope) }
     }
 
     /// The best tier first, within a tier as configured.

@@ -1,63 +1,120 @@
+import Cache
+import Egress
 import JSON
+import Logging
+import Telemetry
 
-/// Answers to the very same question, for those who ask for them. Bounded: when the younger half is full, the older one goes.
+/// Responses to identical requests of one account, for callers that opt in.
 struct ResponseCache: Sendable {
-    struct Key: Sendable, Hashable {
-        /// Answers are not shared between those who may see different things.
-        var account: SpendingAccount
-        var request: ChatRequest
-        var providers: [ProviderID]
-        /// The request's schemas as they are sent. Their order of members changes the response, but not equality.
-        private var schemas: [[UInt8]]
+    /// The place of one request's response.
+    struct Slot: Sendable {
+        /// Nil if the cache is switched off.
+        fileprivate let store: TieredCache?
+        fileprivate let key: String
+        /// The greatest age that the caller accepts, and how long its own response is kept.
+        fileprivate let lifetime: Duration
 
-        init(account: SpendingAccount, request: ChatRequest, providers: [ProviderID]) {
-            (self.account, self.request, self.providers) = (account, request, providers)
-            schemas = request.tools.map { $0.parameters.written() }
-            if case .jsonSchema(_, let schema, _) = request.format { schemas.append(schema.written()) }
+        /// Age is measured by the wall clock, because another node may have stored the response.
+        func read(at now: WallTime) async -> CachedResponse? {
+            guard let bytes = await store?.get(.response, key: key), let response = CachedResponse(bytes) else {
+                return nil
+            }
+            let age =
+                Duration.microseconds(now.microsecondsSince1970) - .microseconds(response.created.microsecondsSince1970)
+            return age <= lifetime ? response : nil
+        }
+
+        func write(_ response: CachedResponse) {
+            guard let store, let bytes = response.encoded() else { return }
+            store.put(bytes, .response, key: key, lifetime: lifetime)
         }
     }
 
-    struct Entry: Sendable {
-        var completion: ChatCompletion
-        var provider: ProviderID
-        var changes = RequestChanges()
-        var made: ContinuousClock.Instant
-        /// How long it is kept, as whoever brought it wished.
-        var end: ContinuousClock.Instant
+    private let store: TieredCache
+    private let scope: @Sendable () -> String
+    private var isEnabled: Bool = false
+
+    init(_ store: TieredCache, capacityBytes: Int, scope: @escaping @Sendable () -> String) {
+        self.store = store
+        self.scope = scope
+        resize(to: capacityBytes)
     }
 
-    private let capacityBytes: Int
-    private var young: [Key: Entry] = [:]
-    private var old: [Key: Entry] = [:]
-    private var youngBytes = 0
-
-    init(capacityBytes: Int) { self.capacityBytes = capacityBytes }
-
-    mutating func answer(to key: Key, notOlderThan age: Duration, at now: ContinuousClock.Instant) -> Entry? {
-        guard let entry = young[key] ?? old[key], entry.end > now, now - entry.made <= age else { return nil }
-        if young[key] == nil { insert(entry, for: key) }
-        return entry
+    /// A cache in memory only.
+    init(capacityBytes: Int, logger: Logger) {
+        let store = TieredCache(TieredCache.Settings(), redis: nil, registry: MetricsRegistry(), logger: logger)
+        self.init(store, capacityBytes: capacityBytes) { "" }
     }
 
-    mutating func insert(_ entry: Entry, for key: Key) {
-        let bytes = Self.bytes(of: key, entry)
-        guard bytes <= capacityBytes / 2 else { return }
-        if youngBytes + bytes > capacityBytes / 2 {
-            old = young
-            young = [:]
-            youngBytes = 0
+    /// Sets the memory budget. 0 switches the cache off, in Redis too.
+    mutating func resize(to capacityBytes: Int) {
+        isEnabled = capacityBytes > 0
+        store.reserveMemory(bytes: capacityBytes, for: .response)
+    }
+
+    func slot(
+        for request: ChatRequest, _ options: RoutingOptions, providers: [ProviderConfiguration], lifetime: Duration
+    ) -> Slot {
+        guard isEnabled else { return Slot(store: nil, key: "", lifetime: lifetime) }
+        // Entries outlive a restart, so a provider that now has another model or address must not find them.
+        let models = providers.filter { options.providers?.contains($0.id) ?? true }.sorted { $0.id < $1.id }
+        let account = options.account
+        let key: JSONValue = [
+            .string(scope()), .string(account.tenant), .string(account.principal), .text(account.keyID),
+            .array((options.providers ?? []).map { .string($0.text) }), .bool(options.keepsOrder),
+            .text(options.strategy?.rawValue),
+            .array(models.map { [.string($0.id.text), .string($0.model), .string($0.endpoint.description)] }),
+            request.cacheIdentity,
+        ]
+        return Slot(store: store, key: String(decoding: key.written(), as: UTF8.self), lifetime: lifetime)
+    }
+}
+
+extension ChatRequest {
+    /// Every field, in a form that is equal on all nodes. Schemas keep their member order, which affects the response.
+    var cacheIdentity: JSONValue {
+        let choice: JSONValue =
+            switch toolChoice {
+            case .automatic: "automatic"
+            case .none: "none"
+            case .required: "required"
+            case .function(let name): [.string(name)]
+            }
+        let shape: JSONValue =
+            switch format {
+            case .text: "text"
+            case .json: "json"
+            case .jsonSchema(let name, let schema, let isStrict): [.string(name), schema, .bool(isStrict)]
+            }
+        let functions: [JSONValue] = tools.map {
+            [.string($0.name), .string($0.description), $0.parameters, .text($0.isStrict?.description)]
         }
-        if young.updateValue(entry, forKey: key) == nil { youngBytes += bytes }
+        let numbers: [String?] = [
+            maximumOutputTokens?.description, temperature?.description, topP?.description, seed?.description,
+            answerTokens?.description,
+        ]
+        let parameters: [JSONValue] = extras?.members.map { [.string($0.name), $0.value] } ?? []
+        return [
+            .array(messages.map(\.cacheIdentity)), .array(functions), choice, shape, .array(numbers.map(JSONValue.text)),
+            .array(stop.map(JSONValue.string)), .bool(toolsAreOptional), .text(extras?.dialect.rawValue),
+            .array(parameters), .text(reasoningEffort),
+        ]
     }
+}
 
-    private static func bytes(of key: Key, _ entry: Entry) -> Int {
-        key.request.images.reduce(key.request.promptBytes) { $0 + $1.url.utf8.count } + key.request.schemaBytes
-            * treeFactor + entry.completion.text.utf8.count
-            + (entry.completion.reasoning?.utf8.count ?? 0)
-            + entry.completion.toolCalls.reduce(0) { $0 + $1.arguments.utf8.count } + overheadBytes
+extension ChatMessage {
+    fileprivate var cacheIdentity: JSONValue {
+        let content: [JSONValue] = parts.map { part in
+            switch part {
+            case .text(let text): .string(text)
+            case .image(let image): [.string(image.url), .text(image.detail)]
+            }
+        }
+        let calls: [JSONValue] = toolCalls.map { [.string($0.id), .string($0.name), .string($0.arguments)] }
+        return [.string(role.rawValue), .array(content), .array(calls), .text(toolCallID), .text(reasoning)]
     }
+}
 
-    private static let overheadBytes = 512
-    /// A schema in memory is a tree, that much larger than its text.
-    private static let treeFactor = 16
+extension JSONValue {
+    fileprivate static func text(_ text: String?) -> JSONValue { text.map(JSONValue.string) ?? .null }
 }

@@ -115,26 +115,6 @@ struct RouterMoneyTests {
         }
     }
 
-    @Test("a kept answer is given to those who take one as old as that")
-    func cacheAge() async throws {
-        let entry = ResponseCache.Entry(
-            completion: ChatCompletion(), provider: ProviderID("a"), made: .now - .seconds(3), end: .now + .seconds(60))
-        var cache = ResponseCache(capacityBytes: 1 << 20)
-        func key(_ name: String, _ schema: JSONValue) -> ResponseCache.Key {
-            var request = question
-            request.tools = [ToolDefinition(name: name, parameters: schema)]
-            return ResponseCache.Key(account: account, request: request, providers: [])
-        }
-        cache.insert(entry, for: key("a", [:]))
-        #expect(cache.answer(to: key("a", [:]), notOlderThan: .seconds(60), at: .now) != nil)
-        #expect(cache.answer(to: key("a", [:]), notOlderThan: .seconds(1), at: .now) == nil)
-        let large: JSONValue = ["type": .string(String(repeating: "x", count: 100_000))]
-        cache.insert(entry, for: key("b", large))
-        #expect(
-            cache.answer(to: key("b", large), notOlderThan: .seconds(60), at: .now) == nil,
-            "its schema alone is too large")
-    }
-
     @Test("numbers that nobody could mean are refused, or taken for the greatest that somebody could")
     func extremes() async throws {
         let server = try answering(
