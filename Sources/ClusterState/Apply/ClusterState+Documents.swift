@@ -58,7 +58,7 @@ extension ClusterState {
             guard let key = TaskKey(tenant: entry.tenant, id: task.taskID), !task.hasIdempotency, task.evidence.isEmpty,
                 task.spec.dependsOn.allSatisfy(isEarlier)
             else { return .invalid(field: "tasks") }
-            if tables.tasks[key] != nil || tables.tombstones[key] != nil || isEarlier(key.id) { return .alreadyExists }
+            if isTaken(key) || isEarlier(key.id) { return .alreadyExists }
             if let rejection = task.spec.rejection(limits, version: machineVersion) { return rejection }
             needed += reservation(for: task.spec) + Indexes.taskOverheadBytes
             earlier.append(key.id)

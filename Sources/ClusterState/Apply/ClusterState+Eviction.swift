@@ -3,15 +3,8 @@ import Raft
 /// Tasks leave the state (`design/state.md` 21): terminal, in PostgreSQL, and longer than their grace or in the way.
 extension ClusterState {
     mutating func evict(_ key: TaskKey) {
-        guard let row = tables.tasks.remove(key, &entry.changes) else { preconditionFailure("the index names tasks") }
-        let record = row.record
+        guard let record = removeTask(key) else { preconditionFailure("the index names tasks") }
         precondition(record.isRetained, "only what ended and is in PostgreSQL is evicted")
-        indexes.taskChanged(key, from: record, to: nil)
-        removeSpec(key)
-        removeResult(key)
-        forgetFeedback(on: key)
-        let steps = stepRows(of: key).map(\.key)
-        for step in steps { removeStep(step) }
         count { $0.evictions += 1 }
         var tombstone = TombstoneRecord()
         tombstone.statusCode = record.statusCode
@@ -21,6 +14,18 @@ extension ClusterState {
         tables.tombstones.put(tombstone, at: key, &entry.changes)
         boundTombstones()
         raiseBucket(of: key, to: record.revision)
+    }
+
+    /// Removes a task with its rows. Nil if the state does not have it.
+    mutating func removeTask(_ key: TaskKey) -> TaskRecord? {
+        guard let record = tables.tasks.remove(key, &entry.changes)?.record else { return nil }
+        indexes.taskChanged(key, from: record, to: nil)
+        removeSpec(key)
+        removeResult(key)
+        forgetFeedback(on: key)
+        let steps = stepRows(of: key).map(\.key)
+        for step in steps { removeStep(step) }
+        return record
     }
 
     mutating func removeTombstone(_ key: TaskKey) {
@@ -39,8 +44,8 @@ extension ClusterState {
     /// Evidence about a task of this bucket counts only if PostgreSQL was read at or after it.
     private mutating func raiseBucket(of key: TaskKey, to revision: UInt64) {
         let bucket = NumberKey(Self.bucket(of: key, count: limits.evictionBuckets))
-        guard revision > tables.buckets[bucket]?.revision ?? 0 else { return }
-        var record = EvictionBucketRecord()
+        var record = tables.buckets[bucket] ?? EvictionBucketRecord()
+        guard revision > record.revision else { return }
         record.revision = revision
         tables.buckets.put(record, at: bucket, &entry.changes)
     }

@@ -16,7 +16,9 @@ extension ClusterState {
     /// the newest revision that has left the state in the task's bucket, and so what the task was when it left.
     func proof(of key: TaskKey, in evidence: [TaskEvidence]) -> Proof {
         precondition(tables.tasks[key] == nil, "the state knows its own tasks")
-        guard let evidence = evidence.first(where: { Bytes.equal($0.taskID, key.id) }) else { return .none }
+        guard !isDeleted(key), let evidence = evidence.first(where: { Bytes.equal($0.taskID, key.id) }) else {
+            return .none
+        }
         guard let status = evidence.status, status.isTerminal,
             evidence.revision > 0, max(evidence.revision, evidence.readThrough) < currentRevision.rawValue
         else { return .stale }
@@ -78,6 +80,7 @@ extension ClusterState {
     mutating func revive(_ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec) {
         precondition(tables.tasks[key] == nil, "only what has left comes back")
         removeTombstone(key)
+        raiseArchiveVersion(of: key)
         putSpec(keepPayloads(of: spec), at: key, of: &record)
     }
 }

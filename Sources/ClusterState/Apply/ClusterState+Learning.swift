@@ -53,7 +53,9 @@ extension ClusterState {
     }
 
     mutating func apply(_ command: FeedbackGiven) -> Outcome {
-        guard let key = TaskKey(tenant: entry.tenant, id: command.taskID) else { return .rejected(.unknownTask) }
+        guard let key = TaskKey(tenant: entry.tenant, id: command.taskID), !isDeleted(key) else {
+            return .rejected(.unknownTask)
+        }
         if let field = problem(with: command) { return .rejected(.invalid(field: field)) }
         if let task = tables.tasks[key], !task.status.isTerminal { return .rejected(.wrongState(task.status)) }
         var example = ExampleRecord()

@@ -10,7 +10,7 @@ extension ClusterState {
             return .rejected(.invalid(field: "through_revision"))
         }
         var removed: UInt64 = 0
-        for item in command.tasks where markPersisted(item) { removed += 1 }
+        for item in command.tasks where markPersisted(item) || markDeletionPersisted(item) { removed += 1 }
         if command.throughRevision > projectedThrough.rawValue {
             changeCluster { $0.projectedThrough = command.throughRevision }
         }
@@ -67,6 +67,10 @@ extension ClusterState {
     /// Walks over all tasks from where it stopped. True at the end.
     mutating func continueRewind(_ work: WorkRecord) -> Bool {
         var work = work
+        guard rewindDeletions(&work) else {
+            addWork(.rewind, work)
+            return false
+        }
         var rowsLeft = limits.rewoundRowsPerEntry
         let rows: OrderedMap<TaskKey, Row<TaskRecord>>.Iterator
         if let start = TaskKey(bytes: ArraySlice(work.cursor)) {

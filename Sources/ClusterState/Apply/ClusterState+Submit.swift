@@ -11,7 +11,7 @@ extension ClusterState {
         guard let key = TaskKey(tenant: entry.tenant, id: command.taskID) else {
             return .rejected(.invalid(field: "task_id"))
         }
-        if tables.tasks[key] != nil || tables.tombstones[key] != nil { return .rejected(.alreadyExists) }
+        if isTaken(key) { return .rejected(.alreadyExists) }
         if let rejection = command.spec.rejection(limits, version: machineVersion) { return .rejected(rejection) }
         guard isBounded(command.evidence) else { return .rejected(.invalid(field: "evidence")) }
         let dependencies = examineDependencies(of: command.spec, tenant: key.tenant, evidence: command.evidence)
@@ -24,6 +24,8 @@ extension ClusterState {
         remember(idempotency, key, revision)
         return .task(key, revision)
     }
+
+    func isTaken(_ key: TaskKey) -> Bool { tables.tasks[key] != nil || tables.tombstones[key] != nil || isDeleted(key) }
 
     /// The trace that the envelope carries becomes the task's, unless the proposer named one.
     private func withTrace(_ spec: TaskSpec) -> TaskSpec {

@@ -30,6 +30,8 @@ extension Command {
 
     private var bodyVersion: UInt32 {
         switch body {
+        case .taskDeleted, .retentionAdvanced: ClusterState.deletionSince
+        case .settingsChanged(let command) where command.settings.hasRetention: ClusterState.deletionSince
         case .documentsChanged: ClusterState.documentsSince
         case .submitTask(let command) where command.spec.hasAutomation: ClusterState.documentsSince
         case .executeTask(let command) where command.archive.spec.hasAutomation: ClusterState.documentsSince

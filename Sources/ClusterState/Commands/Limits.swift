@@ -169,6 +169,12 @@ public struct Limits: Sendable {
     public var actsPerCommand = 256
     public var actDetailsBytes = 1_024
 
+    // MARK: Deletion (since 10)
+
+    /// The newest deletions that the state keeps, to repeat them if PostgreSQL goes back in time.
+    public var deletions = 50_000
+    public var retentionDays: UInt32 = 36_500
+
     // MARK: Admission
 
     /// What a refused client is told to wait.

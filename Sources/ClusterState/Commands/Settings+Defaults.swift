@@ -43,6 +43,9 @@ extension Settings {
         if defaultMaxAttempts > limits.maxAttempts { return "settings.default_max_attempts" }
         if poisonNodeDeaths > limits.maxAttempts { return "settings.poison_node_deaths" }
         if learnedSelection > (version < ClusterState.learningSince ? 0 : 1) { return "settings.learned_selection" }
+        let longestRetention = version < ClusterState.deletionSince ? 0 : limits.retentionDays
+        if taskRetentionDays > longestRetention { return "settings.task_retention_days" }
+        if eventRetentionDays > longestRetention { return "settings.event_retention_days" }
         let isOld = version < ClusterState.waitingSince
         if tasksPerUser > 0 && isOld { return "settings.tasks_per_user" }
         let types = typeLimits.map { Array($0.taskType.utf8) }

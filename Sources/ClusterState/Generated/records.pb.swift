@@ -461,6 +461,9 @@ public nonisolated struct ClusterRecord: Sendable {
 
   public var createdWall: UInt64 = 0
 
+  /// Retention may have deleted tasks that finished before this time, and no others. Never falls (since 10).
+  public var tasksExpiredWall: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1156,6 +1159,9 @@ public nonisolated struct EvictionBucketRecord: Sendable {
 
   public var revision: UInt64 = 0
 
+  /// The last revision at which a task of this bucket was deleted, or came back from PostgreSQL to run again (since 10).
+  public var archiveRevision: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1398,6 +1404,9 @@ public nonisolated struct WorkRecord: Sendable {
   public var throughRevision: UInt64 = 0
 
   public var cursor: Data = Data()
+
+  /// Rewind: the revision of the last deletion that is in the outbox again (since 10).
+  public var deletionCursor: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1806,7 +1815,7 @@ nonisolated extension BreakerStateCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ClusterRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}generation\0\u{3}machine_version\0\u{1}settings\0\u{3}projected_through\0\u{3}created_at\0\u{3}created_wall\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}generation\0\u{3}machine_version\0\u{1}settings\0\u{3}projected_through\0\u{3}created_at\0\u{3}created_wall\0\u{3}tasks_expired_wall\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1821,6 +1830,7 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 5: try { try decoder.decodeSingularFixed64Field(value: &self.projectedThrough) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.createdAt) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.createdWall) }()
+      case 8: try { try decoder.decodeSingularUInt64Field(value: &self.tasksExpiredWall) }()
       default: break
       }
     }
@@ -1852,6 +1862,9 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.createdWall != 0 {
       try visitor.visitSingularUInt64Field(value: self.createdWall, fieldNumber: 7)
     }
+    if self.tasksExpiredWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.tasksExpiredWall, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1863,6 +1876,7 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.projectedThrough != rhs.projectedThrough {return false}
     if lhs.createdAt != rhs.createdAt {return false}
     if lhs.createdWall != rhs.createdWall {return false}
+    if lhs.tasksExpiredWall != rhs.tasksExpiredWall {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3056,7 +3070,7 @@ nonisolated extension TombstoneRecord: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension EvictionBucketRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".EvictionBucketRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}revision\0\u{3}archive_revision\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3065,6 +3079,7 @@ nonisolated extension EvictionBucketRecord: SwiftProtobuf.Message, SwiftProtobuf
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.archiveRevision) }()
       default: break
       }
     }
@@ -3074,11 +3089,15 @@ nonisolated extension EvictionBucketRecord: SwiftProtobuf.Message, SwiftProtobuf
     if self.revision != 0 {
       try visitor.visitSingularFixed64Field(value: self.revision, fieldNumber: 1)
     }
+    if self.archiveRevision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.archiveRevision, fieldNumber: 2)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: EvictionBucketRecord, rhs: EvictionBucketRecord) -> Bool {
     if lhs.revision != rhs.revision {return false}
+    if lhs.archiveRevision != rhs.archiveRevision {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3459,7 +3478,7 @@ nonisolated extension PriorityRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".WorkRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{3}node_died\0\u{3}through_revision\0\u{1}cursor\0\u{3}spared_node_id\0\u{3}last_seen_index\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{3}node_died\0\u{3}through_revision\0\u{1}cursor\0\u{3}spared_node_id\0\u{3}last_seen_index\0\u{3}deletion_cursor\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3473,6 +3492,7 @@ nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 4: try { try decoder.decodeSingularBytesField(value: &self.cursor) }()
       case 5: try { try decoder.decodeSingularUInt64Field(value: &self.sparedNodeID) }()
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.lastSeenIndex) }()
+      case 7: try { try decoder.decodeSingularFixed64Field(value: &self.deletionCursor) }()
       default: break
       }
     }
@@ -3497,6 +3517,9 @@ nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if self.lastSeenIndex != 0 {
       try visitor.visitSingularUInt64Field(value: self.lastSeenIndex, fieldNumber: 6)
     }
+    if self.deletionCursor != 0 {
+      try visitor.visitSingularFixed64Field(value: self.deletionCursor, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3507,6 +3530,7 @@ nonisolated extension WorkRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.lastSeenIndex != rhs.lastSeenIndex {return false}
     if lhs.throughRevision != rhs.throughRevision {return false}
     if lhs.cursor != rhs.cursor {return false}
+    if lhs.deletionCursor != rhs.deletionCursor {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

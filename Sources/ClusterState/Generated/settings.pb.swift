@@ -131,6 +131,17 @@ public nonisolated struct Settings: @unchecked Sendable {
     set {_uniqueStorage()._learnedSelection = newValue}
   }
 
+  /// Days after its end until a task is deleted, and until its events are. Default 0: never (since 10).
+  public var taskRetentionDays: UInt32 {
+    get {_storage._taskRetentionDays}
+    set {_uniqueStorage()._taskRetentionDays = newValue}
+  }
+
+  public var eventRetentionDays: UInt32 {
+    get {_storage._eventRetentionDays}
+    set {_uniqueStorage()._eventRetentionDays = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -159,7 +170,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Settings"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}result_limit_bytes\0\u{3}admission_limit_bytes\0\u{3}admission_limit_tasks\0\u{3}retained_limit_bytes\0\u{3}eviction_grace_milliseconds\0\u{3}tombstone_milliseconds\0\u{3}tombstone_limit\0\u{3}idempotency_milliseconds\0\u{3}idempotency_limit\0\u{3}cancel_timeout_milliseconds\0\u{3}event_window_count\0\u{3}event_window_bytes\0\u{3}default_max_attempts\0\u{3}poison_node_deaths\0\u{3}tasks_per_user\0\u{3}type_limits\0\u{3}learned_selection\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}result_limit_bytes\0\u{3}admission_limit_bytes\0\u{3}admission_limit_tasks\0\u{3}retained_limit_bytes\0\u{3}eviction_grace_milliseconds\0\u{3}tombstone_milliseconds\0\u{3}tombstone_limit\0\u{3}idempotency_milliseconds\0\u{3}idempotency_limit\0\u{3}cancel_timeout_milliseconds\0\u{3}event_window_count\0\u{3}event_window_bytes\0\u{3}default_max_attempts\0\u{3}poison_node_deaths\0\u{3}tasks_per_user\0\u{3}type_limits\0\u{3}learned_selection\0\u{3}task_retention_days\0\u{3}event_retention_days\0")
 
   fileprivate class _StorageClass {
     var _resultLimitBytes: UInt64 = 0
@@ -179,6 +190,8 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _tasksPerUser: UInt32 = 0
     var _typeLimits: [TypeLimit] = []
     var _learnedSelection: UInt32 = 0
+    var _taskRetentionDays: UInt32 = 0
+    var _eventRetentionDays: UInt32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -206,6 +219,8 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _tasksPerUser = source._tasksPerUser
       _typeLimits = source._typeLimits
       _learnedSelection = source._learnedSelection
+      _taskRetentionDays = source._taskRetentionDays
+      _eventRetentionDays = source._eventRetentionDays
     }
   }
 
@@ -241,6 +256,8 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 15: try { try decoder.decodeSingularUInt32Field(value: &_storage._tasksPerUser) }()
         case 16: try { try decoder.decodeRepeatedMessageField(value: &_storage._typeLimits) }()
         case 17: try { try decoder.decodeSingularUInt32Field(value: &_storage._learnedSelection) }()
+        case 18: try { try decoder.decodeSingularUInt32Field(value: &_storage._taskRetentionDays) }()
+        case 19: try { try decoder.decodeSingularUInt32Field(value: &_storage._eventRetentionDays) }()
         default: break
         }
       }
@@ -300,6 +317,12 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       if _storage._learnedSelection != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._learnedSelection, fieldNumber: 17)
       }
+      if _storage._taskRetentionDays != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._taskRetentionDays, fieldNumber: 18)
+      }
+      if _storage._eventRetentionDays != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._eventRetentionDays, fieldNumber: 19)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -326,6 +349,8 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._tasksPerUser != rhs_storage._tasksPerUser {return false}
         if _storage._typeLimits != rhs_storage._typeLimits {return false}
         if _storage._learnedSelection != rhs_storage._learnedSelection {return false}
+        if _storage._taskRetentionDays != rhs_storage._taskRetentionDays {return false}
+        if _storage._eventRetentionDays != rhs_storage._eventRetentionDays {return false}
         return true
       }
       if !storagesAreEqual {return false}

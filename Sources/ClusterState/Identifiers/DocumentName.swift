@@ -4,6 +4,10 @@ import TextEncoding
 public enum DocumentName {
     /// The collection of events, by `SOURCE/EVENT_ID`.
     public static let event: String = "event"
+    /// The collection of deliveries.
+    public static let delivery: String = "delivery"
+    /// Which of a delivery's tags is the ID of its task.
+    static let deliveryTaskTag: Int = 2
     /// The source of task events.
     public static let tasks: String = "tasks"
     /// The collection and the queue of tasks with `run_at`, by task ID.

@@ -25,7 +25,9 @@ extension ClusterState {
             if let mark, !row.names(mark) { continue }
             // Most are not wanted: what takes further look-ups comes after the question.
             let record = row.record
-            guard isIncluded(Event(offset: key, record: record, result: nil)) else { continue }
+            guard isIncluded(Event(offset: key, record: record, result: nil)),
+                !isDeleted(tenant: record.tenant, id: record.taskID)
+            else { continue }
             events.append(event(record, at: key))
         }
         return .page(events, next: max(next, EventOffset.end(of: position.index)))

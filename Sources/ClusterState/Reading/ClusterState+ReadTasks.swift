@@ -68,7 +68,7 @@ extension ClusterState {
     }
 
     public func tombstone(_ key: TaskKey) -> Tombstone? {
-        guard let record = tables.tombstones[key],
+        guard let record = tables.tombstones[key], !isDeleted(key),
             let status = TaskStatus(rawValue: UInt8(truncatingIfNeeded: record.statusCode.rawValue))
         else { return nil }
         return Tombstone(status: status, revision: Revision(rawValue: record.revision))
@@ -84,8 +84,10 @@ extension ClusterState {
         var count = 0
         var last = tables.buckets.rows.reduce(into: [UInt64: UInt64]()) { $0[$1.key.value] = $1.value.record.revision }
         for (key, row) in tables.tombstones.rows where row.record.revision > revision.rawValue {
-            count += 1
-            if tasks.count < limit { tasks.append(key) }
+            if !isDeleted(key) {
+                count += 1
+                if tasks.count < limit { tasks.append(key) }
+            }
             let bucket = Self.bucket(of: key, count: limits.evictionBuckets)
             if last[bucket] == row.record.revision { last[bucket] = nil }
         }
@@ -114,12 +116,13 @@ extension ClusterState {
     }
 
     /// What PostgreSQL has not taken, oldest change first, up to a number of tasks and of bytes (at least one task).
+    /// An item without a task is a `deletion`.
     public func outbox(limit: Int, byteLimit: UInt64) -> [OutboxItem] {
         var items: [OutboxItem] = []
         var bytes: UInt64 = 0
         for entry in indexes.outbox {
-            guard items.count < limit, let record = tables.tasks[entry.task] else { break }
-            bytes += record.storedBytes
+            guard items.count < limit else { break }
+            bytes += tables.tasks[entry.task]?.storedBytes ?? 0
             if bytes > byteLimit && !items.isEmpty { break }
             items.append(OutboxItem(key: entry.task, revision: Revision(rawValue: entry.revision)))
         }

@@ -103,6 +103,10 @@ extension ClusterState {
             else { return false }
             indexes.documentChanged(key, from: nil, to: record)
             return true
+        case .deletions:
+            guard let (key, record) = tables.deletions.restore(key: key, record: record) else { return false }
+            indexes.deletionChanged(key, from: nil, to: record)
+            return true
         case .models: return tables.models.restore(key: key, record: record) != nil
         }
     }
@@ -172,6 +176,9 @@ extension ClusterState {
         }
         if machineVersion < Self.inputsSince, !tables.secrets.isEmpty { return .secrets }
         if machineVersion < Self.documentsSince, !tables.documents.isEmpty { return .documents }
+        for (key, _) in tables.deletions.rows where machineVersion < Self.deletionSince || tables.tasks[key] != nil {
+            return .deletions
+        }
         return nil
     }
 }

@@ -58,6 +58,7 @@ struct RowCursor: Sendable {
         case .models: AnyRows(tables.models)
         case .secrets: AnyRows(tables.secrets)
         case .documents: AnyRows(tables.documents)
+        case .deletions: AnyRows(tables.deletions)
         }
     }
 }

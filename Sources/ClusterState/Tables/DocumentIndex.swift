@@ -1,5 +1,6 @@
 import FoundationEssentials
 import Raft
+import SwiftProtobuf
 
 /// The order and the size of the documents.
 struct DocumentIndex: Sendable {
@@ -14,10 +15,21 @@ struct DocumentIndex: Sendable {
         }
     }
 
+    /// A document that is deleted with its task.
+    struct Attachment: Comparable, Sendable {
+        var task: TaskKey
+        var document: BytesKey
+
+        static func < (left: Attachment, right: Attachment) -> Bool {
+            (left.task, left.document) < (right.task, right.document)
+        }
+    }
+
     /// What a document costs in memory besides its content.
     private static let overheadBytes: UInt64 = 256
 
     private(set) var queued = OrderedSet<Place>()
+    private(set) var attachments = OrderedSet<Attachment>()
     /// By expiry.
     private(set) var history = OrderedSet<Due<BytesKey>>()
     private(set) var historyBytes: UInt64 = 0
@@ -26,6 +38,7 @@ struct DocumentIndex: Sendable {
 
     mutating func insert(_ record: DocumentRecord, at key: BytesKey) {
         if let place = Self.place(of: record, key) { queued.insert(place) }
+        if let attachment = Self.attachment(of: record, key) { attachments.insert(attachment) }
         guard record.isHistory else {
             liveBytes += Self.size(of: record, key)
             return
@@ -36,6 +49,7 @@ struct DocumentIndex: Sendable {
 
     mutating func remove(_ record: DocumentRecord, at key: BytesKey) {
         if let place = Self.place(of: record, key) { queued.remove(place) }
+        if let attachment = Self.attachment(of: record, key) { attachments.remove(attachment) }
         guard record.isHistory else {
             liveBytes -= Self.size(of: record, key)
             return
@@ -47,6 +61,18 @@ struct DocumentIndex: Sendable {
     private static func place(of record: DocumentRecord, _ key: BytesKey) -> Place? {
         guard !record.queue.isEmpty, let tenant = key.tenantAndName?.tenant else { return nil }
         return Place(queue: BytesKey([tenant.utf8, record.queue.utf8]), dueWall: record.dueWall, document: key)
+    }
+
+    private static func attachment(of record: DocumentRecord, _ key: BytesKey) -> Attachment? {
+        guard let tenant = key.tenantAndName?.tenant, let name = key.documentName else { return nil }
+        let id: String? =
+            switch name.collection {
+            case DocumentName.delivery: record.tags.dropFirst(DocumentName.deliveryTaskTag).first
+            case DocumentName.event: StoredDocument(id: name.id, record: record).taskEvent?.taskID
+            case DocumentName.start: name.id
+            default: nil
+            }
+        return id.flatMap { TaskKey(tenant: tenant, id: $0) }.map { Attachment(task: $0, document: key) }
     }
 
     private static func size(of record: DocumentRecord, _ key: BytesKey) -> UInt64 {

@@ -27,6 +27,8 @@ struct Indexes: Sendable {
     private(set) var administrators = 0
     private(set) var owned = OrderedSet<OwnedKey>()
     private(set) var documents = DocumentIndex()
+    /// Oldest first.
+    private(set) var deletions = OrderedSet<OutboxKey>()
     /// By node id; at most `Limits.nodes`.
     private(set) var loads: [NodeLoad] = []
 
@@ -281,6 +283,16 @@ struct Indexes: Sendable {
         timers.documentExpiries.reschedule(key, from: old?.expiresAt ?? 0, to: new?.expiresAt ?? 0)
         if let old { documents.remove(old, at: key) }
         if let new { documents.insert(new, at: key) }
+    }
+
+    mutating func deletionChanged(_ key: TaskKey, from old: DeletionRecord?, to new: DeletionRecord?) {
+        if let old {
+            deletions.remove(OutboxKey(revision: old.revision, task: key))
+            outbox.remove(OutboxKey(revision: old.revision, task: key))
+        }
+        guard let new else { return }
+        deletions.insert(OutboxKey(revision: new.revision, task: key))
+        if !new.isPersisted { outbox.insert(OutboxKey(revision: new.revision, task: key)) }
     }
 
     mutating func eventAdded(byteCount: Int) { eventBytes += UInt64(byteCount) + Self.eventOverheadBytes }

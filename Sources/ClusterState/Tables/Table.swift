@@ -33,6 +33,7 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case models = 29
     case secrets = 30
     case documents = 31
+    case deletions = 32
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the

@@ -31,6 +31,7 @@ struct Tables: Sendable {
     var models = Table<SingleKey, Row<ModelCheckpoint>>(.models)
     var secrets = Table<BytesKey, Row<SecretRecord>>(.secrets)
     var documents = Table<BytesKey, Row<DocumentRecord>>(.documents)
+    var deletions = Table<TaskKey, Row<DeletionRecord>>(.deletions)
 }
 
 extension Tables {
@@ -46,6 +47,7 @@ extension Tables {
             "users": users.count, "credentials": credentials.count, "audit": audit.count,
             "audit_chain": auditChain.count, "examples": examples.count, "feedback": feedback.count,
             "models": models.count, "secrets": secrets.count, "documents": documents.count,
+            "deletions": deletions.count,
         ]
     }
 

@@ -45,6 +45,9 @@ struct CommandGenerator {
         if state.machineVersion >= ClusterState.documentsSince, random.chance(3) {
             return encode(documentCommand(state), inSession: true, state)
         }
+        if state.machineVersion >= ClusterState.deletionSince, random.chance(2) {
+            return encode(deletionCommand(state), inSession: true, state)
+        }
         let (body, inSession) = command(for: state)
         return encode(body, inSession: inSession, state)
     }

@@ -28,6 +28,7 @@ enum Invariants {
         for (key, row) in tables.providers.rows { indexes.providerChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.spending.rows { indexes.spendingChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.documents.rows { indexes.documentChanged(key, from: nil, to: row.record) }
+        for (key, row) in tables.deletions.rows { indexes.deletionChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.flows.rows { indexes.flowChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.deadLetters.rows { indexes.deadLetterChanged(key, from: nil, to: row.record) }
         for (key, _) in tables.work.rows {
@@ -64,6 +65,8 @@ enum Invariants {
         compare("spending", kept.spendingDays.elementsEqual(right.spendingDays))
         compare("document expiries", kept.timers.documentExpiries.elementsEqual(right.timers.documentExpiries))
         compare("document queues", kept.documents.queued.elementsEqual(right.documents.queued))
+        compare("attachments", kept.documents.attachments.elementsEqual(right.documents.attachments))
+        compare("deletions", kept.deletions.elementsEqual(right.deletions))
         compare("history", kept.documents.history.elementsEqual(right.documents.history))
         compare("document bytes", kept.documents.liveBytes == right.documents.liveBytes)
         compare("history bytes", kept.documents.historyBytes == right.documents.historyBytes)

@@ -1,0 +1,74 @@
+import Cache
+import ClusterState
+import Storage
+import Telemetry
+
+/// Tasks that have left the replicated state, read through the cache (`docs/cache.md`).
+struct ArchivedTasks: Sendable {
+    /// What a read needs of a task.
+    struct Entry {
+        var completedWall: UInt64
+        var createdBy: String
+        var entityTag: String
+        /// The response body.
+        var json: [UInt8]
+    }
+
+    let cache: TieredCache
+    let store: any TaskStore
+    /// The software version: another one may write the JSON differently.
+    let version: String
+
+    /// Nil unless the task is archived as of `state`. The caller then reads it without the cache.
+    func entry(_ key: TaskKey, in state: ClusterState) async throws(StorageError) -> (Entry, TieredCache.Level)? {
+        guard let name = name(of: key, in: state), let cluster = ClusterIdentity(state) else { return nil }
+        let revision = state.revision
+        let found = try await cache.value(.task, key: name) { [store] () async throws(StorageError) -> TieredCache.Loaded? in
+            // A newer row can change again without raising the archive version that this node has seen.
+            guard let task = try await store.task(key, of: cluster), task.status.isTerminal, task.revision <= revision
+            else { return nil }
+            return TieredCache.Loaded(Entry(task).bytes)
+        }
+        guard let found, let entry = Entry(bytes: found.bytes), entry.completedWall >= state.tasksExpiredWall else {
+            return nil
+        }
+        return (entry, found.level)
+    }
+
+    /// Frees the entry of a deleted task. No read would find it anyway.
+    /// - Parameter state: from before the deletion.
+    func remove(_ key: TaskKey, in state: ClusterState) {
+        if let name = name(of: key, in: state) { cache.remove(.task, key: name) }
+    }
+
+    private func name(of key: TaskKey, in state: ClusterState) -> String? {
+        guard let archive = state.archiveVersion(of: key), let cluster = state.clusterID else { return nil }
+        return "\(version) \(cluster) \(state.generation) \(archive) \(key.id) \(key.tenant)"
+    }
+}
+
+extension ArchivedTasks.Entry {
+    /// No UTF-8 text contains it.
+    private static let separator: UInt8 = 0xFF
+
+    fileprivate init(_ task: StoredTask) {
+        completedWall = UInt64(clamping: task.completedAt?.microsecondsSince1970 ?? 0)
+        (createdBy, entityTag, json) = (task.createdBy, task.entityTag, task.encoded())
+    }
+
+    fileprivate init?(bytes: [UInt8]) {
+        let parts = bytes.split(separator: Self.separator, maxSplits: 3, omittingEmptySubsequences: false)
+        guard parts.count == 4, let wall = UInt64(String(decoding: parts[0], as: UTF8.self)) else { return nil }
+        (completedWall, json) = (wall, Array(parts[3]))
+        (createdBy, entityTag) = (String(decoding: parts[1], as: UTF8.self), String(decoding: parts[2], as: UTF8.self))
+    }
+
+    fileprivate var bytes: [UInt8] {
+        ["\(completedWall)", createdBy, entityTag].flatMap { Array($0.utf8) + [Self.separator] } + json
+    }
+}
+
+extension TieredCache.Level {
+    /// The value of `X-Amas-Cache`.
+    var headerValue: String { self == .source ? "miss" : rawValue }
+}

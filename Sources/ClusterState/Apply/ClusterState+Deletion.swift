@@ -1,0 +1,110 @@
+import Raft
+
+/// Deleting tasks, on request and by age (`design/state.md` 29).
+extension ClusterState {
+    public static var deletionSince: UInt32 { 10 }
+
+    mutating func apply(_ command: TaskDeleted) -> Outcome {
+        guard let key = TaskKey(tenant: entry.tenant, id: command.taskID), !isDeleted(key) else {
+            return .rejected(.unknownTask)
+        }
+        guard command.requestedBy.utf8.count <= limits.principalBytes else {
+            return .rejected(.invalid(field: "requested_by"))
+        }
+        if let task = tables.tasks[key], !task.status.isTerminal { return .rejected(.wrongState(task.status)) }
+        guard makeRoomForDeletion() else {
+            return .rejected(.overloaded(retryAfterSeconds: limits.overloadRetrySeconds))
+        }
+        if removeTask(key) != nil { entry.changedTasks.append(key) }
+        removeDeadLetter(key)
+        tables.feedback.remove(key, &entry.changes)
+        let start = DocumentIndex.Attachment(task: key, document: BytesKey([]))
+        while let next = indexes.documents.attachments.first(from: start), next.task == key {
+            removeDocument(next.document)
+        }
+        raiseArchiveVersion(of: key)
+        var record = DeletionRecord()
+        (record.revision, record.deletedBy) = (currentRevision.rawValue, command.requestedBy)
+        putDeletion(record, at: key)
+        return .done(count: 1)
+    }
+
+    /// The oldest deletion makes room once PostgreSQL has applied it, or if PostgreSQL has never stored anything.
+    private mutating func makeRoomForDeletion() -> Bool {
+        guard tables.deletions.count >= limits.deletions, let oldest = indexes.deletions.first?.task else {
+            return true
+        }
+        guard let record = tables.deletions[oldest], record.isPersisted || projectedThrough == .zero else {
+            return false
+        }
+        tables.deletions.remove(oldest, &entry.changes)
+        indexes.deletionChanged(oldest, from: record, to: nil)
+        removeTombstone(oldest)
+        return true
+    }
+
+    private mutating func putDeletion(_ record: DeletionRecord, at key: TaskKey) {
+        indexes.deletionChanged(key, from: tables.deletions[key], to: record)
+        tables.deletions.put(record, at: key, &entry.changes)
+    }
+
+    mutating func raiseArchiveVersion(of key: TaskKey) {
+        guard machineVersion >= Self.deletionSince else { return }
+        let bucket = NumberKey(Self.bucket(of: key, count: limits.evictionBuckets))
+        var record = tables.buckets[bucket] ?? EvictionBucketRecord()
+        record.archiveRevision = currentRevision.rawValue
+        tables.buckets.put(record, at: bucket, &entry.changes)
+    }
+
+    // MARK: Projection
+
+    /// True if the item is a deletion, and has left the outbox.
+    mutating func markDeletionPersisted(_ item: PersistedTask) -> Bool {
+        guard let key = TaskKey(tenant: item.tenant, id: item.taskID), var record = tables.deletions[key],
+            record.revision == item.revision, !record.isPersisted
+        else { return false }
+        record.isPersisted = true
+        putDeletion(record, at: key)
+        return true
+    }
+
+    /// Puts the deletions that PostgreSQL has lost into the outbox again. False if the entry's bound stopped it.
+    mutating func rewindDeletions(_ work: inout WorkRecord) -> Bool {
+        let after = max(work.throughRevision, work.deletionCursor)
+        let start = OutboxKey(revision: after, task: TaskKey(beforeTasksOf: ""))
+        for place in indexes.deletions.from(start) where place.revision > after {
+            guard entry.movesLeft > 0 else { return false }
+            entry.movesLeft -= 1
+            guard var record = tables.deletions[place.task] else { preconditionFailure("the index names deletions") }
+            record.isPersisted = false
+            putDeletion(record, at: place.task)
+            work.deletionCursor = place.revision
+        }
+        return true
+    }
+
+    // MARK: Retention
+
+    mutating func apply(_ command: RetentionAdvanced) -> Outcome {
+        guard let cutoff = Settings.cutoff(days: settings.taskRetentionDays, at: entry.wallTime) else {
+            return .done(count: 0)
+        }
+        if cutoff > tasksExpiredWall { changeCluster { $0.tasksExpiredWall = cutoff } }
+        while entry.forgottenLeft > 0, let oldest = indexes.deadLetters.first?.task,
+            let letter = tables.deadLetters[oldest], letter.failedWall < cutoff
+        {
+            entry.forgottenLeft -= 1
+            removeDeadLetter(oldest)
+        }
+        return .done(count: 1)
+    }
+}
+
+extension Settings {
+    public var hasRetention: Bool { taskRetentionDays > 0 || eventRetentionDays > 0 }
+
+    /// The wall time before which data is older than a retention period. Nil if the period is 0, which keeps everything.
+    public static func cutoff(days: UInt32, at wall: UInt64) -> UInt64? {
+        days == 0 ? nil : wall - min(wall, UInt64(min(days, 1_000_000)) * 86_400_000_000)
+    }
+}

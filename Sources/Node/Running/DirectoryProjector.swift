@@ -1,0 +1,129 @@
+import API
+import AgentRuntime
+import ClusterState
+import JSON
+import Logging
+import Orchestration
+import Raft
+import RaftServer
+import Storage
+import SwiftProtobuf
+import Telemetry
+
+/// On the leader, copies users, API keys, agents and cluster settings to PostgreSQL, without any secret or hash.
+struct DirectoryProjector: Sendable {
+    private static let interval = Duration.seconds(2)
+    /// Even without changes, because PostgreSQL may have gone back in time.
+    private static let checkInterval = Duration.seconds(10)
+    private static let rowsPerStatement: Int = 1_000
+    private static let tenant: String = Cluster.defaultTenant
+
+    let cluster: Cluster
+    let catalog: AgentCatalog
+    let tables: DirectoryTables
+    let logger: Logger
+
+    private struct Content: Equatable {
+        var users: [String: UserRecord]
+        var keys: [String: CredentialRecord]
+        var agents: [String: AgentRecord]
+        var settings: Settings
+    }
+
+    /// Until it is cancelled.
+    func run() async {
+        var (written, nextCheck): ((content: Content, revision: Revision)?, ContinuousClock.Instant) = (nil, .now)
+        while (try? await Task.sleep(for: Self.interval)) != nil {
+            let state = cluster.state
+            guard cluster.status?.isLeader == true, cluster.hasRecovered, let identity = ClusterIdentity(state),
+                state.machineVersion >= ClusterState.deletionSince
+            else { continue }
+            let content = Self.content(of: state)
+            do throws(StorageError) {
+                if let written, written.content == content {
+                    guard nextCheck <= .now else { continue }
+                    nextCheck = .now + Self.checkInterval
+                    if try await tables.revision(of: identity) == written.revision { continue }
+                }
+                try await tables.replace(with: rows(of: content, in: state), asOf: state.revision, of: identity)
+                written = (content, state.revision)
+            } catch {
+                // The task projection reports an outage, and migrates the schema.
+                let level: Logger.Level = if case .failed = error { .warning } else { .debug }
+                logger.log(level: level, "cannot write users and agents to PostgreSQL", metadata: ["error": "\(error)"])
+            }
+        }
+    }
+
+    private static func content(of state: ClusterState) -> Content {
+        var content = Content(users: [:], keys: [:], agents: [:], settings: state.settings)
+        for user in state.users(tenant: tenant) {
+            content.users[user.name] = user.record
+            for credential in state.credentials(tenant: tenant, owner: user.name) {
+                if case .key = credential.record.spec.kind { content.keys[credential.id] = credential.record }
+            }
+        }
+        for agent in state.agents(tenant: tenant) { content.agents[agent.id] = agent.record }
+        return content
+    }
+
+    private func rows(of content: Content, in state: ClusterState) -> [DirectoryTables.Table: [[UInt8]]] {
+        let tenant = JSONValue.string(Self.tenant)
+        let users = content.users.map { name, user -> JSONValue in
+            [
+                "tenant": tenant, "username": .string(name), "display_name": .text(user.spec.displayName),
+                "email": .text(user.spec.email), "roles": .texts(user.spec.roles), "is_active": .bool(!user.spec.isDisabled),
+                "has_password": .bool(!user.spec.passwordHash.isEmpty), "identity_provider": .text(user.spec.issuer),
+                "created_by": .string(user.createdBy), "created_at": .time(user.createdWall),
+                "updated_at": .time(max(user.createdWall, user.updatedWall)),
+            ]
+        }
+        let keys = content.keys.map { id, key -> JSONValue in
+            let end = key.expiresAt == 0 ? 0 : state.wallTimeMicroseconds &+ key.expiresAt &- state.now.microseconds
+            return [
+                "tenant": tenant, "key_id": .string(id), "username": .string(key.spec.owner),
+                "title": .string(key.spec.key.title), "scopes": .texts(key.spec.key.scopes),
+                "created_at": .time(key.createdWall), "last_used_at": .time(key.spec.key.usedWall), "expires_at": .time(end),
+            ]
+        }
+        let builtin = catalog.declarations.filter { content.agents[$0.id.rawValue] == nil }.map { agent -> JSONValue in
+            [
+                "tenant": tenant, "agent_id": .string(agent.id.rawValue), "name": .string(agent.name),
+                "description": .string(agent.description), "is_builtin": .bool(true),
+                "task_types": .texts(agent.taskTypes.map(\.rawValue)), "tools": .texts(agent.tools.map(\.name.rawValue)),
+            ]
+        }
+        let custom = content.agents.map { id, agent -> JSONValue in
+            [
+                "tenant": tenant, "agent_id": .string(id), "name": .string(agent.spec.name),
+                "description": .string(agent.spec.description_p), "is_builtin": .bool(false),
+                "task_types": .texts(agent.spec.taskTypes), "tools": .texts(agent.spec.tools),
+                "version": .integer(Int64(agent.version)), "created_by": .string(agent.createdBy),
+                "created_at": .time(agent.createdWall), "updated_at": .time(max(agent.createdWall, agent.updatedWall)),
+            ]
+        }
+        let settings = content.settings.described.map { setting -> JSONValue in
+            ["key": .string(setting.name), "value": setting.value, "description": .string(setting.meaning)]
+        }
+        let all: [DirectoryTables.Table: [JSONValue]] = [
+            .users: users, .apiKeys: keys, .agents: builtin + custom, .systemConfig: settings,
+        ]
+        return all.mapValues { rows in
+            stride(from: 0, to: rows.count, by: Self.rowsPerStatement).map { start in
+                // PostgreSQL stores no U+0000.
+                JSONValue.array(Array(rows[start...].prefix(Self.rowsPerStatement)))
+                    .mappingStrings { $0.replacing("\0", with: "\u{FFFD}") }.written()
+            }
+        }
+    }
+}
+
+extension JSONValue {
+    fileprivate static func text(_ text: String) -> JSONValue { text.isEmpty ? .null : .string(text) }
+
+    fileprivate static func texts(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
+
+    fileprivate static func time(_ wall: UInt64) -> JSONValue {
+        wall == 0 ? .null : .string(WallTime(microsecondsSince1970: Int64(clamping: wall)).rfc3339)
+    }
+}
