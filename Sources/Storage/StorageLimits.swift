@@ -49,6 +49,11 @@ public struct StorageLimits: Sendable, Equatable {
     /// is sent to PostgreSQL. 50,000 are 50 s of 1,000 tasks a second, and about 3 MB.
     public var mergedTasks = 50_000
 
+    /// Up to this many matches of a search are sorted. With more, the list is walked from its newest task.
+    public var sortedTasks: UInt64 = 5_000
+    /// Statistics of up to this many runs have exact percentiles. With more, they come from histograms.
+    public var exactRuns: UInt64 = 2_000
+
     /// The documented defaults.
     public init() {}
 }

@@ -3,26 +3,34 @@ public import Logging
 public import Postgres
 
 extension StorageSchema {
-    /// What the role of the service may do: change tasks, and add to what is only ever added to.
+    /// What the role of the service may do: change and delete tasks, and only add to the audit chain.
     private static let grants = #"""
         DO $$
         DECLARE
             service name := current_setting('amas.service_role');
             relation text;
             rights text;
+            needed text;
         BEGIN
             FOR relation, rights IN VALUES
-                ('projection', 'SELECT, INSERT, UPDATE'), ('tasks', 'SELECT, INSERT, UPDATE'),
-                ('task_executions', 'SELECT, INSERT, UPDATE'), ('audit_logs', 'SELECT, INSERT'),
-                ('task_events', 'SELECT, INSERT'), ('task_event_gaps', 'SELECT, INSERT'),
-                ('notifications_read', 'SELECT, INSERT'), ('task_feedback', 'SELECT, INSERT, UPDATE'),
-                ('ml_training_data', 'SELECT, INSERT, DELETE'), ('ml_models', 'SELECT, INSERT, DELETE'),
-                ('files', 'SELECT, INSERT, UPDATE, DELETE'), ('file_chunks', 'SELECT, INSERT'),
-                ('integrations', 'SELECT, INSERT, UPDATE'), ('integration_deliveries', 'SELECT, INSERT, UPDATE')
+                ('projection', 'SELECT INSERT UPDATE'), ('audit_logs', 'SELECT INSERT'), ('task_event_gaps', 'SELECT INSERT'),
+                ('tasks', 'SELECT INSERT UPDATE DELETE'), ('task_executions', 'SELECT INSERT UPDATE DELETE'),
+                ('task_events', 'SELECT INSERT DELETE'), ('task_deletions', 'SELECT INSERT DELETE'),
+                ('notifications_read', 'SELECT INSERT'), ('task_feedback', 'SELECT INSERT UPDATE DELETE'),
+                ('ml_training_data', 'SELECT INSERT DELETE'), ('ml_models', 'SELECT INSERT DELETE'),
+                ('files', 'SELECT INSERT UPDATE DELETE'), ('file_chunks', 'SELECT INSERT'),
+                ('integrations', 'SELECT INSERT UPDATE'), ('integration_deliveries', 'SELECT INSERT UPDATE DELETE'),
+                ('rollup_changes', 'SELECT INSERT DELETE'), ('task_counts', 'SELECT INSERT UPDATE DELETE'),
+                ('word_counts', 'SELECT INSERT UPDATE DELETE'), ('run_rollups', 'SELECT INSERT UPDATE DELETE'),
+                ('users', 'SELECT INSERT DELETE'), ('api_keys', 'SELECT INSERT DELETE'), ('agents', 'SELECT INSERT DELETE'),
+                ('system_config', 'SELECT INSERT DELETE'), ('notifications', 'SELECT')
             LOOP
-                IF to_regclass(relation) IS NOT NULL AND NOT has_table_privilege(service, relation, 'INSERT') THEN
-                    EXECUTE format('GRANT %s ON %I TO %I', rights, relation, service);
-                END IF;
+                CONTINUE WHEN to_regclass(relation) IS NULL;
+                FOREACH needed IN ARRAY string_to_array(rights, ' ') LOOP
+                    IF NOT has_table_privilege(service, relation, needed) THEN
+                        EXECUTE format('GRANT %s ON %I TO %I', needed, relation, service);
+                    END IF;
+                END LOOP;
             END LOOP;
         END $$
         """#

@@ -32,7 +32,7 @@ struct PlanTests {
 
     @Test("every filter, cursor and merge uses an index")
     func indexes() async throws {
-        try await Database.with { database in
+        try await Database.with(machineVersion: ClusterState.documentsSince) { database in
             _ = try await database.pool.query(Self.fill, timeout: .seconds(60))
             _ = try await database.pool.query("ANALYZE tasks", timeout: .seconds(60))
             let middle = WallTime(microsecondsSince1970: 1_767_225_600_000_000 + 50_000_000_000)
@@ -53,14 +53,14 @@ struct PlanTests {
             for covered in [[], ["t1", "t2"]] {
                 for (filter, index) in cases {
                     // The total reads what matches, so it has to find it by the filter.
-                    let total = try await plan(ListSQL.count(filter, without: covered), database.pool)
+                    let total = try await plan(ListSQL.statusCounts(filter, without: covered), database.pool)
                     #expect(total.contains(index) && !total.contains("Seq Scan"), "\(filter): \(total)")
                 }
                 // A page may as well walk along the order of the list, where much matches. It never sorts the table.
                 for filter in cases.map(\.0) + [filter { _ in }] {
                     for start in [TaskListQuery.Start.offset(0), .after(cursor)] {
                         let query = TaskListQuery(filter, start: start)
-                        let places = ListSQL.places(query, without: covered, window: (0, 101))
+                        let places = ListSQL.places(query, without: covered, window: (0, 101), areMany: false)
                         let page = try await plan(places, database.pool)
                         #expect(page.contains("tasks_") && !page.contains("Seq Scan"), "\(filter): \(page)")
                     }
@@ -71,7 +71,8 @@ struct PlanTests {
             #expect(read.contains("tasks_task_id") && !read.contains("Seq Scan on tasks"), "\(read)")
             let deep = try await plan(
                 ListSQL.places(
-                    TaskListQuery(filter { _ in }, start: .after(cursor)), without: [], window: (0, 101)), database.pool
+                    TaskListQuery(filter { _ in }, start: .after(cursor)), without: [], window: (0, 101), areMany: false),
+                database.pool
             )
             #expect(deep.contains("Index Cond") && deep.contains("created_at <="), "\(deep)")
         }

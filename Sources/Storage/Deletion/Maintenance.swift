@@ -31,7 +31,8 @@ public struct Maintenance: Sendable {
                 "SELECT \(expiry.rawValue)($1::timestamptz, \(Self.expiryBatch)) AS done", [.timestamptz(cutoff)]),
         ]
         do throws(PostgresError) {
-            return try await pool.pipeline(statements, operation: "retention", timeout: Self.timeout)[1][0].decode("done")
+            return try await pool.pipeline(statements, operation: "retention", timeout: Self.timeout)[1][0].decode(
+                "done")
         } catch {
             throw StorageError(error)
         }

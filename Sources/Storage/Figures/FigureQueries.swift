@@ -14,6 +14,7 @@ public struct FigureQueries: Sendable {
     ///
     /// - Throws: `unavailable`, `foreignDatabase`, `newerGeneration`, `notMigrated`, `failed`.
     public func tasks(_ query: FiguresQuery, of cluster: ClusterIdentity) async throws(StorageError) -> FigureSeries {
+        if let rolledUp = try await rolledUp(.tasks, query, of: cluster) { return rolledUp.first?.series ?? FigureSeries() }
         let rows = try await pool.rows(
             FiguresSQL.tasks(query), of: cluster, operation: "task_figures", timeout: limits.figuresDeadline)
         var series = FigureSeries()
@@ -33,6 +34,7 @@ public struct FigureQueries: Sendable {
         _ query: FiguresQuery, newest: Int? = nil, of cluster: ClusterIdentity
     ) async throws(StorageError) -> [AgentFigures] {
         precondition(newest == nil || query.agent != nil, "the last ones of several agents would be those of one")
+        if newest == nil, let rolledUp = try await rolledUp(.executions, query, of: cluster) { return rolledUp }
         let rows = try await pool.rows(
             FiguresSQL.agents(query, newest: newest), of: cluster, operation: "agent_figures",
             timeout: newest == nil ? limits.figuresDeadline : limits.readDeadline)
@@ -48,6 +50,33 @@ public struct FigureQueries: Sendable {
             throw StorageError(error)
         }
         return agents
+    }
+
+    /// Changes whenever a task or an execution in the database does, also if PostgreSQL goes back in time.
+    public func version(of cluster: ClusterIdentity) async throws(StorageError) -> String {
+        let statement = PostgresStatement(
+            "SELECT concat_ws('/', cluster_id, generation, revision, extract(epoch FROM updated_at)) AS version FROM projection")
+        return try await pool.rows(statement, of: cluster, operation: "storage_version", timeout: limits.readDeadline)
+            .decoded { (row) throws(PostgresError) -> String in try row.decode("version") }.first ?? cluster.clusterID
+    }
+
+    /// Nil if the rollups cannot serve the query, or if it has so few runs that they are read for exact percentiles.
+    private func rolledUp(
+        _ source: RollupSQL.Source, _ query: FiguresQuery, of cluster: ClusterIdentity
+    ) async throws(StorageError) -> [AgentFigures]? {
+        guard let sql = RollupSQL(source, query) else { return nil }
+        return try await Snapshot.read(pool, of: cluster, scans: true, timeout: limits.figuresDeadline) {
+            (snapshot) async throws(StorageError) -> [AgentFigures]? in
+            guard snapshot.hasRollups else { return nil }
+            let rows = try await snapshot.rows([sql.sums], source == .tasks ? "task_figures" : "agent_figures")[0]
+            do throws(PostgresError) {
+                let agents = try RunSums.series(of: rows)
+                let runs = agents.reduce(0) { $0 + $1.series.totals.total }
+                return runs == 0 || runs > limits.exactRuns ? agents : nil
+            } catch {
+                throw StorageError(error)
+            }
+        }
     }
 }
 

@@ -37,9 +37,14 @@ public struct IntegrationTables: Sendable {
         try await run([upsert(rows, into: "integrations", key: "integration_id", changing, cluster), deletion])
     }
 
-    public func writeDeliveries(_ rows: [UInt8], of cluster: ClusterIdentity) async throws(StorageError) {
+    /// - Parameter tasks: those that the deliveries belong to.
+    public func writeDeliveries(_ rows: [UInt8], about tasks: [TaskKey], in state: ClusterState)
+        async throws(StorageError)
+    {
+        guard let cluster = ClusterIdentity(state) else { return }
         let changing = ["status", "attempts", "result", "error", "exchanges", "updated_at"]
-        try await run([upsert(rows, into: "integration_deliveries", key: "delivery_id", changing, cluster)])
+        let write = upsert(rows, into: "integration_deliveries", key: "delivery_id", changing, cluster)
+        try await run(DeletionSQL.guarding([write], about: tasks, in: state))
     }
 
     private func upsert(

@@ -42,10 +42,9 @@ public struct LearningStore: Sendable {
         let isOurs =
             cursor.number > 0
             && state.examples(after: cursor.number - 1, limit: 1).first?.record.revision == cursor.revision
-        let pending =
-            isOurs
-            ? state.examples(after: cursor.number, limit: Self.batchExamples)
-            : state.examples(after: 0).filter { $0.record.revision > cursor.revision }
+        let pending = state.examples(after: isOurs ? cursor.number : 0).filter {
+            (isOurs || $0.record.revision > cursor.revision) && !state.isDeleted($0.record)
+        }
         let batch = Array(pending.prefix { $0.record.revision <= confirmed.rawValue }.prefix(Self.batchExamples))
         var statements = batch.isEmpty ? [] : [ExampleColumns.insertion(of: batch) { cluster.ownsDatabase(&$0) }]
         for example in batch where example.record.kindCode == .feedback {
@@ -54,6 +53,8 @@ public struct LearningStore: Sendable {
             else { continue }
             statements.append(Self.upsert(feedback, on: key, cluster))
         }
+        let tasks = batch.compactMap { TaskKey(tenant: $0.record.tenant, id: $0.record.taskID) }
+        statements = DeletionSQL.guarding(statements, about: tasks, in: state)
         let checkpoint = state.modelCheckpoint ?? ModelCheckpoint()
         if checkpoint.revision > cursor.checkpoint, checkpoint.revision <= confirmed.rawValue {
             statements += Self.insertion(of: checkpoint, cluster)
@@ -65,7 +66,7 @@ public struct LearningStore: Sendable {
         } catch {
             throw StorageError(error)
         }
-        return (pending.isEmpty || batch.last?.number == state.lastExample) && checkpoint.revision <= confirmed.rawValue
+        return batch.count == pending.count && checkpoint.revision <= confirmed.rawValue
     }
 
     private static func upsert(_ feedback: FeedbackRecord, on key: TaskKey, _ cluster: ClusterIdentity)

@@ -16,6 +16,7 @@ struct BatchPlan {
     /// The watermark once this is written: the last item's revision, or just before it if the entry that changed its task has
     /// changed others too, which come in the next batch. Zero without any item.
     private(set) var through: Revision
+    private var deletions: [(item: OutboxItem, actor: String)] = []
     /// Bytes of the tasks' JSON and specs.
     private(set) var bytes = 0
 
@@ -42,13 +43,15 @@ struct BatchPlan {
                 bytes += size
                 statements += count
                 entries.append(Entry(item: item, task: task, archive: archive))
+            } else if let deletion = state.deletion(item.key) {
+                deletions.append((item, deletion.deletedBy))
             }
             through = state.isLastOfRevision(item) ? item.revision : item.revision.predecessor
         }
     }
 
     var written: [OutboxItem] {
-        entries.map(\.item)
+        entries.map(\.item) + deletions.map(\.item)
     }
 
     var reduced: [TaskKey] {
@@ -103,6 +106,7 @@ struct BatchPlan {
                     bytes: execution.result?.count ?? 0)
             }
         }
+        if !deletions.isEmpty { add(DeletionSQL.delete(deletions), bytes: 0) }
         return parts
     }
 }

@@ -86,7 +86,7 @@ extension TaskProjection {
         _ = try await pool.pipeline(
             [
                 PostgresStatement(ProjectionRow.lock, ProjectionRow.lockValues(cluster, expected: nil)),
-                PostgresStatement(Self.ending, values),
+                PostgresStatement(Self.ending, values), PostgresStatement("UPDATE projection SET updated_at = now()"),
             ], operation: "projection_stranded", timeout: limits.writeDeadline)
     }
 }

@@ -24,6 +24,12 @@ public final class AuditQueries: Sendable {
         return try rows.decoded { (row) throws(PostgresError) in try StoredAuditRecord(row) }
     }
 
+    /// Whether PostgreSQL has lost records that the state knows to be written, and has not got them again.
+    public func isBehind(_ state: ClusterState) async throws(StorageError) -> Bool {
+        guard let cluster = ClusterIdentity(state) else { return false }
+        return try await last(of: cluster)?.number ?? 0 < state.auditHead.persistedNumber
+    }
+
     /// What was done after a state, by its generation or a later one, oldest first: also what is no part of the chain any more.
     ///
     /// - Parameter cluster: as the database has it.

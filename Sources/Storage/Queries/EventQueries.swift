@@ -46,7 +46,8 @@ public final class EventQueries: Sendable {
         return try rows.decoded { (row) throws(PostgresError) in try StoredEvent(row, of: task) }
     }
 
-    /// Whether events of a task may be missing for good: they left the live state while PostgreSQL was away.
+    /// Whether events of a task may be missing for good: they left the live state while PostgreSQL was away, or
+    /// retention has deleted them.
     ///
     /// - Throws: what `events` throws.
     public func isIncomplete(
@@ -60,7 +61,7 @@ public final class EventQueries: Sendable {
                 WHERE t.tenant = $1 AND t.task_id = $2 AND g.through_revision >= coalesce((
                     SELECT min(e.revision) FROM task_events e
                     WHERE e.tenant = $1 AND e.task_id = $2 AND e.kind = $3), 0)
-            ) AS has_gap
+            ) OR NOT EXISTS (SELECT FROM task_events e WHERE e.tenant = $1 AND e.task_id = $2 AND e.kind = $3) AS has_gap
             """, [.text(task.tenant.storable), .text(task.id), .text(EventKind.taskCreated.name)])
         let rows = try await pool.rows(
             statement, of: cluster, operation: "events_gaps", timeout: limits.readDeadline)

@@ -13,14 +13,7 @@ enum ListSQL {
             [.text(tenant.storable), .textArray(overlay.ids), .int8Array(overlay.storedRevisions)])
     }
 
-    /// How many rows match, without those that the live state knows better.
-    static func count(_ filter: TaskFilter, without covered: [String]) -> PostgresStatement {
-        var sql = BoundSQL()
-        let conditions = filter.conditions(&sql) + exclusion(of: covered, &sql)
-        return PostgresStatement("SELECT count(*) AS total FROM tasks t WHERE \(conditions)", sql.values)
-    }
-
-    /// The same as `count`, by status.
+    /// How many rows match, by status, without those that the live state knows better.
     static func statusCounts(_ filter: TaskFilter, without covered: [String]) -> PostgresStatement {
         var sql = BoundSQL()
         let conditions = filter.conditions(&sql) + exclusion(of: covered, &sql)
@@ -28,12 +21,29 @@ enum ListSQL {
             "SELECT t.status, count(*) AS total FROM tasks t WHERE \(conditions) GROUP BY t.status", sql.values)
     }
 
+    /// How many of these rows match, by status.
+    static func statusCounts(_ filter: TaskFilter, among ids: [String]) -> PostgresStatement {
+        var sql = BoundSQL()
+        let (tenant, ids) = (sql.bind(.text(filter.tenant.storable)), sql.bind(.textArray(ids)))
+        let conditions = filter.conditions(&sql)
+        return PostgresStatement(
+            """
+            SELECT t.status, count(*) AS total
+            FROM (SELECT * FROM tasks WHERE tenant = \(tenant) AND task_id = ANY (\(ids)) OFFSET 0) t
+            WHERE \(conditions) GROUP BY t.status
+            """, sql.values)
+    }
+
     /// The places of the rows of a page, in order.
+    /// - Parameter areMany: whether so many rows match that the newest are found sooner by walking the list than by sorting
+    ///   them all. PostgreSQL guesses that badly for a search.
     static func places(
-        _ query: TaskListQuery, without covered: [String], window: (skipped: Int, count: Int)
+        _ query: TaskListQuery, without covered: [String], window: (skipped: Int, count: Int), areMany: Bool
     ) -> PostgresStatement {
         var sql = BoundSQL()
-        var conditions = query.filter.conditions(&sql)
+        var conditions = query.filter.conditions(&sql, usesWordIndex: !areMany)
+        // An order that no index has.
+        let order = query.filter.text == nil || areMany ? "t.created_at" : "t.created_at + interval '0'"
         if case .after(let cursor) = query.start {
             let time = sql.bind(.timestamptz(cursor.createdAt.clamped))
             let id = sql.bind(.text(cursor.taskID.storable))
@@ -46,7 +56,7 @@ enum ListSQL {
         return PostgresStatement(
             """
             SELECT t.task_id, t.created_at, t.content_bytes FROM tasks t WHERE \(conditions)
-            ORDER BY t.created_at DESC, t.task_id LIMIT \(count) OFFSET \(skipped)
+            ORDER BY \(order) DESC, t.task_id LIMIT \(count) OFFSET \(skipped)
             """,
             sql.values)
     }

@@ -19,9 +19,10 @@ struct LiveOverlay {
         guard waiting <= limits.mergedTasks else { throw .tooFarBehind(tasks: waiting) }
         for item in state.outbox(limit: waiting, byteLimit: .max) {
             let isOurs = item.key.tenant.utf8.elementsEqual(filter.tenant.utf8)
-            guard isOurs, let view = state.task(item.key) else { continue }
+            guard isOurs else { continue }
+            // A deletion has no task, and only hides the row.
             revisions[item.key.id] = item.revision.stored
-            guard filter.matches(view) else { continue }
+            guard let view = state.task(item.key), filter.matches(view) else { continue }
             let place = TaskListCursor(createdAt: WallTime(stored: view.record.createdWall), taskID: item.key.id)
             matches.append(Match(place: place, view: view))
         }

@@ -26,15 +26,19 @@ struct Snapshot {
             let rows = try await Snapshot(connection: connection, timeout: timeout, hasRollups: false)
                 .rows([PostgresStatement(ProjectionRow.identity)] + (scans ? [begin] : []), "storage_identity")
             try ProjectionRow.check(rows[0], cluster)
-            let found = try rows[0].decoded { row throws(PostgresError) in Revision(rawValue: try row.unsigned("revision")) }
+            let found = try rows[0].decoded { row throws(PostgresError) in
+                Revision(rawValue: try row.unsigned("revision"))
+            }
             if found.first ?? .zero < needed { throw .behind(found.first ?? .zero) }
             let hasRollups =
-                scans ? try rows[1].decoded { row throws(PostgresError) -> Bool in try row.decode("has_rollups") }[0] : false
+                scans
+                ? try rows[1].decoded { row throws(PostgresError) -> Bool in try row.decode("has_rollups") }[0] : false
             return try await body(Snapshot(connection: connection, timeout: timeout, hasRollups: hasRollups))
         }
     }
 
-    func rows(_ statements: [PostgresStatement], _ operation: StaticString) async throws(StorageError) -> [PostgresRows] {
+    func rows(_ statements: [PostgresStatement], _ operation: StaticString) async throws(StorageError) -> [PostgresRows]
+    {
         do throws(PostgresError) {
             return try await connection.pipeline(statements, operation: operation, timeout: timeout)
         } catch {
@@ -43,7 +47,9 @@ struct Snapshot {
     }
 
     /// Runs a statement that returns `status` and `total`.
-    func counts(_ statement: PostgresStatement, _ operation: StaticString) async throws(StorageError) -> [String: UInt64] {
+    func counts(_ statement: PostgresStatement, _ operation: StaticString) async throws(StorageError) -> [String:
+        UInt64]
+    {
         let pairs = try await rows([statement], operation)[0].decoded { row throws(PostgresError) -> (String, UInt64) in
             (try row.decode("status"), try row.unsigned("total"))
         }

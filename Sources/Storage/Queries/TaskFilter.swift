@@ -53,7 +53,7 @@ public struct TaskFilter: Sendable, Equatable {
     }
 
     /// The same over a table `tasks` called `t`.
-    func conditions(_ sql: inout BoundSQL) -> String {
+    func conditions(_ sql: inout BoundSQL, usesWordIndex: Bool = true) -> String {
         var conditions = ["t.tenant = \(sql.bind(.text(tenant.storable)))"]
         if let status { conditions.append("t.status = \(sql.bind(.text(status.name)))") }
         if let taskType { conditions.append("t.task_type = \(sql.bind(.text(taskType.storable)))") }
@@ -67,7 +67,8 @@ public struct TaskFilter: Sendable, Equatable {
         if let createdAfter { conditions.append("t.created_at >= \(sql.bind(.timestamptz(createdAfter.clamped)))") }
         if let createdBefore { conditions.append("t.created_at < \(sql.bind(.timestamptz(createdBefore.clamped)))") }
         if let text, !text.words.isEmpty {
-            conditions.append("t.search @@ \(sql.bind(.text(text.query)))::tsquery")
+            let words = "\(sql.bind(.text(text.query)))::tsquery"
+            conditions.append(usesWordIndex ? "t.search @@ \(words)" : "ts_match_vq(t.search, \(words))")
         }
         return conditions.joined(separator: " AND ")
     }

@@ -15,7 +15,8 @@ public struct TaskQueries: Sendable {
     ///
     /// - Throws: `unavailable`, `foreignDatabase`, `newerGeneration`, `notMigrated`, `failed`.
     public func task(_ key: TaskKey, of cluster: ClusterIdentity) async throws(StorageError) -> StoredTask? {
-        try await snapshot(of: cluster) { (connection) async throws(StorageError) -> StoredTask? in
+        try await Snapshot.read(pool, of: cluster, timeout: limits.readDeadline) {
+            (connection) async throws(StorageError) -> StoredTask? in
             try await read([key.id], tenant: key.tenant, detail: .full, connection)[key.id]
         }
     }
@@ -29,11 +30,12 @@ public struct TaskQueries: Sendable {
     public func evidence(
         on ids: [String], tenant: String, archiveOf id: String?, of cluster: ClusterIdentity
     ) async throws(StorageError) -> [StoredEvidence] {
-        try await snapshot(of: cluster) { (connection) async throws(StorageError) -> [StoredEvidence] in
+        try await Snapshot.read(pool, of: cluster, timeout: limits.readDeadline) {
+            (connection) async throws(StorageError) -> [StoredEvidence] in
             let statements = [
                 PostgresStatement(ProjectionRow.watermark), EvidenceSQL.rows(of: ids, tenant: tenant, archiveOf: id),
             ]
-            let results = try await ask(statements, "tasks_evidence", connection)
+            let results = try await connection.rows(statements, "tasks_evidence")
             return try Self.decode { () throws(PostgresError) in
                 guard !results[0].isEmpty else { return [] }
                 let through = try ProjectionRow.revision(results[0])
@@ -54,11 +56,16 @@ public struct TaskQueries: Sendable {
         try query.check(limits)
         guard let cluster = ClusterIdentity(live) else { return TaskList(tasks: [], total: 0, next: nil) }
         let overlay = try LiveOverlay(query.filter, of: live, limits: limits)
-        return try await snapshot(of: cluster, through: live.projectedThrough) {
+        return try await Snapshot.read(
+            pool, of: cluster, through: live.projectedThrough, scans: true, timeout: limits.readDeadline
+        ) {
             (connection) async throws(StorageError) -> TaskList in
             var overlay = overlay
             try await leaveNewer(&overlay, tenant: query.filter.tenant, connection)
-            let (count, rows) = try await places(query, overlay, connection)
+            let counts = try await counts(
+                query.filter, allStatuses: query.countsStatuses, without: overlay.ids, connection)
+            let count = query.filter.status.map { counts[$0.name] ?? 0 } ?? counts.values.reduce(0, +)
+            let rows = count == 0 ? [] : try await places(query, overlay, matching: count, connection)
             let page = ListPage(query, rows: rows, live: overlay.matches, limits: limits)
             var stored = try await read(
                 page.rowIDs, tenant: query.filter.tenant, detail: query.detail, connection)
@@ -71,30 +78,41 @@ public struct TaskQueries: Sendable {
                 }
             }
             var list = TaskList(tasks: tasks, total: count + UInt64(overlay.matches.count), next: page.next)
-            if query.countsStatuses {
-                list.statusCounts = try await statusCounts(query.filter, overlay.ids, of: live, connection)
+            guard query.countsStatuses else { return list }
+            var filter = query.filter
+            (filter.status, list.statusCounts) = (nil, counts)
+            for id in overlay.ids {
+                guard let view = TaskKey(tenant: filter.tenant, id: id).flatMap(live.task), filter.matches(view) else {
+                    continue
+                }
+                list.statusCounts[view.status.name, default: 0] += 1
             }
             return list
         }
     }
 
-    /// - Parameter covered: the tasks whose newest revision is in the live state.
-    private func statusCounts(
-        _ filter: TaskFilter, _ covered: [String], of live: ClusterState, _ connection: PostgresConnection
+    /// The rows that match the filter, by status, without those that the live state knows better.
+    /// - Parameter allStatuses: whether statuses other than the filter's are needed too.
+    private func counts(
+        _ filter: TaskFilter, allStatuses: Bool, without covered: [String], _ connection: Snapshot
     ) async throws(StorageError) -> [String: UInt64] {
-        var filter = filter
-        filter.status = nil
-        let rows = try await ask([ListSQL.statusCounts(filter, without: covered)], "tasks_count", connection)
-        var counts = try Self.decode { () throws(PostgresError) in
-            var counts: [String: UInt64] = [:]
-            for row in rows[0] { counts[try row.decode("status", as: String.self)] = try row.unsigned("total") }
-            return counts
+        var wide = filter
+        wide.status = nil
+        var rolledUp = connection.hasRollups ? CountSQL.byStatus(wide) : nil
+        if connection.hasRollups, let statement = CountSQL.words(wide) {
+            let words = try await connection.rows([statement], "tasks_count")[0]
+                .decoded { (row) throws(PostgresError) -> String in try row.decode("word") }
+            if words.isEmpty { return [:] }
+            if words.count <= CountSQL.otherWords + 1 { rolledUp = CountSQL.byStatus(tenant: wide.tenant, words: words) }
         }
-        for id in covered {
-            guard let view = TaskKey(tenant: filter.tenant, id: id).flatMap(live.task), filter.matches(view) else {
-                continue
-            }
-            counts[view.status.name, default: 0] += 1
+        guard let rolledUp else {
+            return try await connection.counts(
+                ListSQL.statusCounts(allStatuses ? wide : filter, without: covered), "tasks_count")
+        }
+        var counts = try await connection.counts(rolledUp, "tasks_count")
+        guard !covered.isEmpty else { return counts }
+        for (status, count) in try await connection.counts(ListSQL.statusCounts(wide, among: covered), "tasks_count") {
+            counts[status] = counts[status].flatMap { $0 > count ? $0 - count : nil }
         }
         return counts
     }
@@ -110,65 +128,39 @@ public struct TaskQueries: Sendable {
         }
     }
 
-    /// Runs `body` on one snapshot of a database that is ours.
-    /// - Parameter needed: it throws `behind` if PostgreSQL has lost changes up to this revision.
-    private func snapshot<Value>(
-        of cluster: ClusterIdentity, through needed: Revision = .zero,
-        _ body: (PostgresConnection) async throws(StorageError) -> Value
-    ) async throws(StorageError) -> Value {
-        try await pool.withTransaction(.snapshot, timeout: limits.readDeadline) {
-            (connection) async throws(StorageError) -> Value in
-            let rows = try await ask([PostgresStatement(ProjectionRow.identity)], "storage_identity", connection)
-            try ProjectionRow.check(rows[0], cluster)
-            let found = try Self.decode { () throws(PostgresError) -> Revision in
-                rows[0].isEmpty ? .zero : try ProjectionRow.revision(rows[0])
-            }
-            if found < needed { throw .behind(found) }
-            return try await body(connection)
-        }
-    }
-
     private func leaveNewer(
-        _ overlay: inout LiveOverlay, tenant: String, _ connection: PostgresConnection
+        _ overlay: inout LiveOverlay, tenant: String, _ connection: Snapshot
     ) async throws(StorageError) {
         if overlay.isEmpty { return }
-        let rows = try await ask([ListSQL.superseding(tenant: tenant, overlay)], "tasks_newer", connection)
+        let rows = try await connection.rows([ListSQL.superseding(tenant: tenant, overlay)], "tasks_newer")
         let ids = try Self.decode { () throws(PostgresError) in
             try rows[0].map { (row) throws(PostgresError) -> String in try row.decode("task_id") }
         }
         overlay.remove(ids)
     }
 
+    /// - Parameter count: how many rows match.
     private func places(
-        _ query: TaskListQuery, _ overlay: LiveOverlay, _ connection: PostgresConnection
-    ) async throws(StorageError) -> (count: UInt64, rows: [ListPage.Row]) {
-        let covered = overlay.ids
+        _ query: TaskListQuery, _ overlay: LiveOverlay, matching count: UInt64, _ connection: Snapshot
+    ) async throws(StorageError) -> [ListPage.Row] {
         let window = ListPage.window(query, live: overlay.matches.count)
-        let results = try await ask(
-            [
-                ListSQL.count(query.filter, without: covered),
-                ListSQL.places(query, without: covered, window: window),
-            ], "tasks_list", connection)
-        return try Self.decode { () throws(PostgresError) in
-            let count = UInt64(clamping: try results[0][0].decode("total", as: Int64.self))
-            let rows = try results[1].map { (row) throws(PostgresError) -> ListPage.Row in
-                let place = TaskListCursor(createdAt: try row.time("created_at"), taskID: try row.decode("task_id"))
-                return ListPage.Row(place: place, bytes: try row.decode("content_bytes"))
-            }
-            return (count, rows)
+        let statement = ListSQL.places(query, without: overlay.ids, window: window, areMany: count > limits.sortedTasks)
+        return try await connection.rows([statement], "tasks_list")[0].decoded { (row) throws(PostgresError) in
+            let place = TaskListCursor(createdAt: try row.time("created_at"), taskID: try row.decode("task_id"))
+            return ListPage.Row(place: place, bytes: try row.decode("content_bytes"))
         }
     }
 
     /// Tasks with their executions, by id.
     private func read(
-        _ ids: [String], tenant: String, detail: TaskListQuery.Detail, _ connection: PostgresConnection
+        _ ids: [String], tenant: String, detail: TaskListQuery.Detail, _ connection: Snapshot
     ) async throws(StorageError) -> [String: StoredTask] {
         if ids.isEmpty { return [:] }
-        let results = try await ask(
+        let results = try await connection.rows(
             [
                 ListSQL.tasks(tenant: tenant, ids: ids, detail: detail),
                 ListSQL.executions(tenant: tenant, ids: ids, detail: detail),
-            ], "tasks_read", connection)
+            ], "tasks_read")
         return try Self.decode { () throws(PostgresError) in
             var tasks: [String: StoredTask] = [:]
             for row in results[0] {
@@ -180,16 +172,6 @@ public struct TaskQueries: Sendable {
                 tasks[try row.decode("task_id", as: String.self)]?.executions.append(execution)
             }
             return tasks
-        }
-    }
-
-    private func ask(
-        _ statements: [PostgresStatement], _ operation: StaticString, _ connection: PostgresConnection
-    ) async throws(StorageError) -> [PostgresRows] {
-        do throws(PostgresError) {
-            return try await connection.pipeline(statements, operation: operation, timeout: limits.readDeadline)
-        } catch {
-            throw StorageError(error)
         }
     }
 

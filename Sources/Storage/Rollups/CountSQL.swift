@@ -68,7 +68,9 @@ enum CountSQL {
     static func byStatus(tenant: String, words: [String]) -> PostgresStatement {
         let first = "'\(words[0])'"
         var sql = BoundSQL()
-        let (tenant, word, match) = (sql.bind(.text(tenant.storable)), sql.bind(.text(words[0])), sql.bind(.text(first)))
+        let (tenant, word, match) = (
+            sql.bind(.text(tenant.storable)), sql.bind(.text(words[0])), sql.bind(.text(first))
+        )
         var others = ""
         if words.count > 1 {
             let any = sql.bind(.text(words.dropFirst().map { "'\($0)'" }.joined(separator: " | ")))

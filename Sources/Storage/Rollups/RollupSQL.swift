@@ -24,7 +24,8 @@ struct RollupSQL {
     var counts: PostgresStatement {
         var sql = BoundSQL()
         let rows = rows(&sql, largest: .day)
-        return PostgresStatement("SELECT status, sum(runs)::bigint AS total FROM (\(rows)) r GROUP BY status", sql.values)
+        return PostgresStatement(
+            "SELECT status, sum(runs)::bigint AS total FROM (\(rows)) r GROUP BY status", sql.values)
     }
 
     /// One row for each agent, bucket and status, in this order.
@@ -51,7 +52,9 @@ struct RollupSQL {
         let type = query.taskType.map { sql.bind(.text($0.storable)) + "::text" }
         let agent = query.agent.map { sql.bind(.text($0.storable)) + "::text" }
         func within(_ time: Range<Int64>, _ column: String) -> String {
-            let ends = [time.lowerBound, time.upperBound].map { sql.bind(.timestamptz(WallTime(microsecondsSince1970: $0))) }
+            let ends = [time.lowerBound, time.upperBound].map {
+                sql.bind(.timestamptz(WallTime(microsecondsSince1970: $0)))
+            }
             return "\(column) >= \(ends[0])::timestamptz AND \(column) < \(ends[1])::timestamptz"
         }
         let isExecution = source == .executions

@@ -41,7 +41,9 @@ struct RunSums {
     private var figures: RunFigures {
         var figures = sums
         (figures.medianMilliseconds, figures.slowMilliseconds) = (durations.percentile(50), durations.percentile(95))
-        if quality.count > 0 { figures.qualityPpm = UInt32(clamping: (quality.ppm + quality.count / 2) / quality.count) }
+        if quality.count > 0 {
+            figures.qualityPpm = UInt32(clamping: (quality.ppm + quality.count / 2) / quality.count)
+        }
         return figures
     }
 }
