@@ -187,7 +187,7 @@ let package = Package(
             "API",
             imports: [
                 "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON", "Access",
-                "Automation", "Egress", "Inputs", "Integrations", "Learning", "Providers", "Secrets",
+                "Automation", "Cache", "Egress", "Inputs", "Integrations", "Learning", "Providers", "Secrets",
                 "Storage", "Telemetry", "TextEncoding", logging, protobuf, tracing,
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
@@ -210,7 +210,7 @@ let package = Package(
             imports: [
                 "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
                 "Automation", "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
-                "RaftServer", "Secrets", "SecurityAgents",
+                "Cache", "RaftServer", "Redis", "Secrets", "SecurityAgents",
                 "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
             ] + nio, also: optimizedForSize),
         room(
@@ -342,7 +342,7 @@ let package = Package(
             of: "API",
             with: [
                 "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "LoopbackClient",
-                "Automation", "Integrations", "LoopbackServer", "Orchestration", "Postgres",
+                "Automation", "Cache", "Integrations", "LoopbackServer", "Orchestration", "Postgres",
                 "Providers", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TestSupport", "TextEncoding",
                 "WriteAheadLog", logging, protobuf, .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),

@@ -1,6 +1,7 @@
 public import Access
 public import AgentRuntime
 public import Automation
+public import Cache
 public import Egress
 import HTTPTypes
 import HummingbirdCore
@@ -23,6 +24,8 @@ public struct APIServices: Sendable {
     public var store: (any TaskStore)?
     /// Nil: the node runs without PostgreSQL.
     public var history: StoredHistory?
+    /// For archived tasks and analytics results. Nil: every read queries PostgreSQL.
+    public var cache: TieredCache?
     /// Judges who calls: `accounts`, unless somebody else shall.
     public var access: any AccessPolicy
     public var accounts: AccessControl
@@ -128,7 +131,8 @@ public final class APIServer: Sendable {
             logger: logger)
         let handlers = Handlers(
             cluster: services.cluster, accounts: services.accounts, trail: services.trail, policy: policy,
-            auditStore: services.auditStore, store: services.store, history: services.history, files: services.files,
+            auditStore: services.auditStore, store: services.store, history: services.history, cache: services.cache,
+            files: services.files,
             automation: services.automation, allowsSecretFiles: services.allowsSecretFiles,
             catalog: services.catalog, learner: services.learner, sizes: TargetSizes(services.workspace),
             workspace: services.workspace,
@@ -299,7 +303,7 @@ public final class APIServer: Sendable {
                 logger.warning("HTTP server stopped with an error", metadata: ["error": "\(error)"])
             }
         }
-        hub.stop()
+        hub.stop(freesThread: freesThreads)
         rates.stop()
         serviceLevels.stop()
         accessChecks.withLock { $0?.cancel() }

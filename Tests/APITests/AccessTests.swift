@@ -22,18 +22,18 @@ struct AccessTests {
         case .user, .analyst:
             [
                 .readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract,
-                .createTasks, .executeTasks, .cancelTasks, .useProviders, .useSecrets, .writeSecrets,
+                .createTasks, .executeTasks, .cancelTasks, .deleteTasks, .useProviders, .useSecrets, .writeSecrets,
             ]
         case .manager:
             [
                 .readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract,
-                .createTasks, .executeTasks, .cancelTasks, .useProviders, .changeAgents, .approveSteps,
+                .createTasks, .executeTasks, .cancelTasks, .deleteTasks, .useProviders, .changeAgents, .approveSteps,
                 .useSecrets, .writeSecrets, .readIntegrations, .useIntegrations, .changeIntegrations,
             ]
         case .admin:
             [
                 .readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract,
-                .createTasks, .executeTasks, .cancelTasks, .useProviders, .changeAgents, .approveSteps,
+                .createTasks, .executeTasks, .cancelTasks, .deleteTasks, .useProviders, .changeAgents, .approveSteps,
                 .changeProviders, .readUsers, .changeUsers, .readAudit, .monitorSystem, .readCluster, .changeCluster,
                 .backUp, .useSecrets, .writeSecrets, .changeSecrets, .readIntegrations, .useIntegrations,
                 .changeIntegrations,

@@ -246,3 +246,13 @@ def test_the_form_shows_what_is_wrong(page):
     page.get_by_text("More options").click()
     page.get_by_role("button", name="Submit").click()
     expect(page.get_by_label("Priority")).to_be_focused()
+
+
+def test_a_finished_task_is_deleted_after_a_confirmation(page, cluster):
+    task = cluster.submit("Obsolete", auto_execute=False)
+    cluster.api("POST", f"/tasks/{task}/cancel")
+    log_in(page, f"/ui/tasks/{task}")
+    page.get_by_role("button", name="Delete", exact=True).click()
+    page.get_by_role("dialog").get_by_role("button", name="Delete task").click()
+    expect(page.get_by_role("heading", name="Tasks", level=1)).to_be_visible()
+    assert cluster.api("GET", "/tasks?q=obsolete")["total"] == 0

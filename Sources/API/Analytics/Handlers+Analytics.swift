@@ -1,4 +1,5 @@
 import Access
+import Cache
 import ClusterState
 import HTTPTypes
 import JSON
@@ -10,34 +11,65 @@ extension Handlers {
     /// `GET /api/v1/analytics/tasks`: what the tasks come to that were created in a time.
     func readTaskFigures(_ call: Call) async throws(Problem) -> Answer {
         let query = try FiguresQuery(call, now: clock(), limits)
-        let series = try await fromHistory { (history, cluster) async throws(StorageError) in
-            try await history.figures.tasks(query, of: cluster)
-        }
-        return .json { json in
-            query.write(to: &json)
-            series.write(to: &json, statuses: TaskStatus.allCases.map(\.name))
+        return try await cached(.analytics, key: "tasks \(query.key)", call) {
+            (history, cluster) async throws(StorageError) in
+            let series = try await history.figures.tasks(query, of: cluster)
+            let body = JSONWriter.document { json in
+                json.object { json in
+                    query.write(to: &json)
+                    series.write(to: &json, statuses: TaskStatus.allCases.map(\.name))
+                }
+            }
+            return (body, nil)
         }
     }
 
     /// `GET /api/v1/analytics/agents`: the same of the agents' runs that ended in a time.
     func readAgentFigures(_ call: Call) async throws(Problem) -> Answer {
         let (query, request) = (try FiguresQuery(call, now: clock(), limits), try PageRequest(call, limits))
-        let agents = try await fromHistory { (history, cluster) async throws(StorageError) in
-            try await history.figures.agents(query, of: cluster)
-        }
-        let page = request.page(of: agents) { $0.agent }
-        var answer = Answer.json { json in
-            query.write(to: &json)
-            json.name("agents")
-            json.array(of: page.elements) { json, agent in
+        let paging = ["limit", "offset", "cursor"].map { call.query[$0] }
+        return try await cached(.analytics, key: "agents \(query.key) \(paging)", call) {
+            (history, cluster) async throws(StorageError) in
+            let page = request.page(of: try await history.figures.agents(query, of: cluster)) { $0.agent }
+            let body = JSONWriter.document { json in
                 json.object { json in
-                    json.field("agent_id", agent.agent)
-                    agent.series.write(to: &json, statuses: RunFigures.executionStatuses)
+                    query.write(to: &json)
+                    json.name("agents")
+                    json.array(of: page.elements) { json, agent in
+                        json.object { json in
+                            json.field("agent_id", agent.agent)
+                            agent.series.write(to: &json, statuses: RunFigures.executionStatuses)
+                        }
+                    }
+                    page.writeEnd(to: &json)
                 }
             }
-            page.writeEnd(to: &json)
+            return (body, page.next)
         }
-        answer.link(next: page.next, of: call)
+    }
+
+    /// A response that depends only on `key` and on what PostgreSQL holds. It is computed once for each version of that.
+    private func cached(
+        _ kind: TieredCache.Kind, key: String, _ call: Call,
+        _ compute: @escaping @Sendable (StoredHistory, ClusterIdentity) async throws(StorageError) -> (body: [UInt8], next: String?)
+    ) async throws(Problem) -> Answer {
+        // The next page's cursor, a byte that no text contains, and the body.
+        let found = try await fromHistory { (history, cluster) async throws(StorageError) -> ([UInt8], TieredCache.Level) in
+            @Sendable func load() async throws(StorageError) -> [UInt8] {
+                let (body, next) = try await compute(history, cluster)
+                return Array((next ?? "").utf8) + [0xFF] + body
+            }
+            guard let cache else { return (try await load(), .source) }
+            let name = "\(version) \(try await history.figures.version(of: cluster)) \(key)"
+            let found = try await cache.value(kind, key: name) { () async throws(StorageError) in
+                TieredCache.Loaded(try await load())
+            }
+            return found ?? ([], .source)
+        }
+        let next = found.0.prefix { $0 != 0xFF }
+        var answer = Answer.json(Array(found.0.dropFirst(next.count + 1)))
+        answer.headers[.amasCache] = found.1.headerValue
+        answer.link(next: next.isEmpty ? nil : String(decoding: next, as: UTF8.self), of: call)
         return answer
     }
 
@@ -74,7 +106,9 @@ extension Handlers {
 
 extension FiguresQuery {
     fileprivate init(_ call: Call, now: WallTime, _ limits: APILimits) throws(Problem) {
-        let to = try call.time("to") ?? now
+        // Requests of one minute share their range, and so their cached response.
+        let minute = Bucket.minute.seconds * 1_000_000
+        let to = try call.time("to") ?? WallTime(microsecondsSince1970: (now.microsecondsSince1970 / minute + 1) * minute)
         self.init(
             tenant: call.caller.tenant, from: try call.time("from") ?? to.daysBefore(limits.figuresDays), to: to)
         guard from < to else { throw .badRequest("from", "must be earlier than to (default: now)") }
@@ -90,6 +124,10 @@ extension FiguresQuery {
                 "bucket", "the time range has more than \(limits.figuresBuckets) buckets; use a larger bucket")
         }
         (taskType, agent) = (call.query["task_type"], call.query["agent"])
+    }
+
+    fileprivate var key: String {
+        "\(from.microsecondsSince1970) \(to.microsecondsSince1970) \([bucket.rawValue, tenant, taskType, agent])"
     }
 
     fileprivate func write(to json: inout JSONWriter) {

@@ -26,7 +26,7 @@ extension Handlers {
 
     private static let figuresParameters: [QueryParameter] = [
         .init("from", "Start of the time range, inclusive. Default: 30 days before the end.", Schemas.time),
-        .init("to", "End of the time range, exclusive. Default: now.", Schemas.time),
+        .init("to", "End of the time range, exclusive. Default: the end of the current minute.", Schemas.time),
         .init("task_type", "Only tasks of this type.", Schemas.string),
         .init("agent", "Only this agent, or tasks whose plan includes it.", Schemas.string),
         .init("bucket", "Bucket size, in UTC; at most 1,000 buckets. Weeks start on Monday.", Schemas.bucket),
@@ -75,7 +75,7 @@ extension Schemas {
         "duration_seconds": [
             "type": "object", "properties": ["p50": nullable(number), "p95": nullable(number)],
             "required": ["p50", "p95"],
-            "description": "Duration percentiles of completed runs.",
+            "description": "Duration percentiles of completed runs: exact, or within 2 % if the range has over 2,000 runs.",
         ],
         "quality_score": [
             "type": ["number", "null"], "minimum": 0, "maximum": 1, "description": "Mean score of completed runs.",

@@ -103,10 +103,13 @@ extension Handlers {
             return query.page(of: state, scanLimit: limits.auditScan)
         }
         do throws(StorageError) {
+            let isBehind = try await auditStore.isBehind(state)
             let records = try await auditStore.records(query, of: identity)
-            return AuditPage(
+            var page = AuditPage(
                 entries: records.map { AuditEntry(number: $0.number, line: $0.line, hash: $0.hash) },
                 next: records.count == query.limit ? records.last?.number : nil)
+            page.isPartial = isBehind
+            return page
         } catch {
             guard error.meansPartial else { throw auditProblem(error) }
             logger.debug("returning a partial audit list", metadata: ["error": "\(error)"])

@@ -8,6 +8,7 @@ struct APIMetrics: Sendable {
     let refusals: CounterFamily
     let policyDecisions: CounterFamily
     let idempotencyReplays: Counter
+    let deletedTasks: Counter
     let sockets: Gauge
     let eventStreams: Gauge
     let subscriptions: Gauge
@@ -47,6 +48,7 @@ struct APIMetrics: Sendable {
         idempotencyReplays = registry.counter(
             "amas_idempotency_replays_total",
             help: "Idempotent replays: requests answered with the result of an earlier request.")
+        deletedTasks = registry.counter("amas_tasks_deleted_total", help: "Tasks deleted on request.")
         sockets = registry.gauge("amas_websocket_connections_active", help: "Open WebSockets.")
         eventStreams = registry.gauge(
             "amas_event_streams_active", help: "Open event streams (text/event-stream).")

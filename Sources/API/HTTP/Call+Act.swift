@@ -50,6 +50,7 @@ extension Command.OneOf_Body {
         case .submitTask(let command): "task/\(command.taskID)"
         case .executeTask(let command): "task/\(command.taskID)"
         case .cancelTask(let command): "task/\(command.taskID)"
+        case .taskDeleted(let command): "task/\(command.taskID)"
         case .stepDecided(let command): "task/\(command.taskID)/\(command.stepID)"
         case .deadLetterPurged(let command): "task/\(command.taskID)"
         case .agentDefined(let command): "agent/\(command.agentID)"
@@ -69,7 +70,8 @@ extension Command.OneOf_Body {
             .generationRaised, .timersDue, .taskStarted, .taskParked, .stepStarted, .stepCompleted, .resultChunk,
             .taskFinished, .cancelAcknowledged, .usageReported, .effectIntended, .effectDone, .persisted,
             .projectionRewound, .probeEnded, .keyLimited, .keyDisabled, .spendingReported, .membersFounded, .userPut,
-            .userRemoved, .credentialPut, .credentialsRemoved, .audited, .modelCheckpoint, .commitPinned:
+            .userRemoved, .credentialPut, .credentialsRemoved, .audited, .modelCheckpoint, .commitPinned,
+            .retentionAdvanced:
             ""
         }
     }

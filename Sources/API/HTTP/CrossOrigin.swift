@@ -33,7 +33,7 @@ struct CrossOrigin: Sendable {
         answer.headers[.accessControlExposeHeaders] =
             "Allow, Deprecation, ETag, Idempotency-Replayed, Link, Location, Preference-Applied, RateLimit, "
             + "RateLimit-Policy, Retry-After, Sunset, WWW-Authenticate, X-Amas-Attempts, X-Amas-Cost-USD, "
-            + "X-Amas-Dropped-Parameters, X-Amas-Index, X-Amas-Provider, X-Amas-Redacted, X-Request-Id"
+            + "X-Amas-Cache, X-Amas-Dropped-Parameters, X-Amas-Index, X-Amas-Provider, X-Amas-Redacted, X-Request-Id"
     }
 
     private func isAllowed(_ origin: String?) -> Bool { origin.map(allowed.contains) ?? false }

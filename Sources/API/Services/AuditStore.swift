@@ -7,6 +7,9 @@ public protocol AuditStore: Sendable {
         _ query: AuditQuery, of cluster: ClusterIdentity
     ) async throws(StorageError) -> [StoredAuditRecord]
 
+    /// Whether records are missing that the state knows to be written.
+    func isBehind(_ state: ClusterState) async throws(StorageError) -> Bool
+
     /// Reads the chain behind a record, or behind 0 all of it, and compares it with what the cluster knows of it.
     func verify(
         of cluster: ClusterIdentity, after number: UInt64, against live: () async throws(StorageError) -> ClusterState,

@@ -1,5 +1,5 @@
-import ClusterState
-import JSON
+public import ClusterState
+public import JSON
 
 /// A number that operators choose for the whole cluster. The log carries it, so every node goes by the same.
 struct ClusterSetting: Sendable {
@@ -72,6 +72,12 @@ struct ClusterSetting: Sendable {
             "Timeout for a node to stop a cancelled task."),
         .init("event_window_count", .long(\.eventWindowCount), "Number of events retained for clients to resume from."),
         .init("event_window_bytes", .long(\.eventWindowBytes), "Maximum bytes of retained events."),
+        .init(
+            "task_retention_days", .short(\.taskRetentionDays),
+            "Days after a task has finished until it is deleted; 0 keeps it forever."),
+        .init(
+            "event_retention_days", .short(\.eventRetentionDays),
+            "Days after a task has finished until its events and notifications are deleted; 0 keeps them with the task."),
     ]
 }
 
@@ -88,5 +94,14 @@ extension Schemas {
             properties[setting.name] = ["type": types, "minimum": 0, "description": .string(setting.meaning)]
         }
         return object(properties, isClosed: true)
+    }
+}
+
+extension Settings {
+    /// Every cluster setting as the API names it.
+    public var described: [(name: String, value: JSONValue, meaning: String)] {
+        let limits = JSONValue(pairs: typeLimits.map { ($0.taskType, .integer(Int64($0.tasks))) })
+        return ClusterSetting.all.map { ($0.name, .integer(Int64(clamping: $0.value(in: self))), $0.meaning) }
+            + [(ClusterSetting.typeLimits, limits, "Maximum concurrent tasks, by task type.")]
     }
 }

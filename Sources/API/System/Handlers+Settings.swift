@@ -30,6 +30,13 @@ extension Handlers {
             }
             let agents = KnownAgents(catalog, in: cluster.state, tenant: call.caller.tenant)
             let change = try changed(command, by: body, agents)
+            let retention = [observed, change.settings].map { [$0.taskRetentionDays, $0.eventRetentionDays] }
+            if retention[0] != retention[1] {
+                try await require(.deleteTasks, for: "retention deletes tasks", call)
+                guard call.caller.reachesAllTasks else {
+                    throw Problem(.forbidden, "retention deletes the tasks of all users, which your roles do not allow")
+                }
+            }
             let outcome: Outcome
             do throws(RequestError) {
                 outcome = try await propose(.settingsChanged(change), for: call)
@@ -37,6 +44,9 @@ extension Handlers {
                 throw Problem(write: error)
             }
             if case .rejected(.stale) = outcome { continue }
+            if case .rejected(.invalid("machine_version")) = outcome {
+                throw Problem(.wrongState, "this setting can be changed once all nodes have been upgraded")
+            }
             if case .rejected(.invalid(let field)) = outcome {
                 throw .invalid(String(field.trimmingPrefix("settings.")), "is out of range")
             }

@@ -80,6 +80,14 @@ extension Handlers {
                     task(202, "The task is being cancelled, or was cancelled."),
                     .init(409, "The task has already finished with another status.", schema: "Problem"),
                 ], handler: cancelTask),
+            Route(
+                method: .delete, path: "/api/v1/tasks/{task_id}", access: .needsForTask(.deleteTasks),
+                operation: "delete_task",
+                summary: "Delete a finished task with its results, events and deliveries. Its audit records stay.",
+                responses: [
+                    .init(204, "The task is deleted."),
+                    .init(409, "The task has not finished, or an unfinished task depends on it.", schema: "Problem"),
+                ], handler: deleteTask),
         ]
     }
 

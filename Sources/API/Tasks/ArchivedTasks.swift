@@ -23,7 +23,8 @@ struct ArchivedTasks: Sendable {
     func entry(_ key: TaskKey, in state: ClusterState) async throws(StorageError) -> (Entry, TieredCache.Level)? {
         guard let name = name(of: key, in: state), let cluster = ClusterIdentity(state) else { return nil }
         let revision = state.revision
-        let found = try await cache.value(.task, key: name) { [store] () async throws(StorageError) -> TieredCache.Loaded? in
+        let found = try await cache.value(.task, key: name) {
+            [store] () async throws(StorageError) -> TieredCache.Loaded? in
             // A newer row can change again without raising the archive version that this node has seen.
             guard let task = try await store.task(key, of: cluster), task.status.isTerminal, task.revision <= revision
             else { return nil }

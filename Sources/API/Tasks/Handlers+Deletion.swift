@@ -21,7 +21,8 @@ extension Handlers {
             (state.unfinishedDependent(of: key), TaskFindings.files(of: task))
         }
         if task.status.isTerminal, let dependent {
-            throw Problem(.wrongState, "the unfinished task \(dependent.id) depends on this task; wait for it or cancel it")
+            throw Problem(
+                .wrongState, "the unfinished task \(dependent.id) depends on this task; wait for it or cancel it")
         }
         var command = TaskDeleted()
         (command.taskID, command.requestedBy) = (key.id, call.caller.name)
@@ -32,7 +33,8 @@ extension Handlers {
             throw Problem(write: error)
         }
         if case .rejected(.wrongState(let status)) = outcome {
-            throw Problem(.wrongState, "only a finished task can be deleted, and this one is \(status.name); cancel it first")
+            throw Problem(
+                .wrongState, "only a finished task can be deleted, and this one is \(status.name); cancel it first")
         }
         if case .rejected(let rejection) = outcome { throw refusal(rejection) }
         metrics.deletedTasks.increment()

@@ -28,7 +28,7 @@ extension Handlers {
     /// As the log has it, or PostgreSQL: it never changes, so that any copy will do.
     func creator(of key: TaskKey) async throws(Problem) -> String {
         if let creator = cluster.state.creator(of: key) { return creator }
-        if case .success(let task?) = await stored(key) { return task.createdBy }
+        if let (task, _) = try? await archive?.entry(key, in: cluster.state) { return task.createdBy }
         // This node may be behind.
         if let creator = try await newest().creator(of: key) { return creator }
         // Since the first look the task may have come, gone to PostgreSQL, and left the live state.

@@ -1,4 +1,5 @@
 import Access
+import Cache
 import ClusterState
 import HTTPTypes
 import JSON
@@ -18,6 +19,18 @@ extension Handlers {
             if await waitUntilTerminal(key, seconds: wait) { applied = wait }
         }
         let seen = first ?? (state: cluster.state, isStrong: true)
+        do throws(StorageError) {
+            if let (task, level) = try await archive?.entry(key, in: seen.state) {
+                var answer = Answer.json(task.json)
+                answer.headers[.eTag] = task.entityTag
+                answer.headers[.amasIndex] = seen.state.revision.position
+                answer.headers[.amasCache] = level.headerValue
+                return answer
+            }
+        } catch {
+            // Otherwise this node may be behind, and the task live.
+            if seen.isStrong { throw Problem(error) }
+        }
         let document =
             try call.consistency() == .stale
             ? try await staleDocument(key, seen.state)

@@ -1,6 +1,7 @@
 import Access
 import AgentRuntime
 import Automation
+import Cache
 import ClusterState
 import Egress
 import HTTPTypes
@@ -25,6 +26,7 @@ struct Handlers: Sendable {
     let store: (any TaskStore)?
     /// Nil: the node has no PostgreSQL.
     let history: StoredHistory?
+    let cache: TieredCache?
     let files: FileStore?
     let automation: Automation?
     let allowsSecretFiles: Bool
@@ -58,6 +60,11 @@ struct Handlers: Sendable {
     func key(_ call: Call) throws(Problem) -> TaskKey {
         guard let key = TaskKey(tenant: call.caller.tenant, id: call.parameters[0]) else { throw notFound }
         return key
+    }
+
+    var archive: ArchivedTasks? {
+        guard let cache, let store else { return nil }
+        return ArchivedTasks(cache: cache, store: store, version: version)
     }
 
     var notFound: Problem { Problem(.notFound, "task not found") }
@@ -120,7 +127,9 @@ struct Handlers: Sendable {
 
     /// What PostgreSQL has. Without one nothing ever leaves the live state, so there is nothing else to find.
     func stored(_ key: TaskKey) async -> Result<StoredTask?, Problem> {
-        guard let store, let identity = ClusterIdentity(cluster.state) else { return .success(nil) }
+        guard let store, let identity = ClusterIdentity(cluster.state), !cluster.state.isDeleted(key) else {
+            return .success(nil)
+        }
         do throws(StorageError) {
             return .success(try await store.task(key, of: identity))
         } catch {

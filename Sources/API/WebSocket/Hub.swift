@@ -79,11 +79,12 @@ final class Hub: Sendable {
         }
     }
 
-    func stop() {
+    /// - Parameter freesThread: false if the cluster runs on: a batch or a message that it is delivering still wakes the hub.
+    func stop(freesThread: Bool) {
         let life = life.withLock { $0 }
         if let token = life.token { cluster.remove(token) }
         life.standings?.cancel()
-        group.shutdownGracefully { _ in }
+        if freesThread { group.shutdownGracefully { _ in } }
     }
 
     func shard(of loop: any EventLoop) -> HubShard? { shards.first { $0.loop === loop } }

@@ -4,6 +4,7 @@ public enum Permission: String, CaseIterable, Sendable {
     case createTasks = "task:create"
     case executeTasks = "task:execute"
     case cancelTasks = "task:cancel"
+    case deleteTasks = "task:delete"
     /// Decide about steps that wait for a person.
     case approveSteps = "task:approve"
     case readAgents = "agent:read"

@@ -17,7 +17,7 @@ public enum Role: String, CaseIterable, Sendable {
         case .viewer: [.readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract]
         case .user:
             Role.viewer.permissions.union([
-                .createTasks, .executeTasks, .cancelTasks, .useProviders, .useSecrets, .writeSecrets,
+                .createTasks, .executeTasks, .cancelTasks, .deleteTasks, .useProviders, .useSecrets, .writeSecrets,
             ])
         case .analyst: Role.user.permissions
         case .manager:

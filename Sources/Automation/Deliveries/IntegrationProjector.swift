@@ -63,14 +63,15 @@ public struct IntegrationProjector: Sendable {
         var rest = pending.prefix { $0.record.revision <= confirmed }
         let isComplete = rest.count == pending.count
         while !rest.isEmpty, !Task.isCancelled {
-            var (rows, bytes) = ([JSONValue](), 0)
+            var (rows, tasks, bytes) = ([JSONValue](), [TaskKey](), 0)
             while rows.count < Self.batch, bytes < 4 << 20, let document = rest.popFirst() {
                 bytes += document.record.body.count
                 if let delivery = document.decoded(Delivery.self) {
                     rows.append(delivery.json(due: 0, isFull: true).row(document))
+                    if let task = delivery.taskID.flatMap({ TaskKey(tenant: tenant, id: $0) }) { tasks.append(task) }
                 }
             }
-            try await tables.writeDeliveries(JSONValue.array(rows).written(), of: identity)
+            try await tables.writeDeliveries(JSONValue.array(rows).written(), about: tasks, in: state)
         }
         return isComplete
     }

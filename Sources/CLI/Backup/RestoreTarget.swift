@@ -17,7 +17,7 @@ struct RestoreTarget {
     private static let lastGeneration = UInt16(Int16.max)
     private static let revocations = [
         "user.delete", "user.change", "user.update", "account.change", "api_key.delete", "user_api_key.delete",
-        "auth.logout", "task.cancel",
+        "auth.logout", "task.cancel", "task.delete",
     ]
 
     let backup: ClusterState

@@ -85,7 +85,7 @@ struct BackupCommand: ParsableCommand {
                 init`, `amas cluster add`). Writes accepted after the backup are lost, so use `amas recover-quorum` \
                 instead if any voter's data directory survives. Never start the former members with their old data \
                 directories. The `undone` list shows the users, keys, logins and tasks that, according to PostgreSQL, \
-                were changed, removed or cancelled after the backup: repeat those changes. The command does not write \
+                were changed, deleted or cancelled after the backup: repeat those changes. The command does not write \
                 to PostgreSQL. For the full procedure and how to test a backup, see docs/backup.md.
                 """)
         @Argument(help: "Backup file, or - for standard input.") var file: String

@@ -8,7 +8,7 @@ struct TaskCommand: ParsableCommand {
         commandName: "task", abstract: "Submit tasks and follow them.",
         subcommands: [
             Submit.self, Execute.self, Get.self, Watch.self, Explain.self, List.self, Approve.self, Reject.self,
-            Cancel.self, Feedback.self, Findings.self,
+            Cancel.self, Delete.self, Feedback.self, Findings.self,
         ])
 
     struct Execute: AsyncParsableCommand {

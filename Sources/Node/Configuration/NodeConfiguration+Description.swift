@@ -30,6 +30,7 @@ extension NodeConfiguration: CustomStringConvertible {
             "postgres:", "  url: \(postgres == nil ? "\"\"" : "\"***\"")",
             "  owner_url: \(postgresOwner == nil ? "\"\"" : "\"***\"")", "  connections: \(postgresConnections)",
         ]
+        lines += cache.description
         lines += ["workspace:", "  roots: [\(workspaceRoots.joined(separator: ", "))]"]
         lines += ["executor:", "  slots: \(executorSlots)", "  tool_threads: \(toolThreads)"]
         lines += inputs.description + integrations.description + access.description + accessServers.description

@@ -50,6 +50,7 @@ extension NodeConfiguration {
         postgres = reader.connectionString("postgres.url")
         postgresOwner = reader.connectionString("postgres.owner_url")
         postgresConnections = reader.integer("postgres.connections")
+        cache = CacheSettings(&reader, read: read)
         workspaceRoots = reader.list("workspace.roots")
         inputs = InputSettings(&reader, apiKeyFile: apiKeyFile, canRead: canRead)
         integrations = IntegrationSettings(&reader)

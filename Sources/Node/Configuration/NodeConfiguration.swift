@@ -48,6 +48,7 @@ public struct NodeConfiguration: Sendable {
     /// The same for the role that owns the tables; nil if that is the one of `postgres`.
     public var postgresOwner: String?
     public var postgresConnections: Int
+    var cache: CacheSettings
     public var workspaceRoots: [String]
     var inputs: InputSettings
     public internal(set) var integrations: IntegrationSettings

@@ -72,33 +72,36 @@ struct DirectoryProjector: Sendable {
         let users = content.users.map { name, user -> JSONValue in
             [
                 "tenant": tenant, "username": .string(name), "display_name": .text(user.spec.displayName),
-                "email": .text(user.spec.email), "roles": .texts(user.spec.roles), "is_active": .bool(!user.spec.isDisabled),
+                "email": .text(user.spec.email), "roles": .texts(user.spec.roles),
+                "is_active": .bool(!user.spec.isDisabled),
                 "has_password": .bool(!user.spec.passwordHash.isEmpty), "identity_provider": .text(user.spec.issuer),
-                "created_by": .string(user.createdBy), "created_at": .time(user.createdWall),
+                "created_by": .stored(user.createdBy), "created_at": .time(user.createdWall),
                 "updated_at": .time(max(user.createdWall, user.updatedWall)),
             ]
         }
         let keys = content.keys.map { id, key -> JSONValue in
             let end = key.expiresAt == 0 ? 0 : state.wallTimeMicroseconds &+ key.expiresAt &- state.now.microseconds
             return [
-                "tenant": tenant, "key_id": .string(id), "username": .string(key.spec.owner),
-                "title": .string(key.spec.key.title), "scopes": .texts(key.spec.key.scopes),
-                "created_at": .time(key.createdWall), "last_used_at": .time(key.spec.key.usedWall), "expires_at": .time(end),
+                "tenant": tenant, "key_id": .string(id), "username": .stored(key.spec.owner),
+                "title": .stored(key.spec.key.title), "scopes": .texts(key.spec.key.scopes),
+                "created_at": .time(key.createdWall), "last_used_at": .time(key.spec.key.usedWall),
+                "expires_at": .time(end),
             ]
         }
         let builtin = catalog.declarations.filter { content.agents[$0.id.rawValue] == nil }.map { agent -> JSONValue in
             [
-                "tenant": tenant, "agent_id": .string(agent.id.rawValue), "name": .string(agent.name),
-                "description": .string(agent.description), "is_builtin": .bool(true),
-                "task_types": .texts(agent.taskTypes.map(\.rawValue)), "tools": .texts(agent.tools.map(\.name.rawValue)),
+                "tenant": tenant, "agent_id": .string(agent.id.rawValue), "name": .stored(agent.name),
+                "description": .stored(agent.description), "is_builtin": .bool(true),
+                "task_types": .texts(agent.taskTypes.map(\.rawValue)),
+                "tools": .texts(agent.tools.map(\.name.rawValue)),
             ]
         }
         let custom = content.agents.map { id, agent -> JSONValue in
             [
-                "tenant": tenant, "agent_id": .string(id), "name": .string(agent.spec.name),
-                "description": .string(agent.spec.description_p), "is_builtin": .bool(false),
+                "tenant": tenant, "agent_id": .string(id), "name": .stored(agent.spec.name),
+                "description": .stored(agent.spec.description_p), "is_builtin": .bool(false),
                 "task_types": .texts(agent.spec.taskTypes), "tools": .texts(agent.spec.tools),
-                "version": .integer(Int64(agent.version)), "created_by": .string(agent.createdBy),
+                "version": .integer(Int64(agent.version)), "created_by": .stored(agent.createdBy),
                 "created_at": .time(agent.createdWall), "updated_at": .time(max(agent.createdWall, agent.updatedWall)),
             ]
         }
@@ -110,18 +113,19 @@ struct DirectoryProjector: Sendable {
         ]
         return all.mapValues { rows in
             stride(from: 0, to: rows.count, by: Self.rowsPerStatement).map { start in
-                // PostgreSQL stores no U+0000.
-                JSONValue.array(Array(rows[start...].prefix(Self.rowsPerStatement)))
-                    .mappingStrings { $0.replacing("\0", with: "\u{FFFD}") }.written()
+                JSONValue.array(Array(rows[start...].prefix(Self.rowsPerStatement))).written()
             }
         }
     }
 }
 
 extension JSONValue {
-    fileprivate static func text(_ text: String) -> JSONValue { text.isEmpty ? .null : .string(text) }
+    /// PostgreSQL stores no U+0000.
+    fileprivate static func stored(_ text: String) -> JSONValue { .string(text.replacing("\0", with: "\u{FFFD}")) }
 
-    fileprivate static func texts(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.string)) }
+    fileprivate static func text(_ text: String) -> JSONValue { text.isEmpty ? .null : .stored(text) }
+
+    fileprivate static func texts(_ texts: [String]) -> JSONValue { .array(texts.map(JSONValue.stored)) }
 
     fileprivate static func time(_ wall: UInt64) -> JSONValue {
         wall == 0 ? .null : .string(WallTime(microsecondsSince1970: Int64(clamping: wall)).rfc3339)

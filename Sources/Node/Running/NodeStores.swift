@@ -13,6 +13,8 @@ struct NodeStores {
     let audit: AuditQueries
     let files: PostgresFiles
     let integrations: IntegrationTables
+    let directory: DirectoryTables
+    let maintenance: Maintenance
 
     /// Nil for a node without PostgreSQL.
     init?(
@@ -44,6 +46,8 @@ struct NodeStores {
         history = StoredHistory(pool: reading)
         audit = AuditQueries(pool: reading)
         integrations = IntegrationTables(pool: reading)
+        directory = DirectoryTables(pool: reading)
+        maintenance = Maintenance(pool: reading)
         files = PostgresFiles(pool: reading) { ClusterIdentity(cluster.state) }
     }
 
@@ -55,7 +59,7 @@ struct NodeStores {
     func archive(of cluster: Cluster) -> TaskArchiveReader {
         let tasks = history.tasks
         return { (key) async throws(StorageError) in
-            guard let identity = ClusterIdentity(cluster.state) else { return nil }
+            guard let identity = ClusterIdentity(cluster.state), !cluster.state.isDeleted(key) else { return nil }
             return try await tasks.task(key, of: identity)
         }
     }

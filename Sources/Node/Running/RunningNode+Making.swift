@@ -41,6 +41,8 @@ extension RunningNode {
         let traces = NodeTraces(configuration, client: egress, registry: registry, logger: logger)
         let providers = providers(configuration, cluster: cluster, client: egress, registry: registry, logger: logger)
         let stores = try NodeStores(configuration, cluster: cluster, registry: registry, logger: logger)
+        let cache = try NodeCache(configuration.cache, registry: registry, logger: logger)
+        providers.router.shareResponses(through: cache.cache) { configuration.clusterID }
         let disk = DiskFiles(directory: "\(configuration.dataFolder)/files") { cluster.state.members.count <= 1 }
         let files = FileStore(stores?.files ?? disk, limits: configuration.inputs.files)
         let vault = SecretVault(keyringFile: configuration.keyringFile)
@@ -65,13 +67,13 @@ extension RunningNode {
             cluster: cluster, store: stores?.history.tasks, accounts: accounts.access, trail: accounts.trail,
             catalog: agents.catalog, workspace: agents.workspace, router: providers.router,
             catalogue: configuration.catalogue, registry: registry,
-            components: { NodeHealth.components(cluster: cluster, stores: stores, executor: executor) })
+            components: { NodeHealth.components(cluster: cluster, stores: stores, executor: executor) + [cache.health] })
         ResourceMetrics.register(configuration, components: services.components, in: registry)
         LearningMetrics.register(services.learner, cluster, in: registry)
         let learning = LearningService(
             services.learner, cluster: cluster, store: stores?.history.learning, logger: logger)
         services.tracer = traces.tracer
-        services.history = stores?.history
+        (services.history, services.cache) = (stores?.history, cache.cache)
         (services.files, services.vault) = (files, vault)
         services.egress = { egress.policy }
         services.policy = accounts.policy
@@ -80,13 +82,17 @@ extension RunningNode {
         let server = APIServer(configuration.api, services, logger: logger)
         return RunningNode(
             configuration: configuration, output: output, logger: logger, cluster: cluster, egress: egress,
-            traces: traces, providers: providers, agents: agents, stores: stores, executor: executor,
+            traces: traces, providers: providers, agents: agents, stores: stores, cache: cache, executor: executor,
             learning: BackgroundService(learning.run),
             fileExpiry: BackgroundService(FileExpiry(files, cluster: cluster, logger: logger).run),
             dispatcher: BackgroundService(Dispatcher(automation, intake: server.intake).run),
-            deliveryProjector: stores.map {
-                BackgroundService(IntegrationProjector(automation, cluster: cluster, tables: $0.integrations).run)
-            }, accounts: accounts, server: server)
+            databaseServices: stores.map { stores in
+                [
+                    IntegrationProjector(automation, cluster: cluster, tables: stores.integrations).run,
+                    DirectoryProjector(cluster: cluster, catalog: agents.catalog, tables: stores.directory, logger: logger).run,
+                    Housekeeping(cluster: cluster, maintenance: stores.maintenance, registry: registry, logger: logger).run,
+                ].map(BackgroundService.init)
+            } ?? [], accounts: accounts, server: server)
     }
 
     private static func countingRedactions(

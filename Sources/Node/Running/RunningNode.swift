@@ -29,13 +29,15 @@ public struct RunningNode: Sendable {
     let agents: NodeAgents
     /// Nil without PostgreSQL.
     let stores: NodeStores?
+    let cache: NodeCache
     /// Runs the tasks that the cluster gives this node.
     let executor: Executor
     let learning: BackgroundService
     let fileExpiry: BackgroundService
     /// Runs deliveries, rules and schedules.
     let dispatcher: BackgroundService
-    let deliveryProjector: BackgroundService?
+    /// What the leader does in PostgreSQL besides the task projection.
+    let databaseServices: [BackgroundService]
     let accounts: NodeAccounts
     /// HTTP and WebSocket.
     let server: APIServer
@@ -45,6 +47,7 @@ public struct RunningNode: Sendable {
     func start() async throws(CommandFailure) {
         do {
             try await cluster.start()
+            cache.connection?.start()
             providers.start()
             learning.start()
             fileExpiry.start()
@@ -62,7 +65,7 @@ public struct RunningNode: Sendable {
         // Last: a node that does not serve should not have begun anybody's task.
         executor.start()
         dispatcher.start()
-        deliveryProjector?.start()
+        for service in databaseServices { service.start() }
         stores?.projector.start()
         accounts.administrator.start()
         logger.notice(
@@ -126,11 +129,12 @@ public struct RunningNode: Sendable {
             await providers.stop()
             await learning.stop()
             await fileExpiry.stop()
-            await deliveryProjector?.stop()
+            for service in databaseServices { await service.stop() }
             await stores?.projector.stop()
         case .leaveCluster: await cluster.stop()
         case .closeStores:
             for pool in stores?.pools ?? [] { await pool.close() }
+            await cache.connection?.stop()
             await traces.stop()
             await egress.shutdown()
             agents.tools.shutDown()

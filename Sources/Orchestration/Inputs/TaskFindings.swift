@@ -83,6 +83,14 @@ public struct TaskFindings: Sendable {
         }
     }
 
+    /// The files that hold findings of any run of a task.
+    public static func files(of task: StoredTask) -> [String] {
+        task.executions.compactMap { execution in
+            execution.result.flatMap { try? JSONReader.read($0, limits: .lenient) }?["findings_list"]?["id"]?
+                .stringValue
+        }
+    }
+
     /// Stores the findings of a result that cannot carry them all.
     static func store(
         _ findings: [Finding], in files: FileStore, tenant: String, owner: String

@@ -9,6 +9,8 @@ import SwiftProtobuf
 public struct LearningService: Sendable {
     private static let interval = Duration.milliseconds(50)
     private static let writeInterval = Duration.milliseconds(500)
+    /// Even without changes, because PostgreSQL may have gone back in time.
+    private static let checkInterval = Duration.seconds(30)
     /// A tenth of the examples that the state keeps.
     private static let checkpointExamples: UInt64 = 2_000
     private static let checkpointAgeMicroseconds: UInt64 = 300_000_000
@@ -64,14 +66,17 @@ public struct LearningService: Sendable {
 
     private func write(to store: LearningStore) async {
         var written: (example: UInt64, checkpoint: UInt64) = (0, 0)
+        var nextCheck = ContinuousClock.now
         while !Task.isCancelled {
             try? await Task.sleep(for: Self.writeInterval)
             let state = cluster.state
             let newest = (state.lastExample, state.modelCheckpoint?.revision ?? 0)
-            guard leads, newest != written else { continue }
+            guard leads, newest != written || newest != (0, 0) && nextCheck <= .now else { continue }
             do throws(StorageError) {
                 let confirmed = Revision(generation: state.generation, index: cluster.confirmedIndex)
-                if try await store.write(state, through: confirmed) { written = newest }
+                if try await store.write(state, through: confirmed) {
+                    (written, nextCheck) = (newest, .now + Self.checkInterval)
+                }
             } catch {
                 // The task projection reports an outage.
                 logger.debug("cannot write examples to PostgreSQL", metadata: ["error": "\(error)"])

@@ -18,7 +18,7 @@ public struct Retraining: Sendable {
         async throws(StorageError)
     {
         let live = state.examples(after: 0)
-        var history = live.map(\.record)
+        var history = live.map(\.record).filter { !state.isDeleted($0) }
         var earlier: [EarlierStep] = []
         var room: Int { max(0, LearningStore.examplesKept - history.count) }
         var start: UInt64 { history.first?.recordedWall ?? state.wallTimeMicroseconds + 1 }

@@ -43,7 +43,8 @@ public struct Housekeeping: Sendable {
     private func fold() async {
         while (try? await Task.sleep(for: Self.foldInterval)) != nil {
             await attempt("cannot update the rollups in PostgreSQL") { () async throws(StorageError) in
-                while let identity, !Task.isCancelled, try await maintenance.fold(of: identity) == Maintenance.foldBatch {}
+                while let identity, !Task.isCancelled, try await maintenance.fold(of: identity) == Maintenance.foldBatch
+                {}
             }
         }
     }
@@ -86,7 +87,9 @@ public struct Housekeeping: Sendable {
         let now = UInt64(clamping: WallTime.system().microsecondsSince1970)
         switch expiry {
         case .tasks:
-            return Settings.cutoff(days: state.settings.taskRetentionDays, at: now).map { min($0, state.tasksExpiredWall) }
+            return Settings.cutoff(days: state.settings.taskRetentionDays, at: now).map {
+                min($0, state.tasksExpiredWall)
+            }
         case .events: return Settings.cutoff(days: state.settings.eventRetentionDays, at: now)
         case .deletions: return Settings.cutoff(days: Self.deletionFeedDays, at: now)
         }

@@ -143,6 +143,8 @@ public final class Projector: Sendable {
     private func project(_ version: UInt32, _ succeeded: () -> Void) async throws(StorageError) {
         guard let identity = ClusterIdentity(cluster.state) else { return }
         var watermark = try await projection.watermark(of: identity)
+        // A deposed leader would write tasks again that its successor has deleted.
+        guard watermark <= cluster.state.revision else { throw .ahead(watermark) }
         become(.writing)
         if watermark < cluster.state.projectedThrough { rewind(to: watermark) }
         var mark: HistoryMark?

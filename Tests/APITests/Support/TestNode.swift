@@ -3,6 +3,7 @@ import Access
 import AgentRuntime
 import Automation
 import BuiltinAgents
+import Cache
 import Egress
 import Foundation
 import Logging
@@ -61,6 +62,7 @@ final class TestNode: Sendable {
             workspace: try Workspace(roots: [folder.path]), router: router,
             catalogue: [CatalogueProvider(id: "far", tier: 3, dialect: "cohere_chat", model: "m")], registry: registry)
         services.history = history
+        services.cache = TieredCache(TieredCache.Settings(), redis: nil, registry: registry, logger: logger)
         var fileLimits = FileLimits()
         fileLimits.uploadBytes = 2 << 20
         services.files = FileStore(DiskFiles(directory: folder.path + "/.amas") { true }, limits: fileLimits)

@@ -36,7 +36,7 @@ is_reached if {
 
 viewer := {"task:read", "agent:read", "analytics:read", "provider:read", "account:use", "contract:read"}
 
-user := viewer | {"task:create", "task:execute", "task:cancel", "provider:use", "secret:use", "secret:write"}
+user := viewer | {"task:create", "task:execute", "task:cancel", "task:delete", "provider:use", "secret:use", "secret:write"}
 
 manager := user | {"agent:admin", "task:approve", "integration:read", "integration:use", "integration:admin"}
 

@@ -152,6 +152,7 @@ const componentNames: Record<string, string> = {
   log: "Write-ahead log",
   postgresql: "PostgreSQL",
   executor: "Executor",
+  cache: "Cache",
 };
 
 /** The health report of the node that responded last. */

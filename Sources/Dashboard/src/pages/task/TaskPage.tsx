@@ -19,7 +19,7 @@ import { Markdown } from "../../components/Markdown";
 import type { Prediction } from "../../components/Prediction";
 import { Badge, CodeBlock, Time, WaitingReason } from "../../components/Values";
 import { count, dateTime, dollars, duration, none, percent, sentence, sum, words } from "../../format";
-import { Link, taskPath } from "../../router";
+import { Link, navigate, taskPath } from "../../router";
 import { Deliveries } from "../automation/Deliveries";
 import { Approvals } from "./Approvals";
 import { Artifacts } from "./Artifacts";
@@ -140,6 +140,21 @@ function Actions({ task, progress }: { task: Task; progress?: Progress }): React
       {mayExecute && isFinished(task.status) && (
         <DialogButton label="Run again" title="Run this task again?" onConfirm={(_, key) => execute(key)}>
           <p>It runs again from the first step, and the new result replaces this one.</p>
+        </DialogButton>
+      )}
+      {mayFor("task:delete", task.created_by) && isFinished(task.status) && (
+        <DialogButton
+          label="Delete"
+          title="Delete this task?"
+          confirmLabel="Delete task"
+          isDestructive
+          onConfirm={async () => {
+            await api("DELETE /api/v1/tasks/{task_id}", { path });
+            navigate("/tasks", { replace: true });
+            return "The task is deleted.";
+          }}
+        >
+          <p>Its results, findings, events and deliveries are deleted for good. Its audit records stay.</p>
         </DialogButton>
       )}
       {mayFor("task:cancel", task.created_by) && !isFinished(task.status) && (
