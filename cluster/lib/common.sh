@@ -54,6 +54,7 @@ alive() {
   [ -f "$pid_file" ] || return 1
   case $pid_file in
     */haproxy.pid) configuration="${pid_file%/*}/haproxy.cfg" ;;
+    */redis.pid) configuration="${pid_file%.pid}.conf" ;;
     */prometheus.pid|*/alertmanager.pid) configuration="${pid_file%.pid}.yml" ;;
     *) configuration="${pid_file%/*}/amas.yaml" ;;
   esac
@@ -153,8 +154,12 @@ start_node() {
   # In a network of its own, a node has to be taken to its place there.
   local launcher=()
   [ ! -x "$data/launch" ] || launcher=("$data/launch" "$name")
+  # In the environment, because a node of an earlier version would reject the setting in its file.
+  local redis=()
+  [ ! -f "$data/redis.url" ] || [ -n "${AMAS_REDIS_URL+set}${AMAS_REDIS_URL_FILE+set}" ] ||
+    redis=("AMAS_REDIS_URL_FILE=$data/redis.url")
   # What clients of the cluster need to know is no business of its nodes, nor of the tools that they start.
-  setsid env -u AMAS_URL -u AMAS_NODES -u AMAS_TOKEN -u AMAS_PG -u AMAS_PIDS "${launcher[@]}" "$program" serve --config "$folder/amas.yaml" >>"$folder/log" 2>&1 </dev/null 9>&- &
+  setsid env -u AMAS_URL -u AMAS_NODES -u AMAS_TOKEN -u AMAS_PG -u AMAS_PIDS "${redis[@]}" "${launcher[@]}" "$program" serve --config "$folder/amas.yaml" >>"$folder/log" 2>&1 </dev/null 9>&- &
   printf '%s' "$!" >"$folder/pid"
   await_start "$folder/pid"
   write_environment
