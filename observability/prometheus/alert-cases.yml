@@ -115,6 +115,8 @@ AmasPostgresSlow:
   db_client_operation_duration_seconds_bucket{le="0.1"}: ["0+100", "0+50"]
   db_client_operation_duration_seconds_bucket{le="0.5"}: "0+100"
   db_client_operation_duration_seconds_bucket{le="+Inf"}: "0+100"
+AmasRedisDown:
+  amas_cache_redis_breaker_open: ["0 0 0 0 0 1 1 0+0", "1+0"]
 AmasEventLagHigh:
   amas_ws_event_lag_seconds_bucket{le="0.2048"}: ["0+100", "0+50"]
   amas_ws_event_lag_seconds_bucket{le="0.4096"}: "0+100"

@@ -485,6 +485,15 @@ spec:
         summary: PostgreSQL query p95 is above 200 ms.
         runbook: observability/runbooks.md#amaspostgresslow
         dashboard: /d/amas-data
+    - alert: AmasRedisDown
+      expr: max by (job) (avg_over_time(amas_cache_redis_breaker_open[5m])) > 0.5
+      for: 5m
+      labels:
+        severity: ticket
+      annotations:
+        summary: At least one node cannot use Redis most of the time.
+        runbook: observability/runbooks.md#amasredisdown
+        dashboard: /d/amas-data
   - name: amas-realtime
     rules:
     - alert: AmasEventLagHigh
