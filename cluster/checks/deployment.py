@@ -21,6 +21,9 @@ def check_monitoring():
     for expression in ['sum(up{job="amas"}) == 3', 'up{job="haproxy"} == 1', "node_load1", "pg_up == 1", "redis_up == 1"]:
         stack.eventually(f"Prometheus has {expression}", lambda: prometheus(expression))
     verify("Prometheus scrapes the nodes with its own key, HAProxy, the machine, PostgreSQL and Redis")
+    connected = "redis_connected_clients > 3 and on () sum(amas_cache_redis_breaker_open) == 0"
+    stack.eventually("the nodes are connected to Redis", lambda: prometheus(connected))
+    verify("the profile redis connects the nodes to Redis")
 
 
 try:

@@ -29,10 +29,17 @@ x-node: &node
     test: [CMD, amas, agents, list, --url, "http://127.0.0.1:8080", --token-file, /run/secrets/api-key]
     interval: 30s
 
+# ./up writes these to .env while the profile redis or neo4j is active. Without a value they are not passed.
+x-stores: &stores
+  AMAS_REDIS_URL_FILE:
+  AMAS_NEO4J_URL:
+  AMAS_NEO4J_USER:
+  AMAS_NEO4J_PASSWORD_FILE:
+
 services:
   node1:
     <<: *node
-    environment: {AMAS_CLUSTER_NODE: "1", AMAS_CLUSTER_LISTEN: "172.29.71.11:7000", PGSERVICEFILE: /run/secrets/pg-services}
+    environment: {<<: *stores, AMAS_CLUSTER_NODE: "1", AMAS_CLUSTER_LISTEN: "172.29.71.11:7000", PGSERVICEFILE: /run/secrets/pg-services}
     networks: {default: {ipv4_address: 172.29.71.11}}
     volumes:
       - node1:/var/lib/amas
@@ -41,12 +48,12 @@ services:
       - &workspace ${AMAS_WORKSPACE:-../../Sources}:/workspace:ro
   node2:
     <<: *node
-    environment: {AMAS_CLUSTER_NODE: "2", AMAS_CLUSTER_LISTEN: "172.29.71.12:7000", PGSERVICEFILE: /run/secrets/pg-services}
+    environment: {<<: *stores, AMAS_CLUSTER_NODE: "2", AMAS_CLUSTER_LISTEN: "172.29.71.12:7000", PGSERVICEFILE: /run/secrets/pg-services}
     networks: {default: {ipv4_address: 172.29.71.12}}
     volumes: ["node2:/var/lib/amas", "./secrets/node2:/run/secrets:ro", *configuration, *workspace]
   node3:
     <<: *node
-    environment: {AMAS_CLUSTER_NODE: "3", AMAS_CLUSTER_LISTEN: "172.29.71.13:7000", PGSERVICEFILE: /run/secrets/pg-services}
+    environment: {<<: *stores, AMAS_CLUSTER_NODE: "3", AMAS_CLUSTER_LISTEN: "172.29.71.13:7000", PGSERVICEFILE: /run/secrets/pg-services}
     networks: {default: {ipv4_address: 172.29.71.13}}
     volumes: ["node3:/var/lib/amas", "./secrets/node3:/run/secrets:ro", *configuration, *workspace]
   # The amas of ./up and ./backup.
@@ -90,7 +97,7 @@ services:
     volumes: ["postgres:/var/lib/postgresql/data", "./roles.sql:/docker-entrypoint-initdb.d/roles.sql:ro"]
     secrets: [pg-owner, pg-service, pg-monitor]
     healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -U, amas], interval: 30s}
-  # The nodes use neither Redis nor Neo4j: each starts with its profile only.
+  # Redis and Neo4j are optional: each starts with its profile only.
   redis:
     <<: *confined
     image: docker.io/library/redis:7.2-bookworm
@@ -102,7 +109,7 @@ services:
     <<: *service
     image: docker.io/library/neo4j:5.26-community
     profiles: [neo4j]
-    environment: {NEO4J_AUTH_FILE: /run/secrets/neo4j-auth}
+    environment: {NEO4J_AUTH_FILE: /run/secrets/neo4j-auth, NEO4J_dbms_usage__report_enabled: "false"}
     volumes: ["neo4j:/data"]
     secrets: [neo4j-auth]
 
@@ -180,6 +187,15 @@ services:
     profiles: [redis]
     command: ["-redis.addr=redis://redis:6379", -redis.password-file=/run/secrets/redis.json]
     secrets: [redis.json]
+  # Under a profile, because it is privileged and reaches Docker's socket: that makes it root on this machine.
+  cadvisor:
+    <<: *service
+    image: gcr.io/cadvisor/cadvisor:v0.49.1
+    profiles: [cadvisor]
+    command: [--docker_only=true, --housekeeping_interval=10s, --store_container_labels=false]
+    privileged: true
+    devices: [/dev/kmsg]
+    volumes: ["/:/rootfs:ro", "/var/run:/var/run:ro", "/sys:/sys:ro", "/var/lib/docker:/var/lib/docker:ro", "/dev/disk:/dev/disk:ro"]
 
 # Nodes and balancers have fixed addresses: nginx looks a name up only when it starts, and nodes trust balancers by address.
 networks:

@@ -16,3 +16,4 @@ scrape_configs:
   - {job_name: postgres, static_configs: [{targets: ["postgres-exporter:9187"]}]}
   # By DNS, so that there is no target without the profile.
   - {job_name: redis, dns_sd_configs: [{names: [redis-exporter], type: A, port: 9121, refresh_interval: 10s}]}
+  - {job_name: cadvisor, dns_sd_configs: [{names: [cadvisor], type: A, port: 8080, refresh_interval: 10s}]}

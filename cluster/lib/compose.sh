@@ -48,3 +48,27 @@ make_secrets() {
   # Last, as the sign that all are made. Only a cluster that runs can fill it.
   install -m 644 /dev/null secrets/prometheus-key
 }
+
+# Gives the nodes the credentials of Redis and Neo4j, and writes the settings of those whose profile is active to .env,
+# where later `docker compose` commands find them too. Adds the active ones to `stores`.
+connect_stores() {
+  local profiles id settings=""
+  touch .env
+  profiles=${COMPOSE_PROFILES-$(sed -n 's/^COMPOSE_PROFILES=//p' .env | tr -d "\"' ")}
+  for id in 1 2 3; do
+    printf 'redis://:%s@redis:6379' "$(<secrets/redis-password)" >"secrets/node$id/redis-url"
+    printf '%s' "$(cut -d/ -f2- secrets/neo4j-auth)" >"secrets/node$id/neo4j-password"
+    chmod 644 "secrets/node$id"/{redis-url,neo4j-password}
+  done
+  stores=()
+  if [[ ,$profiles, == *,redis,* ]]; then
+    stores+=(redis)
+    settings+=$'AMAS_REDIS_URL_FILE=/run/secrets/redis-url\n'
+  fi
+  if [[ ,$profiles, == *,neo4j,* ]]; then
+    stores+=(neo4j)
+    settings+=$'AMAS_NEO4J_URL=bolt://neo4j:7687\nAMAS_NEO4J_USER=neo4j\nAMAS_NEO4J_PASSWORD_FILE=/run/secrets/neo4j-password\n'
+  fi
+  sed -i -E -e '/^AMAS_(REDIS_URL_FILE|NEO4J_(URL|USER|PASSWORD_FILE))=/d' -e '$a'\\ .env
+  printf '%s' "$settings" >>.env
+}
