@@ -22,6 +22,7 @@ PLANTED_FAULTS = [
     ("latest-tag", "StatefulSet/amas-voter", f"{CONTAINER}.image", "registry:5000/amas"),
     ("user-group-id", "StatefulSet/amas-voter", f"{CONTAINER}.securityContext.runAsUser", 999),
     ("env-var-secret", "StatefulSet/amas-voter", f"{CONTAINER}.env", [{"name": "AMAS_TOKEN", "value": "x"}]),
+    ("amas-file-mounted", "StatefulSet/amas-voter", f"{CONTAINER}.env", [{"name": "AMAS_REDIS_URL_FILE", "value": "/url"}]),
     ("pod-probes-identical", "StatefulSet/amas-voter", f"{CONTAINER}.livenessProbe.httpGet.path", "/readyz"),
     ("startup-port", "StatefulSet/amas-voter", f"{CONTAINER}.startupProbe.httpGet.port", "web"),
     ("no-anti-affinity", "StatefulSet/amas-voter", f"{POD}.affinity", {}),
@@ -71,6 +72,17 @@ def check_backup_alert(objects):
     print("✓ a backup that does not succeed raises its alert")
 
 
+def check_stores(rendered):
+    """Nodes get the address of Redis or Neo4j exactly where that store runs."""
+    for variant, objects in rendered.items():
+        for store, setting in ("amas-redis", "AMAS_REDIS_URL_FILE"), ("amas-neo4j", "AMAS_NEO4J_URL"):
+            for role in "amas-voter", "amas-gateway":
+                names = {each["name"] for each in at(named(objects, "StatefulSet", role), f"{CONTAINER}.env")}
+                if (setting in names) != bool(named(objects, "Service", store)):
+                    sys.exit(f"error: {variant}: {role} must have {setting} if and only if {store} exists")
+    print("✓ the components redis and neo4j connect voters and gateways to their store")
+
+
 def main():
     if "--write" in sys.argv:
         RULES_FILE.write_text(prometheus_rule())
@@ -85,6 +97,7 @@ def main():
     if missed := [fault[0] for fault in PLANTED_FAULTS if not is_found(rendered["prod"], *fault)]:
         sys.exit(f"error: these rules miss their injected fault: {', '.join(missed)}")
     print(f"✓ {len(PLANTED_FAULTS)} injected faults are detected")
+    check_stores(rendered)
     check_backup_alert(rendered["prod"])
 
 

@@ -72,6 +72,9 @@ def container(this, pod, objects):
     for variable in variables:
         yield "env-var-secret", not (SECRET_NAME.search(variable["name"]) or SECRET_TEXT.search(variable.get("value", "")))
         yield "read-secret-from-env-var", not at(variable, "valueFrom.secretKeyRef")
+        if variable["name"].endswith("_FILE"):
+            mounts = [each["mountPath"] + "/" for each in this.get("volumeMounts", [])]
+            yield "amas-file-mounted", variable["value"].startswith(tuple(mounts))
     for source in this.get("envFrom", []):
         yield "env-value-from", named(objects, "ConfigMap", at(source, "configMapRef.name"))
     yield "container-ports-check", len({each["name"] for each in ports if "name" in each}) == len(ports)

@@ -45,6 +45,7 @@ spec:
             - -ec
             - |
               printf "%s\n" server.default_listen_address=0.0.0.0 server.directories.{data=/data,logs=/tmp,run=/tmp} >/tmp/neo4j.conf
+              echo dbms.usage_report.enabled=false >>/tmp/neo4j.conf
               [ -d /data/databases/system ] || neo4j-admin dbms set-initial-password "$(cat /run/secrets/neo4j/password)"
               exec neo4j console
           env:
