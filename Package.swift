@@ -105,7 +105,8 @@ let package = Package(
                 "JSON", "TextEncoding", "Threads", logging, tracing,
                 .product(name: "CoreMetrics", package: "swift-metrics"),
             ]),
-        room("Redis", imports: ["CHiredis", logging, .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
+        room(
+            "Redis", imports: ["CHiredis", "COpenSSL", logging, .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
         room("SecretFormats"),
         room("Programs", imports: ["CPlatform", "Threads"]),
         room(
@@ -128,7 +129,7 @@ let package = Package(
                 .product(name: "NIOTLS", package: "swift-nio"),
             ] + nio),
         room("Egress", imports: ["CCurl", "Threads", logging]),
-        room("Cache", imports: ["COpenSSL", "Redis", "Telemetry", logging]),
+        room("Cache", imports: ["CLZ4", "COpenSSL", "Redis", "Telemetry", logging]),
         // Services
         room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams]),
         room(

@@ -6,14 +6,16 @@ import Telemetry
 /// The cache's Redis level. Every failure is counted and becomes a miss or a dropped write.
 final class RedisLevel: Sendable {
     let client: RedisClient
+    private let largestBytes: Int
     private let errors: CounterFamily
     private let logger: Logger
     private let lastWarning = Mutex<ContinuousClock.Instant?>(nil)
 
     private static let warningInterval = Duration.seconds(60)
 
-    init(_ client: RedisClient, errors: CounterFamily, logger: Logger) {
+    init(_ client: RedisClient, largestBytes: Int, errors: CounterFamily, logger: Logger) {
         self.client = client
+        self.largestBytes = largestBytes
         self.errors = errors
         self.logger = logger
     }
@@ -22,7 +24,7 @@ final class RedisLevel: Sendable {
     func get(_ key: CacheKey) async -> (bytes: [UInt8], lifetime: Duration)? {
         do {
             guard let stored = try await client.get(key.redisName) else { return nil }
-            guard let value = SealedValue(stored: stored, for: key) else {
+            guard let value = SealedValue(stored: stored, for: key, largestBytes: largestBytes) else {
                 errors.with(CacheMetrics.RedisFault.checksum.rawValue).increment()
                 return nil
             }

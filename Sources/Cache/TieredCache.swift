@@ -81,7 +81,9 @@ public final class TieredCache: Sendable {
         let metrics = CacheMetrics(registry, redis: redis)
         self.settings = settings
         self.metrics = metrics
-        self.redis = redis.map { RedisLevel($0, errors: metrics.redisErrors, logger: logger) }
+        self.redis = redis.map {
+            RedisLevel($0, largestBytes: settings.largestEntryBytes, errors: metrics.redisErrors, logger: logger)
+        }
         state = Mutex(State(stores: [MemoryStore(capacityBytes: settings.memoryBytes)]))
         registry.gauge("amas_cache_memory_bytes", help: "Size of the cache's entries in memory.", unit: .bytes) {
             [weak self] in self.map { Double($0.status.memoryBytes) }

@@ -44,14 +44,23 @@ struct MemoryStoreTests {
     func checksum() {
         let (key, value) = (CacheKey(.task, "a"), SealedValue([1, 2, 3], expiry: .system()))
         let stored = value.stored(for: key)
-        #expect(SealedValue(stored: stored, for: key) == value)
-        #expect(SealedValue(stored: stored, for: CacheKey(.task, "b")) == nil)
-        #expect(SealedValue(stored: stored, for: CacheKey(.graph, "a")) == nil)
+        #expect(SealedValue(stored: stored, for: key, largestBytes: 3) == value)
+        #expect(SealedValue(stored: stored, for: CacheKey(.task, "b"), largestBytes: 3) == nil)
+        #expect(SealedValue(stored: stored, for: CacheKey(.graph, "a"), largestBytes: 3) == nil)
         for index in stored.indices {
             var damaged = stored
             damaged[index] ^= 1
-            #expect(SealedValue(stored: damaged, for: key) == nil)
-            #expect(SealedValue(stored: Array(stored[..<index]), for: key) == nil)
+            #expect(SealedValue(stored: damaged, for: key, largestBytes: 3) == nil)
+            #expect(SealedValue(stored: Array(stored[..<index]), for: key, largestBytes: 3) == nil)
         }
+    }
+
+    @Test("values are compressed, and expand no further than the limit", arguments: [0, 1, 100_000])
+    func compression(count: Int) {
+        let (key, value) = (CacheKey(.task, "a"), SealedValue([UInt8](repeating: 7, count: count), expiry: .system()))
+        let stored = value.stored(for: key)
+        #expect(stored.count < 1000)
+        #expect(SealedValue(stored: stored, for: key, largestBytes: count) == value)
+        #expect(count == 0 || SealedValue(stored: stored, for: key, largestBytes: count - 1) == nil)
     }
 }
