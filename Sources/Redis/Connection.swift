@@ -1,3 +1,4 @@
+import COpenSSL
 import NIOCore
 import NIOPosix
 import NIOSSL
@@ -21,7 +22,7 @@ struct Connection: Sendable {
                 bootstrap.connect(host: address, port: endpoint.port)
             }
         // Without a server name, the certificate is checked against the IP address.
-        let serverName = (try? SocketAddress(ipAddress: endpoint.host, port: 0)) == nil ? endpoint.host : nil
+        let serverName = endpoint.hasHostName ? endpoint.host : nil
         do {
             return try await connected.flatMapThrowing { channel in
                 let pipeline = CommandPipeline(settings)
@@ -53,6 +54,20 @@ struct Connection: Sendable {
         }.get()
     }
 
+    /// SwiftNIO also accepts a certificate for the IP address that the name resolved to, which would trust DNS.
+    func verify(hostName: String, timeout: Duration) async throws(RedisError) {
+        // Any reply shows that the TLS handshake is complete.
+        _ = try await send(["PING"], timeout: timeout)
+        guard let der = try? await channel.nioSSL_peerCertificate().get()?.toDERBytes() else { throw .closed }
+        let certificate = der.withUnsafeBufferPointer { bytes in
+            var cursor = bytes.baseAddress
+            return d2i_X509(nil, &cursor, bytes.count)
+        }
+        defer { X509_free(certificate) }
+        let name = hostName.hasSuffix(".") ? String(hostName.dropLast()) : hostName
+        guard let certificate, X509_check_host(certificate, name, 0, 0, nil) == 1 else { throw .wrongHost }
+    }
+
     func close(because error: RedisError) {
         channel.eventLoop.execute { pipeline.value.close(because: error) }
     }
@@ -66,4 +81,8 @@ struct Connection: Sendable {
         defer { heartbeat.cancel() }
         return (try? await channel.closeFuture.map { pipeline.value.failure }.get()) ?? .closed
     }
+}
+
+extension RedisEndpoint {
+    var hasHostName: Bool { (try? SocketAddress(ipAddress: host, port: 0)) == nil }
 }

@@ -184,6 +184,9 @@ public final class RedisClient: Sendable {
 
     private func handshake(_ connection: Connection) async throws(RedisError) {
         let timeout = settings.connectTimeout
+        if endpoint.usesTLS, endpoint.hasHostName {
+            try await connection.verify(hostName: endpoint.host, timeout: timeout)
+        }
         if endpoint.user != nil || endpoint.password != nil {
             let command = ["AUTH", endpoint.user, endpoint.password ?? ""].compactMap { $0 }
             if case .error(let text) = try await connection.send(command, timeout: timeout) {

@@ -18,7 +18,7 @@ extension RedisError {
         case ChannelError.connectTimeout:
             self = .connection("the connection attempt timed out")
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
-            self = .connection("the server's certificate is not valid for this host")
+            self = .wrongHost
         case NIOSSLError.handshakeFailed(let cause):
             self = .connection(
                 "\(cause)".contains("CERTIFICATE_VERIFY_FAILED")
@@ -30,5 +30,6 @@ extension RedisError {
         }
     }
 
+    static let wrongHost = RedisError.connection("the server's certificate is not valid for this host")
     static let closed = RedisError.connection("the connection was closed")
 }

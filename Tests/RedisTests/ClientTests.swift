@@ -71,6 +71,8 @@ struct ClientTests {
         arguments: [
             ("DNS:cache.test", "cache.test", true, nil), ("IP:127.0.0.1", "127.0.0.1", true, nil),
             ("DNS:other.test", "cache.test", true, "the server's certificate is not valid for this host"),
+            ("IP:127.0.0.1", "cache.test", true, "the server's certificate is not valid for this host"),
+            ("DNS:*.cache.test", "a.cache.test", true, nil),
             ("DNS:cache.test", "127.0.0.1", true, "the server's certificate is not valid for this host"),
             (
                 "DNS:cache.test", "cache.test", false,
@@ -80,10 +82,10 @@ struct ClientTests {
     func tls(name: String, host: String, isTrusted: Bool, failure: String?) async throws {
         let directory = try TemporaryFolder()
         let files = try certificate(for: name, in: directory)
-        let server = try await RedisServer(tls: files)
+        let server = try await RedisServer(["--requirepass", "secret"], tls: files)
         let settings = patientSettings { $0.caFile = isTrusted ? files.certificate : nil }
         let loopback: RedisClient.Resolver = { (_, _) throws(RedisError) in ["127.0.0.1"] }
-        try await withClient("rediss://\(host):\(server.port)", settings, resolve: loopback) { client in
+        try await withClient("rediss://:secret@\(host):\(server.port)", settings, resolve: loopback) { client in
             #expect(client.status.failure?.description == failure)
             #expect(await client.store("a", [1]) == (failure == nil ? nil : .unavailable))
         }
