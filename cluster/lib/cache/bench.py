@@ -1,0 +1,125 @@
+"""Measures the hit rate and each level's latency for skewed reads of archived tasks."""
+
+import argparse
+import itertools
+import json
+import random
+import statistics
+import subprocess
+import sys
+import time
+from pathlib import Path
+
+from archive import Connection, archive_early, await_archived, await_redis, connections
+from demo_cluster import Cluster, running_cluster
+
+# The default of YCSB.
+ZIPF_EXPONENT: float = 0.99
+READS_PER_TASK: int = 2
+# By the value of the header X-Amas-Cache: the level's name in the metrics.
+LEVELS: dict[str, str] = {"memory": "memory", "redis": "redis", "miss": "source"}
+
+
+def report(name: str, value: float, unit: str) -> None:
+    result = {"name": f"cache_{name}", "ours": round(value, 4), "peer": None, "peer_name": None, "ratio": None}
+    print(json.dumps(result | {"unit": unit}, separators=(",", ":")), flush=True)
+
+
+def sql(cluster: Cluster, statement: str) -> str:
+    settings = dict(line.split("=", 1) for line in (cluster.data / "cluster.env").read_text().splitlines())
+    command = ["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-c", statement, settings["AMAS_PG"]]
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+
+
+def copy_task(cluster: Cluster, original: str, count: int) -> list[str]:
+    """Copies the rows of an archived task under new IDs, and returns those."""
+    prefix = original[:-8]
+    for table in "tasks", "task_executions":
+        columns = sql(
+            cluster,
+            f"""SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute WHERE attrelid = '{table}'::regclass
+                AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
+                AND attname <> 'task_id'""",
+        )
+        sql(
+            cluster,
+            f"""INSERT INTO {table} (task_id, {columns}) SELECT '{prefix}' || lpad(n::text, 8, '0'), {columns}
+                FROM {table}, generate_series(1, {count}) n WHERE task_id = '{original}'""",
+        )
+    # Background work on the new rows would slow the measurement.
+    while sql(cluster, "SELECT 1 FROM rollup_changes LIMIT 1"):
+        sql(cluster, "SELECT fold_rollups(10000)")
+    sql(cluster, "VACUUM ANALYZE")
+    sql(cluster, "CHECKPOINT")
+    return [f"{prefix}{number:08}" for number in range(1, count + 1)]
+
+
+def read_all(nodes: list[Connection], task_ids: list[str]) -> dict[str, list[float]]:
+    """Reads from the nodes in turn. Returns the milliseconds of the reads by level."""
+    times: dict[str, list[float]] = {level: [] for level in LEVELS}
+    for node, task_id in zip(itertools.cycle(nodes), task_ids):
+        start = time.perf_counter()
+        reply = node.send("GET", f"/api/v1/tasks/{task_id}")
+        elapsed = time.perf_counter() - start
+        if reply.status != 200 or reply.level not in times or task_id.encode() not in reply.body:
+            raise RuntimeError(f"a read of {task_id} failed: {reply}")
+        times[reply.level].append(elapsed * 1000)
+    return times
+
+
+def hit_percent(times: dict[str, list[float]]) -> float:
+    return 100 * (1 - len(times["miss"]) / sum(map(len, times.values())))
+
+
+def lookup_totals(nodes: list[Connection], level: str) -> list[float]:
+    """Seconds and count of the lookups inside the nodes."""
+    names = [f"amas_cache_lookup_duration_seconds_{part}" for part in ("sum", "count")]
+    return [sum(node.metric(name, f'level="{LEVELS[level]}"') for node in nodes) for name in names]
+
+
+def measure(nodes: list[Connection], task_ids: list[str]) -> None:
+    generator = random.Random(1)
+    # Popular tasks are not neighbours in PostgreSQL's pages.
+    generator.shuffle(task_ids)
+    weights = list(itertools.accumulate(rank**-ZIPF_EXPONENT for rank in range(1, len(task_ids) + 1)))
+    reads = READS_PER_TASK * len(task_ids)
+    print(f"▸ {reads} reads from a cold cache, then {reads} measured reads", file=sys.stderr)
+    cold = read_all(nodes, generator.choices(task_ids, cum_weights=weights, k=reads))
+    report("hit_rate_from_cold", hit_percent(cold), "%")
+    before = {level: lookup_totals(nodes, level) for level in LEVELS}
+    times = read_all(nodes, generator.choices(task_ids, cum_weights=weights, k=reads))
+    report("hit_rate", hit_percent(times), "%")
+    for level, values in times.items():
+        report(f"{level}_share", 100 * len(values) / reads, "%")
+        if len(values) < 2:
+            continue
+        percentiles = statistics.quantiles(values, n=100, method="inclusive")
+        for rank in 50, 95, 99:
+            report(f"{level}_request_p{rank}", percentiles[rank - 1], "ms")
+        seconds, count = (now - then for now, then in zip(lookup_totals(nodes, level), before[level], strict=True))
+        report(f"{level}_lookup_mean", 1000 * seconds / count, "ms")
+    report("redis_errors", sum(node.metric("amas_cache_redis_errors_total") for node in nodes), "commands")
+    report("node_memory", max(node.metric("amas_cache_memory_bytes") for node in nodes) / 1e6, "MB")
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("amas", type=Path)
+    for name in "port", "tasks":
+        parser.add_argument(f"--{name}", type=int, required=True)
+    options = parser.parse_args()
+    with running_cluster(options.amas, None, options.port) as cluster:
+        archive_early(cluster)
+        with connections(cluster) as nodes:
+            original = nodes[0].run_task()
+            await_archived(cluster, nodes, original)
+            report("response_size", len(nodes[0].read_task(original).body) / 1000, "KB")
+        print(f"▸ storing {options.tasks} tasks", file=sys.stderr)
+        task_ids = copy_task(cluster, original, options.tasks)
+        report("archived_tasks", len(task_ids), "tasks")
+        with connections(cluster) as nodes:
+            await_redis(nodes)
+            measure(nodes, task_ids)
+
+
+main()
