@@ -34,8 +34,11 @@ recipient=$(age-keygen -y "$work/age.key")
 start_load
 await_tasks 15
 cat "$work/old" "$work/accepted" >"$work/promised"
+erased=$(submit erased '{"auto_execute": false}')
+amas task cancel "$erased" >/dev/null
 amas backup create - --token-file "$work/backup.key" | age -r "$recipient" >"$work/state.age"
 stranded=$(submit stranded '{"auto_execute": false}')
+amas task delete "$erased" 2>/dev/null
 amas users remove leaver >/dev/null
 eventually "PostgreSQL is ahead of the backup" says . sql "SELECT 1 FROM tasks, audit_logs WHERE task_id = '$stranded' AND action = 'user.delete'"
 "$(postgres_programs)/pg_dump" --format custom "$AMAS_PG" | age -r "$recipient" >"$work/postgres.age"
@@ -56,7 +59,9 @@ step "restoring"
 refuses "restore a dump started after the backup" restore
 restore --allow-missing-history --set "cluster.data_folder=$work/without-history" >/dev/null 2>&1
 unseal postgres | "$(postgres_programs)/pg_restore" --single-transaction --dbname "$AMAS_PG"
-says "^undone .* user.delete .*leaver" restore >/dev/null || fail "the restore did not report that a deleted user exists again"
+undone=$(restore)
+grep -q "^undone .* user.delete .*leaver" <<<"$undone" || fail "the restore did not report that a deleted user exists again"
+grep -q "^undone .* task.delete .*$erased" <<<"$undone" || fail "the restore did not report that a deleted task exists again"
 for name in node2 node3; do amas init --config "$data/nodes/$name/amas.yaml" >/dev/null; done
 launch node1 node2 node3
 (start_haproxy)
@@ -81,6 +86,7 @@ say "✓ results, payloads, idempotency keys, passwords and users' keys are unch
 
 step "checking changes made after the backup"
 refuses 404 api "/tasks/$lost"
+amas task delete "$erased" 2>/dev/null || fail "a deletion that the restore has undone cannot be repeated"
 eventually "a task that exists only in the dump is marked as lost" holds "/tasks/$stranded" '.error_details.reason == "lost_in_recovery"'
 
 step "restoring the same backup again, with a database that has newer data"
