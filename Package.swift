@@ -107,6 +107,7 @@ let package = Package(
             ]),
         room(
             "Redis", imports: ["CHiredis", "COpenSSL", logging, .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
+        room("Bolt", imports: nio + [.product(name: "NIOSSL", package: "swift-nio-ssl")]),
         room("SecretFormats"),
         room("Programs", imports: ["CPlatform", "Threads"]),
         room(
@@ -158,6 +159,7 @@ let package = Package(
             also: [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
         // Features
         room("Learning"),
+        room("Graph", imports: ["Bolt", "ClusterState", "JSON", "Postgres", "Storage", "Telemetry", logging]),
         room("CodeAgents", imports: agentBase + ["CCmark", "TOMLKit"], also: optimizedForSize),
         room("Inputs", imports: agentBase + ["ClusterState", "Storage", "Telemetry", "Threads"]),
         room("OpsAgents", imports: agentBase + ["CExpat", yams], also: optimizedForSize),
@@ -188,7 +190,7 @@ let package = Package(
             "API",
             imports: [
                 "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON", "Access",
-                "Automation", "Cache", "Egress", "Inputs", "Integrations", "Learning", "Providers", "Secrets",
+                "Automation", "Cache", "Egress", "Graph", "Inputs", "Integrations", "Learning", "Providers", "Secrets",
                 "Storage", "Telemetry", "TextEncoding", logging, protobuf, tracing,
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
@@ -211,7 +213,7 @@ let package = Package(
             imports: [
                 "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
                 "Automation", "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
-                "Cache", "RaftServer", "Redis", "Secrets", "SecurityAgents",
+                "Bolt", "Cache", "Graph", "RaftServer", "Redis", "Secrets", "SecurityAgents",
                 "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
             ] + nio, also: optimizedForSize),
         room(
@@ -219,7 +221,7 @@ let package = Package(
             imports: [
                 "API", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON", "Node",
                 "Orchestration", "Postgres", "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TextEncoding",
-                "WriteAheadLog", logging, protobuf, yams,
+                "Graph", "WriteAheadLog", logging, protobuf, yams,
                 .product(name: "NIOHTTP1", package: "swift-nio"),
                 .product(name: "NIOWebSocket", package: "swift-nio"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
@@ -309,6 +311,8 @@ let package = Package(
         tests(of: "Integrations", with: ["AnalysisKit", "CCmark", "COpenSSL", "Egress", "JSON", "TextEncoding"]),
         tests(of: "Automation", with: ["Integrations", "JSON"]),
         tests(of: "Learning"),
+        tests(of: "Bolt", with: ["LoopbackServer", "TestSupport"] + nio),
+        tests(of: "Graph", with: ["Bolt", "JSON", "Postgres", "Storage", "Telemetry", "TestSupport", logging]),
         tests(of: "Programs"),
         .testTarget(name: "BenchTests", dependencies: ["amas-bench", "TestSupport"], swiftSettings: settings),
         tests(
@@ -343,7 +347,7 @@ let package = Package(
             of: "API",
             with: [
                 "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "LoopbackClient",
-                "Automation", "Cache", "Integrations", "LoopbackServer", "Orchestration", "Postgres",
+                "Automation", "Cache", "Graph", "Integrations", "LoopbackServer", "Orchestration", "Postgres",
                 "Providers", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TestSupport", "TextEncoding",
                 "WriteAheadLog", logging, protobuf, .product(name: "HTTPTypes", package: "swift-http-types"),
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),
@@ -360,7 +364,7 @@ let package = Package(
         tests(
             of: "amas",
             with: [
-                "BuiltinAgents", "CLI", "Node", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "LoopbackClient",
+                "Bolt", "BuiltinAgents", "CLI", "Node", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "LoopbackClient",
                 "LoopbackServer", "PlantedFaults", "Raft", "RaftServer",
                 "TestSupport", "TextEncoding", "provider-sim", logging,
                 .product(name: "NIOSSL", package: "swift-nio-ssl"),

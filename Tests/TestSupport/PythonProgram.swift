@@ -51,7 +51,7 @@ public enum PythonProgram {
         }
     }
 
-    private static func process(_ name: String, _ arguments: [String]) throws -> Process {
+    static func process(_ name: String, _ arguments: [String]) throws -> Process {
         let project = folder.deletingLastPathComponent().deletingLastPathComponent()
         let python = project.appending(path: ".build/python/tests/bin/python")
         guard FileManager.default.isExecutableFile(atPath: python.path) else {

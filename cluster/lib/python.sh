@@ -23,7 +23,7 @@ install_python() {
 install_test_python() {
   local pins="$project/cluster/lib/python-constraints.txt"
   install_python tests --constraint "$pins" openai websockets 'PyJWT[crypto]' 'canaille[front,oidc]' oidc-provider-mock regopy \
-    schemathesis PyYAML opentelemetry-proto
+    schemathesis PyYAML opentelemetry-proto neo4j arcadedb-embedded
 }
 
 # Chromium, and what the dashboard's tests, benchmark and screenshots drive it with.
