@@ -23,7 +23,8 @@ extension StorageSchema {
                 ('rollup_changes', 'SELECT INSERT DELETE'), ('task_counts', 'SELECT INSERT UPDATE DELETE'),
                 ('word_counts', 'SELECT INSERT UPDATE DELETE'), ('run_rollups', 'SELECT INSERT UPDATE DELETE'),
                 ('users', 'SELECT INSERT DELETE'), ('api_keys', 'SELECT INSERT DELETE'), ('agents', 'SELECT INSERT DELETE'),
-                ('system_config', 'SELECT INSERT DELETE'), ('notifications', 'SELECT')
+                ('system_config', 'SELECT INSERT DELETE'), ('notifications', 'SELECT'),
+                ('graph_projection', 'SELECT INSERT UPDATE')
             LOOP
                 CONTINUE WHEN to_regclass(relation) IS NULL;
                 FOREACH needed IN ARRAY string_to_array(rights, ' ') LOOP
