@@ -1,0 +1,88 @@
+public import Bolt
+public import Logging
+public import Postgres
+public import Storage
+
+/// Graph analytics for one node. PostgreSQL is the source of truth; Neo4j is an optional copy.
+public struct GraphService: Sendable {
+    public struct Role: Sendable {
+        public var cluster: ClusterIdentity
+        public var isLeader: Bool
+
+        public init(cluster: ClusterIdentity, isLeader: Bool) { (self.cluster, self.isLeader) = (cluster, isLeader) }
+    }
+
+    let neo4j: Neo4jGraph?
+    private let feed: ChangeFeed
+    private let metrics: GraphMetrics
+
+    public init(
+        postgres: PostgresPool, neo4j client: BoltClient?, directory: GraphDirectory = GraphDirectory(),
+        metrics: GraphMetrics, limits: GraphLimits = GraphLimits(), logger: Logger
+    ) {
+        let feed = ChangeFeed(pool: postgres, limits: limits)
+        (self.feed, self.metrics) = (feed, metrics)
+        neo4j = client.map {
+            Neo4jGraph(
+                GraphProjector(
+                    client: $0, feed: feed, directory: directory, metrics: metrics, limits: limits, logger: logger))
+        }
+    }
+
+    public var status: GraphStatus { neo4j?.status ?? .disabled }
+
+    /// Watches Neo4j and, on the leader, writes to it, until the task is cancelled.
+    /// - Parameter role: nil until the cluster exists.
+    public func run(role: () -> Role?) async { await neo4j?.run(role: role) }
+
+    /// The JSON response to a query.
+    public func response(to request: GraphRequest, of cluster: ClusterIdentity) async throws(GraphError) -> [UInt8] {
+        if let result = await neo4j?.result(of: request, cluster: cluster) {
+            metrics.recordQuery(.neo4j)
+            return result.json(for: request, source: .neo4j)
+        }
+        let limits = feed.limits
+        let result = try await mappingErrors {
+            try await feed.pool.withSnapshot(.snapshot, of: cluster, timeout: limits.postgresTimeout) { connection in
+                try await GraphReader(request: request, limits: limits) { read in
+                    let statement = read.sqlStatement
+                    return try [Row](
+                        await connection.query(
+                            statement.sql, statement.values, operation: "graph_query", timeout: limits.postgresTimeout))
+                }.result()
+            }
+        }
+        metrics.recordQuery(.postgresql)
+        return result.json(for: request, source: .postgresql)
+    }
+
+    /// Everyone who has a task, including removed users. It reads one index entry for each.
+    public func creators(tenant: String, of cluster: ClusterIdentity) async throws(GraphError) -> [String] {
+        let statement = PostgresStatement(
+            """
+            WITH RECURSIVE creators (name) AS (
+                SELECT min(created_by) FROM tasks WHERE tenant = $1
+                UNION ALL
+                SELECT (SELECT min(created_by) FROM tasks WHERE tenant = $1 AND created_by > c.name)
+                FROM creators c WHERE c.name IS NOT NULL
+            )
+            SELECT name FROM creators WHERE name IS NOT NULL
+            """, [.text(tenant)])
+        return try await mappingErrors {
+            try await feed.pool.rows(statement, of: cluster, operation: "graph_creators").decoded { try $0.text() }
+        }
+    }
+
+    /// Invalidates the graph at once, on any node. The leader then rebuilds it.
+    public func requestRebuild(of cluster: ClusterIdentity) async throws(GraphError) {
+        try await mappingErrors { try await feed.setBuild(nil, of: cluster) }
+    }
+
+    private func mappingErrors<Value>(_ body: () async throws -> Value) async throws(GraphError) -> Value {
+        do {
+            return try await body()
+        } catch {
+            throw error as? GraphError ?? .storage(StorageError(postgres: error) ?? .failed(reason: "\(error)"))
+        }
+    }
+}
