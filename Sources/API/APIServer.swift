@@ -3,6 +3,7 @@ public import AgentRuntime
 public import Automation
 public import Cache
 public import Egress
+public import Graph
 import HTTPTypes
 import HummingbirdCore
 public import Logging
@@ -38,6 +39,8 @@ public struct APIServices: Sendable {
     /// Uploads and full lists of findings.
     public var files: FileStore?
     public var vault: SecretVault?
+    /// Nil: the node runs without PostgreSQL.
+    public var graph: GraphService?
     public var automation: Automation?
     /// Whether a task may name a file in `parameters.secret_file`.
     public var allowsSecretFiles = true
@@ -159,6 +162,7 @@ public final class APIServer: Sendable {
         let routes =
             handlers.routes() + sessions.routes + dashboard.routes + AutomationRoutes(handlers: handlers).routes
             + UploadRoutes(services, limits: limits).routes + SecretRoutes(services, limits: limits).routes
+            + GraphRoutes(services, handlers: handlers).routes
             + ModelRoutes(services, sizes: handlers.sizes, limits: limits).routes + [
                 serviceLevels.route, ProviderChecks(router: services.router, limits: limits).route,
             ]

@@ -115,6 +115,19 @@ public final class EgressClient: Sendable {
         return CheckedDestination(host: host, port: port, addresses: addresses)
     }
 
+    /// The addresses of an endpoint that the operator configured, for a client that speaks another protocol than HTTP.
+    public func resolve(operatorEndpoint endpoint: Endpoint, within limit: Duration) async throws(EgressError)
+        -> [IPAddress]
+    {
+        let (policy, purpose) = (self.policy, EgressPurpose.operatorConfigured(endpoint))
+        do {
+            try policy.check(endpoint, for: purpose)
+        } catch {
+            throw .policyDenied(error)
+        }
+        return try await checkedAddresses(of: endpoint.host, for: purpose, under: policy, within: limit)
+    }
+
     /// Ends every request with `shutDown` and returns when libcurl's thread has released everything.
     public func shutdown() async {
         mailbox.stop()

@@ -44,7 +44,7 @@ extension NodeConfiguration: CustomStringConvertible {
         lines += ["  name_servers: [\(domainSources.nameServers.map { "\"\($0)\"" }.joined(separator: ", "))]"]
         lines += ["registries:", "  rdap: \"\(domainSources.registries)\"", "  whois: \"\(domainSources.whois)\""]
         lines += router.description
-        lines += privacyLines
+        lines += privacyLines + graph.description
         lines += ["log:", "  level: \(logLevel)", "  format: \(logFormat)"]
         lines += ["traces:", "  per_second: \(tracesPerSecond)", "  collector: \"\(traceCollector)\""]
         lines += ["  protocol: \(collector.encoding.rawValue)", "  headers_file: \"\(collector.headersFile)\""]

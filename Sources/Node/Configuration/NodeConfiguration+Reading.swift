@@ -74,6 +74,7 @@ extension NodeConfiguration {
         tracesPerSecond = reader.integer("traces.per_second")
         traceCollector = reader.text("traces.collector")
         collector = CollectorSettings(&reader, read: read)
+        graph = GraphSettings(&reader, read: read)
         providersCatalogue = reader.text("providers_catalogue")
         let catalogue = reader.catalogue("providers_catalogue", read: read)
         var keyFiles: Set<String> = []

@@ -60,8 +60,10 @@ extension NodeConfiguration {
         return policy
     }
 
-    /// Those that judge users, and the collector: they are the same until a restart.
-    var serviceEndpoints: Set<Endpoint> { accessServers.endpoints.union(tracesURL.map { [$0.endpoint] } ?? []) }
+    /// Those that judge users, the collector and Neo4j: they are the same until a restart.
+    var serviceEndpoints: Set<Endpoint> {
+        accessServers.endpoints.union([tracesURL?.endpoint, graph.endpoint].compactMap(\.self))
+    }
 
     /// Where spans are posted; nil without a collector.
     var tracesURL: EgressURL? { try? EgressURL(traceCollector).appending(path: "/v1/traces") }

@@ -76,6 +76,7 @@ public struct NodeConfiguration: Sendable {
     /// The base URL of an OTLP/HTTP receiver; empty for none.
     public var traceCollector: String
     var collector: CollectorSettings
+    var graph: GraphSettings
     /// The YAML file that it was read from, which may hold passwords.
     public var file: String?
     public var providers: [ProviderConfiguration]

@@ -33,7 +33,8 @@ public struct Setting: Sendable {
     /// `cluster.data_folder` is `AMAS_CLUSTER_DATA_FOLDER` in the environment.
     public var environmentName: String { "AMAS_" + key.uppercased().replacing(".", with: "_") }
 
-    public static let all: [Setting] = general + InputSettings.all + IntegrationSettings.all + CacheSettings.all
+    public static let all: [Setting] =
+        general + InputSettings.all + IntegrationSettings.all + CacheSettings.all + GraphSettings.all
 
     private static let general: [Setting] = [
         Setting(

@@ -63,11 +63,16 @@ extension RunningNode {
             cluster: cluster, runner: runner,
             reporter: ProgressReporter(cluster: cluster), counters: ExecutionCounters(registry: registry),
             archive: stores?.archive(of: cluster), logger: logger)
+        let graph = try NodeGraph(
+            configuration, cluster: cluster, postgres: stores?.pools.first, catalog: agents.catalog, egress: egress,
+            registry: registry, logger: logger)
         var services = APIServices(
             cluster: cluster, store: stores?.history.tasks, accounts: accounts.access, trail: accounts.trail,
             catalog: agents.catalog, workspace: agents.workspace, router: providers.router,
             catalogue: configuration.catalogue, registry: registry,
-            components: { NodeHealth.components(cluster: cluster, stores: stores, executor: executor) + [cache.health] })
+            components: {
+                NodeHealth.components(cluster: cluster, stores: stores, executor: executor) + [cache.health] + graph.health
+            })
         ResourceMetrics.register(configuration, components: services.components, in: registry)
         LearningMetrics.register(services.learner, cluster, in: registry)
         let learning = LearningService(
@@ -77,6 +82,7 @@ extension RunningNode {
         (services.files, services.vault) = (files, vault)
         services.egress = { egress.policy }
         services.policy = accounts.policy
+        services.graph = graph.service
         services.auditStore = stores?.audit
         (services.automation, services.allowsSecretFiles) = (automation, runner.allowsSecretFiles)
         let server = APIServer(configuration.api, services, logger: logger)
@@ -91,6 +97,7 @@ extension RunningNode {
                     IntegrationProjector(automation, cluster: cluster, tables: stores.integrations).run,
                     DirectoryProjector(cluster: cluster, catalog: agents.catalog, tables: stores.directory, logger: logger).run,
                     Housekeeping(cluster: cluster, maintenance: stores.maintenance, registry: registry, logger: logger).run,
+                    graph.run,
                 ].map(BackgroundService.init)
             } ?? [], accounts: accounts, server: server)
     }

@@ -36,7 +36,7 @@ public struct RunningNode: Sendable {
     let fileExpiry: BackgroundService
     /// Runs deliveries, rules and schedules.
     let dispatcher: BackgroundService
-    /// What the leader does in PostgreSQL besides the task projection.
+    /// The projections and the maintenance that need PostgreSQL, besides the task projection.
     let databaseServices: [BackgroundService]
     let accounts: NodeAccounts
     /// HTTP and WebSocket.

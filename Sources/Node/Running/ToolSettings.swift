@@ -14,7 +14,7 @@ extension NodeConfiguration {
     public var secretFiles: [String] {
         [apiKeyFile, keyringFile] + [peerTLS?.privateKey, http.tls?.privateKey, adminPasswordFile].compactMap(\.self)
             + accessServers.secretFiles + providerKeyFiles
-            + [privacySaltFile, collector.headersFile, cache.urlFile].filter { !$0.isEmpty }
+            + [privacySaltFile, collector.headersFile, cache.urlFile, graph.passwordFile].filter { !$0.isEmpty }
     }
 
     /// What no agent reads: the node's secrets, and the folders where they lie, since others lie beside them.

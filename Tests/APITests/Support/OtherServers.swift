@@ -1,5 +1,6 @@
 import Access
 import Egress
+import Graph
 import Foundation
 import JSON
 import Logging
@@ -11,6 +12,7 @@ import TestSupport
 struct OtherServers {
     var identityProvider: IdentityProvider?
     var policy: PolicyAgent?
+    var graph: GraphService?
     /// Whether tasks may name servers on loopback.
     var allowsLoopback = false
 

@@ -1,8 +1,10 @@
 import ClusterState
+import Graph
 import Logging
 import LoopbackClient
 import Postgres
 import Storage
+import Telemetry
 import TestSupport
 import Testing
 
@@ -17,7 +19,7 @@ struct StoredNode {
 
     static func run(
         settings change: (inout Settings) -> Void = { _ in }, configure: (inout APIConfiguration) -> Void = { _ in },
-        _ body: (StoredNode) async throws -> Void
+        others: OtherServers = OtherServers(), _ body: (StoredNode) async throws -> Void
     ) async throws {
         let server = try await PostgresServer.shared()
         let name = "api_\(UInt32.random(in: .min ... .max))"
@@ -37,8 +39,12 @@ struct StoredNode {
             var limits = StorageLimits()
             limits.readDeadline = .seconds(60)
             let history = StoredHistory(pool: database, limits: limits)
+            var others = others
+            others.graph = GraphService(
+                postgres: database, neo4j: nil, metrics: GraphMetrics(registry: MetricsRegistry()),
+                logger: Logger(label: "test") { _ in SwiftLogNoOpLogHandler() })
             try await TestNode.run(
-                cluster: cluster, store: history.tasks, history: history,
+                cluster: cluster, store: history.tasks, history: history, others: others,
                 configure: { configuration in
                     configuration.limits.evidencePauseMilliseconds = 1
                     configure(&configuration)

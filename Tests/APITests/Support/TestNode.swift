@@ -78,6 +78,7 @@ final class TestNode: Sendable {
         services.automation = automation
         if others.allowsLoopback { services.egress = { client.policy } }
         services.policy = others.policy
+        services.graph = others.graph
         server = APIServer(configuration, services, logger: logger)
     }
 

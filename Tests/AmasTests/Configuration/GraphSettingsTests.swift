@@ -1,0 +1,38 @@
+import Bolt
+import Testing
+
+@testable import Node
+
+@Suite("Neo4j settings")
+struct GraphSettingsTests {
+    private func read(_ overrides: String...) -> (settings: GraphSettings, problems: [String]) {
+        var reader = SettingReader(
+            ConfigurationSources(yaml: "log: {level: info}", environment: [:], overrides: overrides))
+        let settings = GraphSettings(&reader) { $0 == "/password" ? "hunter2\n" : nil }
+        return (settings, reader.problems.map(\.setting))
+    }
+
+    @Test(
+        "a URL is bolt:// or bolt+s:// with a host and an optional port",
+        arguments: [
+            ("bolt://db", "bolt://db:7687"), ("bolt://db:80/", "bolt://db:80"),
+            ("bolt+s://[::1]", "bolt+s://[::1]:7687"),
+            ("neo4j://db", nil), ("bolt://user:password@db", nil), ("bolt://db/amas", nil), ("db:7687", nil),
+        ] as [(String, String?)])
+    func urls(url: String, expected: String?) {
+        let (settings, problems) = read("neo4j.url=\(url)")
+        #expect(settings.bolt?.description == expected)
+        #expect(problems == (expected == nil ? ["neo4j.url"] : []))
+    }
+
+    @Test("the password comes from one place and is not printed")
+    func password() {
+        let (file, text) = ("neo4j.password_file=/password", "neo4j.password=hunter2")
+        for source in [file, text] {
+            let settings = read("neo4j.url=bolt://db", source).settings
+            #expect(settings.bolt?.password == "hunter2" && !settings.description.joined().contains("hunter2"))
+        }
+        #expect(read("neo4j.url=bolt://db", file, text).problems == ["neo4j.password"])
+        #expect(read("neo4j.url=bolt://db", "neo4j.password_file=/missing").problems == ["neo4j.password_file"])
+    }
+}
