@@ -69,9 +69,10 @@ def pages(cluster):
             "providers",
         ),
         *(f"tasks/{done}?tab={tab}" for tab in ("report", "findings", "calls", "prediction", "input", "events")),
+        *(f"graph?query={query}&task_id={done}" for query in ("dependencies", "execution-path")),
         *(f"tasks/{charts}?tab=artifacts", f"tasks/{awaiting}", f"tasks/{cancelled}", "access", "access?tab=keys"),
     ]
-    others = ["system", "models", "access?tab=roles", "access?tab=audit", "tasks/task_missing", "nowhere"]
+    others = ["system", "models", "graph", "access?tab=roles", "access?tab=audit", "tasks/task_missing", "nowhere"]
     yield dict.fromkeys(hostile, True) | dict.fromkeys(others, False)
     cluster.api("POST", "/agents/ai-providers/openai/breaker/reset")
 

@@ -144,6 +144,7 @@ def test_single_sign_on(page):
 
 CONTROLS = {"New task", "Cancel task", "Approve", "New agent", "Retrain", "Disable", "Drain", "New user", "Audit log"}
 WORK = ["Overview", "Tasks", "Inbox", "Inputs", "Agents", "Providers", "Schedules"]
+INSIGHT = ["Models", "Graph"]
 AUTOMATION = ["Integrations", "Rules"]
 
 
@@ -160,17 +161,17 @@ def awaiting(cluster):
 @pytest.mark.parametrize(
     ("role", "sections", "controls"),
     [
-        ("viewer", ["Overview", "Tasks", "Inbox", "Agents", "Providers", "Schedules", "Models", "Access"], set()),
-        ("user", [*WORK, "Models", "Access"], {"New task"}),
-        ("analyst", [*WORK, "Models", "Access"], {"New task", "Cancel task"}),
+        ("viewer", ["Overview", "Tasks", "Inbox", "Agents", "Providers", "Schedules", *INSIGHT, "Access"], set()),
+        ("user", [*WORK, *INSIGHT, "Access"], {"New task"}),
+        ("analyst", [*WORK, *INSIGHT, "Access"], {"New task", "Cancel task"}),
         (
             "manager",
-            [*WORK, *AUTOMATION, "Models", "Access"],
+            [*WORK, *AUTOMATION, *INSIGHT, "Access"],
             {"New task", "Cancel task", "Approve", "New agent", "Retrain"},
         ),
         (
             "admin",
-            [*WORK, *AUTOMATION, "System", "Models", "Access"],
+            [*WORK, *AUTOMATION, "System", *INSIGHT, "Access"],
             CONTROLS,
         ),
         ("cluster_admin", ["System", "Models", "Access"], {"Drain"}),

@@ -9,6 +9,7 @@ import { IntegrationPage } from "./pages/automation/IntegrationPage";
 import { Integrations } from "./pages/automation/Integrations";
 import { Rules } from "./pages/automation/Rules";
 import { Schedules } from "./pages/automation/Schedules";
+import { GraphPage } from "./pages/GraphPage";
 import { Inbox } from "./pages/Inbox";
 import { Inputs } from "./pages/Inputs";
 import { Models } from "./pages/Models";
@@ -105,6 +106,13 @@ export const sections: Array<Route & { label: string; icon: string }> = [
     permission: ["analytics:read", "system:monitor"],
     render: () => <Models />,
     icon: "M4 4v16h16M8 15l4-5 3 3 5-7",
+  },
+  {
+    path: "/graph",
+    label: "Graph",
+    permission: "analytics:read",
+    render: () => <GraphPage />,
+    icon: "M3 10h4v4H3zM17 4h4v4h-4zM17 16h4v4h-4zM7 11l10-4M7 13l10 4",
   },
   {
     path: "/access",

@@ -1376,6 +1376,49 @@ export interface Schemas {
     "schedules": Array<Schemas["Schedule"]>;
     "total": number;
   };
+  "GraphQueries": {
+    "neo4j": {
+      "detail": string | null;
+      "lag_seconds": number;
+      "state": "disabled" | "connecting" | "current" | "behind" | "rebuilding" | "unavailable" | "refused";
+    };
+    "queries": Array<{
+      "name": "dependencies" | "critical-path" | "execution-path" | "similar-tasks" | "shortest-path" | "agent-performance" | "best-agents" | "affinity" | "collaboration" | "blast-radius";
+      "parameters": Array<{
+        "description": string;
+        "name": string;
+        "required": boolean;
+        "schema": Record<string, unknown>;
+      }>;
+      "summary": string;
+    }>;
+  };
+  "GraphResult": {
+    "columns": Array<{
+      "name": string;
+      "type": "text" | "task" | "status" | "time" | "list" | "boolean" | "integer" | "number" | "share" | "seconds" | "dollars";
+    }>;
+    "edges": Array<{
+      "from": string;
+      "to": string;
+      "type": string;
+      "weight": number | null;
+    }>;
+    "from": string | null;
+    "nodes": Array<{
+      "id": string;
+      "kind": "task" | "agent" | "provider" | "target" | "user" | "task_type";
+      "label": string;
+      "name": string;
+      "status": string | null;
+    }>;
+    "query": "dependencies" | "critical-path" | "execution-path" | "similar-tasks" | "shortest-path" | "agent-performance" | "best-agents" | "affinity" | "collaboration" | "blast-radius";
+    "rows": Array<Record<string, unknown>>;
+    "source": "neo4j" | "postgresql";
+    "summary": Record<string, number | null>;
+    "to": string | null;
+    "truncated": boolean;
+  };
 }
 
 export interface Operations {
@@ -2389,6 +2432,37 @@ export interface Operations {
       };
     };
     "response": null;
+  };
+  "GET /api/v1/analytics/graph": {
+    "options": Record<string, unknown>;
+    "response": Schemas["GraphQueries"];
+  };
+  "GET /api/v1/analytics/graph/{query}": {
+    "options": {
+      "path": {
+        "query": string | number;
+      };
+      "query"?: {
+        "task_id"?: string;
+        "other_task_id"?: string;
+        "task_type"?: string;
+        "provider"?: string;
+        "direction"?: "both" | "upstream" | "downstream";
+        "via"?: "dependencies" | "all";
+        "depth"?: number;
+        "limit"?: number;
+        "from"?: string;
+        "to"?: string;
+        "max_tasks"?: number;
+      };
+    };
+    "response": Schemas["GraphResult"];
+  };
+  "POST /api/v1/cluster/graph/rebuild": {
+    "options": {
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["Status"];
   };
   "GET /api/v1/predict/resources": {
     "options": {

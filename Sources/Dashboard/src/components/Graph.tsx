@@ -59,8 +59,15 @@ function shorten(text: string, length: number): string {
   return characters.length > length ? `${characters.slice(0, length - 1).join("")}…` : text;
 }
 
+interface Props {
+  title: string;
+  nodes: GraphNode[];
+  /** How screen readers introduce a node's predecessors. */
+  relation?: string;
+}
+
 /** A directed graph, drawn from left to right. */
-export function Graph({ title, nodes }: { title: string; nodes: GraphNode[] }): ReactElement {
+export function Graph({ title, nodes, relation = "after" }: Props): ReactElement {
   const arrow = `arrow${useId().replaceAll(":", "")}`;
   const columns = arrange(nodes);
   const rowCount = Math.max(1, ...columns.map((column) => column.length));
@@ -72,8 +79,8 @@ export function Graph({ title, nodes }: { title: string; nodes: GraphNode[] }): 
     ),
   );
   const description = nodes.map(({ label, detail, from }) => {
-    const after = from.map((id) => placed.get(id)?.label).join(", ");
-    return `${label}${detail ? ` (${detail})` : ""}${after && `, after ${after}`}`;
+    const after = from.flatMap((id) => placed.get(id)?.label ?? []).join(", ");
+    return `${label}${detail ? ` (${detail})` : ""}${after && `, ${relation} ${after}`}`;
   });
   return (
     // biome-ignore lint/a11y/noNoninteractiveTabindex: the keyboard must be able to scroll it

@@ -36,6 +36,7 @@ interface Details {
 }
 
 export function TaskPage({ id }: { id: string }): ReactElement {
+  const { may } = useAccount();
   const path = { task_id: id };
   const channel = `task:${id}` as const;
   const details = useResource(
@@ -65,6 +66,9 @@ export function TaskPage({ id }: { id: string }): ReactElement {
         {task.task_type} · created by {task.created_by} <Time value={task.created_at} />
       </span>
       <code>{task.task_id}</code>
+      {may("analytics:read") && (
+        <Link to={`/graph?query=dependencies&task_id=${encodeURIComponent(id)}`}>Show in graph</Link>
+      )}
     </>
   );
   return (
