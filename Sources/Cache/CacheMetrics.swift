@@ -26,7 +26,8 @@ struct CacheMetrics: Sendable {
     init(_ registry: MetricsRegistry, redis: RedisClient?) {
         let level = MetricLabel.known("level", TieredCache.Level.allCases.map(\.rawValue))
         lookups = registry.counters(
-            "amas_cache_lookups_total", help: "Cache lookups, by the level that served them. The level source is a miss.",
+            "amas_cache_lookups_total",
+            help: "Cache lookups, by the level that served them. The level source is a miss.",
             labels: [.known("kind", TieredCache.Kind.allCases.map(\.rawValue)), level])
         durations = registry.histograms(
             "amas_cache_lookup_duration_seconds", help: "Duration of a cache lookup, by the level that served it.",

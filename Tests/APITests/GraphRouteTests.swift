@@ -27,6 +27,24 @@ struct GraphRouteTests {
         }
     }
 
+    @Test("a result comes from the cache until a parameter or PostgreSQL changes")
+    func cached() async throws {
+        try await StoredNode.run { setting in
+            for id in ["task_1", "task_2", "task_3"] { setting.run(id) }
+            try await setting.project()
+            func similar(to id: String) async throws -> [String?] {
+                let reply = try await setting.node.get("\(path)/similar-tasks?to=2023-12-01T00:00:00Z&task_id=\(id)")
+                let ids = reply.json["rows"]?.array?.compactMap { $0["task_id"]?.stringValue } ?? []
+                return [reply.headers["x-amas-cache"]] + ids.sorted()
+            }
+            for level in ["miss", "memory"] { #expect(try await similar(to: "task_1") == [level, "task_2", "task_3"]) }
+            #expect(try await similar(to: "task_2") == ["miss", "task_1", "task_3"])
+            #expect(try await setting.node.request("DELETE", "/api/v1/tasks/task_3").status == 204)
+            try await setting.project()
+            #expect(try await similar(to: "task_1") == ["miss", "task_2"])
+        }
+    }
+
     @Test("tasks that the policy hides are neither shown nor counted, even if their creator is no longer a user")
     func policy() async throws {
         let agent = try LoopbackServer { connection, request in

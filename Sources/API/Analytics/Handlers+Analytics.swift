@@ -11,16 +11,17 @@ extension Handlers {
     /// `GET /api/v1/analytics/tasks`: what the tasks come to that were created in a time.
     func readTaskFigures(_ call: Call) async throws(Problem) -> Answer {
         let query = try FiguresQuery(call, now: clock(), limits)
-        return try await cached(.analytics, key: "tasks \(query.key)", call) {
-            (history, cluster) async throws(StorageError) in
-            let series = try await history.figures.tasks(query, of: cluster)
+        return try await queryCache.answer(.analytics, key: "tasks \(query.key)", call) { () async throws(Problem) in
+            let series = try await fromHistory { (history, cluster) async throws(StorageError) in
+                try await history.figures.tasks(query, of: cluster)
+            }
             let body = JSONWriter.document { json in
                 json.object { json in
                     query.write(to: &json)
                     series.write(to: &json, statuses: TaskStatus.allCases.map(\.name))
                 }
             }
-            return (body, nil)
+            return QueryCache.Response(body: body)
         }
     }
 
@@ -28,9 +29,12 @@ extension Handlers {
     func readAgentFigures(_ call: Call) async throws(Problem) -> Answer {
         let (query, request) = (try FiguresQuery(call, now: clock(), limits), try PageRequest(call, limits))
         let paging = ["limit", "offset", "cursor"].map { call.query[$0] }
-        return try await cached(.analytics, key: "agents \(query.key) \(paging)", call) {
-            (history, cluster) async throws(StorageError) in
-            let page = request.page(of: try await history.figures.agents(query, of: cluster)) { $0.agent }
+        return try await queryCache.answer(.analytics, key: "agents \(query.key) \(paging)", call) {
+            () async throws(Problem) in
+            let agents = try await fromHistory { (history, cluster) async throws(StorageError) in
+                try await history.figures.agents(query, of: cluster)
+            }
+            let page = request.page(of: agents) { $0.agent }
             let body = JSONWriter.document { json in
                 json.object { json in
                     query.write(to: &json)
@@ -44,33 +48,8 @@ extension Handlers {
                     page.writeEnd(to: &json)
                 }
             }
-            return (body, page.next)
+            return QueryCache.Response(body: body, next: page.next)
         }
-    }
-
-    /// A response that depends only on `key` and on what PostgreSQL holds. It is computed once for each version of that.
-    private func cached(
-        _ kind: TieredCache.Kind, key: String, _ call: Call,
-        _ compute: @escaping @Sendable (StoredHistory, ClusterIdentity) async throws(StorageError) -> (body: [UInt8], next: String?)
-    ) async throws(Problem) -> Answer {
-        // The next page's cursor, a byte that no text contains, and the body.
-        let found = try await fromHistory { (history, cluster) async throws(StorageError) -> ([UInt8], TieredCache.Level) in
-            @Sendable func load() async throws(StorageError) -> [UInt8] {
-                let (body, next) = try await compute(history, cluster)
-                return Array((next ?? "").utf8) + [0xFF] + body
-            }
-            guard let cache else { return (try await load(), .source) }
-            let name = "\(version) \(try await history.figures.version(of: cluster)) \(key)"
-            let found = try await cache.value(kind, key: name) { () async throws(StorageError) in
-                TieredCache.Loaded(try await load())
-            }
-            return found ?? ([], .source)
-        }
-        let next = found.0.prefix { $0 != 0xFF }
-        var answer = Answer.json(Array(found.0.dropFirst(next.count + 1)))
-        answer.headers[.amasCache] = found.1.headerValue
-        answer.link(next: next.isEmpty ? nil : String(decoding: next, as: UTF8.self), of: call)
-        return answer
     }
 
     /// What an agent's last runs come to. Nil while PostgreSQL cannot be asked, which keeps nobody from reading the

@@ -1,4 +1,5 @@
 import Access
+import Cache
 import ClusterState
 import Graph
 import HTTPTypes
@@ -13,12 +14,13 @@ struct GraphRoutes: Sendable {
     private let trail: AuditTrail
     private let policy: PolicyGate?
     private let creator: @Sendable (TaskKey) async throws(Problem) -> String
+    private let cache: QueryCache
     private let clock: @Sendable () -> WallTime
     private let limits: APILimits
 
     init(_ services: APIServices, handlers: Handlers) {
         (service, cluster, trail, clock) = (services.graph, services.cluster, services.trail, services.clock)
-        (policy, limits) = (handlers.policy, handlers.limits)
+        (policy, cache, limits) = (handlers.policy, handlers.queryCache, handlers.limits)
         creator = { (key) async throws(Problem) in try await handlers.creator(of: key) }
     }
 
@@ -73,7 +75,9 @@ struct GraphRoutes: Sendable {
             try await requirePolicy(allowsReading: id, call)
         }
         request.hiddenCreators = try await hiddenCreators(call)
-        return .json(try await body(for: request))
+        return try await cache.answer(.graph, key: request.identity, call) { [request] () async throws(Problem) in
+            QueryCache.Response(body: try await body(for: request))
+        }
     }
 
     /// The response depends only on the request and on the stored tasks.

@@ -30,6 +30,19 @@ public struct GraphRequest: Sendable {
         (self.query, self.values, self.tenant, window) = (query, values, tenant, (time(.from, default: start), to))
     }
 
+    /// Equal only for requests that have the same response.
+    public var identity: String {
+        let given = GraphParameter.allCases.map { parameter -> String? in
+            switch values[parameter] {
+            case .text(let text): text
+            case .integer(let number): "\(number)"
+            case .time, nil: nil
+            }
+        }
+        let times = usesWindow ? [window.from, window.to].map(\.microsecondsSince1970) : []
+        return "\([query.rawValue, tenant]) \(given) \(times) \(hiddenCreators)"
+    }
+
     /// Whether the result depends on `window`.
     public var usesWindow: Bool { query.parameters.contains(.from) && (query != .shortestPath || text(.via) == "all") }
 
