@@ -53,7 +53,7 @@ struct PlanTests {
             for covered in [[], ["t1", "t2"]] {
                 for (filter, index) in cases {
                     // The total reads what matches, so it has to find it by the filter.
-                    let total = try await plan(ListSQL.statusCounts(filter, without: covered), database.pool)
+                    let total = try await plan(ListSQL.count(filter, without: covered), database.pool)
                     #expect(total.contains(index) && !total.contains("Seq Scan"), "\(filter): \(total)")
                 }
                 // A page may as well walk along the order of the list, where much matches. It never sorts the table.

@@ -60,7 +60,8 @@ struct RollupTests {
             var plain = TaskListQuery(TaskFilter(tenant: filter.tenant), limit: 1_000, detail: .summary)
             (plain.filter.status, plain.countsStatuses) = (filter.status, true)
             plain.filter.text = SearchText(tasks.random.element(of: ["t", "sc", "scanner", "prüf", "日", "nothing"]))
-            for query in [list, plain] {
+            let uncounted = TaskListQuery(filter, limit: 1_000, detail: .summary)
+            for query in [list, plain, uncounted] {
                 var wide = query.filter
                 wide.status = nil
                 let all = log.state.tasks(tenant: filter.tenant, limit: .max, where: wide.matches).tasks
@@ -69,6 +70,7 @@ struct RollupTests {
                 #expect(
                     found.total == matching.count && Set(found.tasks.map(\.key)) == Set(matching.map(\.key)), "\(query)"
                 )
+                guard query.countsStatuses else { continue }
                 #expect(
                     found.statusCounts == Dictionary(all.map { ($0.status.name, 1) }, uniquingKeysWith: +), "\(query)")
             }

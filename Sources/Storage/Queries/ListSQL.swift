@@ -1,3 +1,4 @@
+import ClusterState
 import Postgres
 
 /// The statements of a list. Their text depends on which filters are set and never on values, so that each is prepared
@@ -13,7 +14,17 @@ enum ListSQL {
             [.text(tenant.storable), .textArray(overlay.ids), .int8Array(overlay.storedRevisions)])
     }
 
-    /// How many rows match, by status, without those that the live state knows better.
+    /// How many rows match, without those that the live state knows better: one row, with the filter's status or an empty
+    /// one. Unlike a count by status, it can often be read from an index alone.
+    static func count(_ filter: TaskFilter, without covered: [String]) -> PostgresStatement {
+        var sql = BoundSQL()
+        let status = sql.bind(.text(filter.status?.name ?? ""))
+        let conditions = filter.conditions(&sql) + exclusion(of: covered, &sql)
+        return PostgresStatement(
+            "SELECT \(status)::text AS status, count(*) AS total FROM tasks t WHERE \(conditions)", sql.values)
+    }
+
+    /// The same as `count`, by status.
     static func statusCounts(_ filter: TaskFilter, without covered: [String]) -> PostgresStatement {
         var sql = BoundSQL()
         let conditions = filter.conditions(&sql) + exclusion(of: covered, &sql)

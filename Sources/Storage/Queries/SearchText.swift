@@ -4,6 +4,9 @@
 /// are looked for in the live state are the same ones, and a task does not appear or vanish when it moves.
 public struct SearchText: Sendable, Equatable {
     let words: [String]
+    /// For each word, all stored words that begin with it, the most frequent first; nil where they are not known. The index
+    /// can skip through the tasks of a whole word, but must read all those of a prefix.
+    var completions: [[String]?] = []
 
     /// Nil if the text has more than 32 words. One without a word restricts nothing.
     public init?(_ text: String) {
@@ -22,7 +25,10 @@ public struct SearchText: Sendable, Equatable {
 
     /// In PostgreSQL's query language. Words hold letters, marks and digits only, so there is nothing to escape.
     var query: String {
-        words.map { "'\($0)':*" }.joined(separator: " & ")
+        words.indices.map { place in
+            guard place < completions.count, let whole = completions[place] else { return "'\(words[place])':*" }
+            return "(\(whole.map { "'\($0)'" }.joined(separator: " | ")))"
+        }.joined(separator: " & ")
     }
 
     /// The distinct words: runs of letters, marks and digits in lower case. An ideograph is a word of its own, since its

@@ -62,10 +62,13 @@ public struct TaskQueries: Sendable {
             (connection) async throws(StorageError) -> TaskList in
             var overlay = overlay
             try await leaveNewer(&overlay, tenant: query.filter.tenant, connection)
-            let counts = try await counts(
-                query.filter, allStatuses: query.countsStatuses, without: overlay.ids, connection)
+            var completed = query
+            let mayMatch = try await complete(&completed.filter, connection)
+            let counts =
+                mayMatch
+                ? try await counts(completed.filter, allStatuses: query.countsStatuses, without: overlay.ids, connection) : [:]
             let count = query.filter.status.map { counts[$0.name] ?? 0 } ?? counts.values.reduce(0, +)
-            let rows = count == 0 ? [] : try await places(query, overlay, matching: count, connection)
+            let rows = count == 0 ? [] : try await places(completed, overlay, matching: count, connection)
             let page = ListPage(query, rows: rows, live: overlay.matches, limits: limits)
             var stored = try await read(
                 page.rowIDs, tenant: query.filter.tenant, detail: query.detail, connection)
@@ -91,23 +94,28 @@ public struct TaskQueries: Sendable {
         }
     }
 
+    /// Looks up the stored words that the filter's search stands for. False if one of its words begins none.
+    private func complete(_ filter: inout TaskFilter, _ connection: Snapshot) async throws(StorageError) -> Bool {
+        guard connection.hasRollups, let words = filter.text?.words, !words.isEmpty else { return true }
+        let statements = words.map { CountSQL.words(beginningWith: $0, tenant: filter.tenant) }
+        for rows in try await connection.rows(statements, "tasks_words") {
+            let found = try rows.decoded { (row) throws(PostgresError) -> String in try row.decode("word") }
+            if found.isEmpty { return false }
+            filter.text?.completions.append(found.count <= CountSQL.completions ? found : nil)
+        }
+        return true
+    }
+
     /// The rows that match the filter, by status, without those that the live state knows better.
-    /// - Parameter allStatuses: whether statuses other than the filter's are needed too.
+    /// - Parameter allStatuses: if false, only the count of the filter's status is needed, or without one the sum.
     private func counts(
         _ filter: TaskFilter, allStatuses: Bool, without covered: [String], _ connection: Snapshot
     ) async throws(StorageError) -> [String: UInt64] {
         var wide = filter
         wide.status = nil
-        var rolledUp = connection.hasRollups ? CountSQL.byStatus(wide) : nil
-        if connection.hasRollups, let statement = CountSQL.words(wide) {
-            let words = try await connection.rows([statement], "tasks_count")[0]
-                .decoded { (row) throws(PostgresError) -> String in try row.decode("word") }
-            if words.isEmpty { return [:] }
-            if words.count <= CountSQL.otherWords + 1 { rolledUp = CountSQL.byStatus(tenant: wide.tenant, words: words) }
-        }
-        guard let rolledUp else {
-            return try await connection.counts(
-                ListSQL.statusCounts(allStatuses ? wide : filter, without: covered), "tasks_count")
+        guard connection.hasRollups, let rolledUp = CountSQL.byStatus(wide) else {
+            let statement = allStatuses ? ListSQL.statusCounts(wide, without: covered) : ListSQL.count(filter, without: covered)
+            return try await connection.counts(statement, "tasks_count")
         }
         var counts = try await connection.counts(rolledUp, "tasks_count")
         guard !covered.isEmpty else { return counts }

@@ -4,14 +4,19 @@ import Telemetry
 
 /// Counts the tasks of a filter by status, without reading them.
 enum CountSQL {
-    /// Words that share a search's beginning, besides the most frequent one. With more, the tasks are read.
-    static let otherWords: Int = 200
+    /// The most stored words that a search word is replaced with. With more, it stays a prefix.
+    static let completions: Int = 200
 
-    /// Rows of `status` and `total`, whatever the filter's status. Nil if no rollup serves the filter; for one with a search,
-    /// see `words`.
+    /// Rows of `status` and `total`, whatever the filter's status. Nil if no rollup serves the filter.
     static func byStatus(_ filter: TaskFilter) -> PostgresStatement? {
         let named = [filter.taskType, filter.agent, filter.createdBy].compactMap(\.self) + filter.hiddenCreators
-        guard filter.text?.isEmpty ?? true, !named.contains("") else { return nil }
+        guard !named.contains("") else { return nil }
+        if let text = filter.text, !text.isEmpty {
+            guard named.isEmpty, filter.priority == nil, filter.createdAfter == nil, filter.createdBefore == nil,
+                text.completions.count == 1, let words = text.completions[0]
+            else { return nil }
+            return byStatus(tenant: filter.tenant, words: words)
+        }
         guard filter.createdAfter != nil || filter.createdBefore != nil else { return ofAllTime(filter) }
         guard filter.createdBy == nil, filter.priority == nil, filter.hiddenCreators.isEmpty else { return nil }
         var query = FiguresQuery(
@@ -42,30 +47,23 @@ enum CountSQL {
             """, sql.values)
     }
 
-    /// For a search of one word with no other filter than the status: the stored words that begin with it, the most frequent
-    /// first. Nil for any other filter.
-    static func words(_ filter: TaskFilter) -> PostgresStatement? {
-        var plain = TaskFilter(tenant: filter.tenant)
-        (plain.text, plain.status) = (filter.text, filter.status)
-        guard filter == plain, let words = filter.text?.words, words.count == 1 else { return nil }
+    /// The stored words that begin with a prefix, the most frequent first. One more than `completions` if there are more.
+    static func words(beginningWith prefix: String, tenant: String) -> PostgresStatement {
         // No word contains U+10FFFF.
-        return PostgresStatement(
+        PostgresStatement(
             """
             SELECT word FROM (
                 (SELECT word, sum(tasks) AS tasks FROM word_counts WHERE tenant = $1 AND word >= $2 AND word < $3
-                    GROUP BY word ORDER BY word LIMIT \(otherWords + 2))
+                    GROUP BY word ORDER BY word LIMIT \(completions + 1))
                 UNION ALL SELECT word COLLATE "C", 0 FROM rollup_changes, unnest(tsvector_to_array(search)) word
                 WHERE tenant = $1 AND search @@ $4::tsquery AND starts_with(word, $2)
-            ) w GROUP BY word ORDER BY sum(tasks) DESC LIMIT \(otherWords + 2)
+            ) w GROUP BY word ORDER BY sum(tasks) DESC LIMIT \(completions + 1)
             """,
-            [
-                .text(filter.tenant.storable), .text(words[0]), .text(words[0] + "\u{10FFFF}"),
-                .text(filter.text?.query ?? ""),
-            ])
+            [.text(tenant.storable), .text(prefix), .text(prefix + "\u{10FFFF}"), .text("'\(prefix)':*")])
     }
 
     /// The tasks with any of the words: those with the first from its count, and the others by reading them.
-    static func byStatus(tenant: String, words: [String]) -> PostgresStatement {
+    private static func byStatus(tenant: String, words: [String]) -> PostgresStatement {
         let first = "'\(words[0])'"
         var sql = BoundSQL()
         let (tenant, word, match) = (

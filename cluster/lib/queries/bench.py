@@ -41,12 +41,13 @@ def paths(tasks: int) -> dict[str, Callable[[], str]]:
         "list_by_creator_and_time": lambda: f"{page}&created_by=user{pick(200)}&created_after={ago(pick(60))}",
         "search_any_word": lambda: f"{page}&q=w{pick(4999) + 1}x",
         "search_frequent_word": lambda: f"{page}&q={generator.choice(['report', 'scana', 'checkb', 'w1x', 'w2x'])}",
-        "search_two_words": lambda: f"{page}&q=w{pick(4999) + 1}x+w{pick(4999) + 1}x",
+        "search_frequent_and_any_word": lambda: f"{page}&q=report+w{pick(4999) + 1}x",
         "search_two_frequent_words": lambda: f"{page}&q=report+scan{chr(97 + pick(12))}",
         "analytics_tasks": lambda: f"/analytics/tasks?from={ago(30)}",
         "analytics_tasks_hourly": lambda: f"/analytics/tasks?bucket=hour&from={ago(6)}",
         "analytics_tasks_by_type": lambda: f"/analytics/tasks?from={ago(30)}&task_type=type{pick(12)}",
         "analytics_agents": lambda: f"/analytics/agents?from={ago(30)}",
+        "graph_collaboration": lambda: f"/analytics/graph/collaboration?from={ago(30)}",
     }
 
 
