@@ -2,13 +2,18 @@ import Postgres
 import Storage
 
 extension PostgresPool {
-    private static let owner = PostgresStatement("SELECT cluster_id, generation FROM projection")
+    /// Also turns JIT compilation off for the transaction. The planner overestimates these statements, and compiling one
+    /// takes a hundred times longer than running it.
+    private static let owner = PostgresStatement(
+        "SELECT cluster_id, generation, set_config('jit', 'off', true) FROM projection")
 
     /// Runs one statement on the cluster's own database.
-    func rows(_ statement: PostgresStatement, of cluster: ClusterIdentity, operation: StaticString) async throws
+    func rows(
+        _ statement: PostgresStatement, of cluster: ClusterIdentity, operation: StaticString, timeout: Duration? = nil
+    ) async throws
         -> [Row]
     {
-        let results = try await pipeline([Self.owner, statement], operation: operation)
+        let results = try await pipeline([Self.owner, statement], operation: operation, timeout: timeout)
         try Self.check(results[0], cluster)
         return try [Row](results[1])
     }

@@ -6,9 +6,12 @@ from playwright.sync_api import expect
 
 
 def test_dependencies_are_drawn_and_listed(page, cluster):
-    first = cluster.submit("Graph first", agents=["code_analysis", "testing_agent"])
-    second = cluster.submit("Graph second", depends_on=[first])
-    last = cluster.submit("Graph last", depends_on=[second])
+    agent = {"agent_id": "partner", "name": "Partner", "prompt": "List the notes.", "tools": ["markers"]}
+    cluster.api("POST", "/agents", agent | {"task_types": ["partnership"]})
+    code = {"code": "# TODO\n", "filename": "a.py"}
+    first = cluster.submit("Graph first", parameters=code, agents=["code_analysis", "partner"])
+    second = cluster.submit("Graph second", parameters=code, depends_on=[first])
+    last = cluster.submit("Graph last", parameters=code, depends_on=[second])
     cluster.wait_for(last)
 
     def is_projected():
@@ -19,7 +22,8 @@ def test_dependencies_are_drawn_and_listed(page, cluster):
     log_in(page, f"/ui/tasks/{second}", "viewer")
     page.get_by_role("link", name="Show in graph").click()
     expect(page.get_by_role("img", name="Graph last (completed), connected to Graph second")).to_be_visible()
-    expect(page.get_by_role("row", name="Graph first")).to_contain_text("upstream")
+    expect(page.locator("[data-label=Relation]")).to_have_text(["self", "upstream", "downstream"])
+    expect(page.locator("[data-label='Depends on']")).to_have_text(["Graph first", "–", "Graph second"])
     expect(page.get_by_role("region", name="Result")).to_contain_text("3 rows from PostgreSQL")
 
     page.get_by_label("Limit").fill("2")
@@ -36,5 +40,5 @@ def test_dependencies_are_drawn_and_listed(page, cluster):
 
     page.get_by_label("Query").select_option("collaboration")
     partners = page.get_by_role("row").locator("[data-label=Partners]")
-    expect(partners.filter(has_text="testing_agent").first).to_be_visible()
+    expect(partners.filter(has_text="partner")).to_be_visible()
     expect(page.get_by_role("button", name="Rebuild")).to_have_count(0)

@@ -1,4 +1,5 @@
 import Bolt
+import Storage
 import Telemetry
 
 /// Applies one batch inside a transaction. Existing edges are updated in place, so a concurrent query never misses one.
@@ -33,14 +34,14 @@ struct BatchWriter {
     }
 
     /// - Returns: the number of tasks that were written.
-    mutating func apply(_ changes: Changes, feed: ChangeFeed) async throws -> Int {
+    mutating func apply(_ changes: Changes, feed: ChangeFeed, cluster: ClusterIdentity) async throws -> Int {
         try await load(Set(changes.deleted + changes.tasks.map(\.key)))
         try await remove(changes.deleted)
         let changed = changes.tasks.filter { stored[$0.key]?.revision != $0.revision }
         let added = changed.filter { stored[$0.key] == nil }
         try await writeTasks(changed)
         try await writeAgents(of: changed)
-        try await link(added, dependents: feed.dependencies(on: added))
+        try await link(added, dependents: feed.dependencies(on: added, of: cluster))
         try await writeRuns(of: changed)
         try await writeUsage()
         for label in ["Target", "User", "Agent", "Provider"] {

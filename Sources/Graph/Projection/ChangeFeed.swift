@@ -86,17 +86,17 @@ struct ChangeFeed {
     }
 
     /// The dependencies on these tasks. A dependent can reach the graph before the task that it depends on.
-    func dependencies(on tasks: [ChangedTask]) async throws -> [Dependency] {
+    func dependencies(on tasks: [ChangedTask], of cluster: ClusterIdentity) async throws -> [Dependency] {
         if tasks.isEmpty { return [] }
-        let rows = try await pool.query(
+        let statement = PostgresStatement(
             """
             SELECT d.tenant, t.task_id, d.task_id FROM unnest($1::text[], $2::text[]) AS d (tenant, task_id),
                 LATERAL (SELECT tenant, task_id FROM tasks
                     WHERE depends_on <> '{}' AND depends_on @> ARRAY[d.task_id] OFFSET 0) t
             WHERE t.tenant = d.tenant
-            """, [.textArray(tasks.map(\.tenant)), .textArray(tasks.map(\.task.id))], operation: "graph_changes",
-            timeout: limits.writeTimeout)
-        return try [Row](rows).decoded { row in
+            """, [.textArray(tasks.map(\.tenant)), .textArray(tasks.map(\.task.id))])
+        let rows = try await pool.rows(statement, of: cluster, operation: "graph_changes", timeout: limits.writeTimeout)
+        return try rows.decoded { row in
             let tenant = try row.text()
             return Dependency(task: Name(tenant: tenant, try row.text()), on: Name(tenant: tenant, try row.text()))
         }

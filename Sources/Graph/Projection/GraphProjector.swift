@@ -34,7 +34,7 @@ struct GraphProjector {
         try await client.withTransaction(timeout: limits.writeTimeout) { transaction in
             try await GraphCursor.lock(expecting: cursor, in: transaction)
             var writer = BatchWriter(transaction, directory: directory)
-            written = try await writer.apply(changes, feed: feed)
+            written = try await writer.apply(changes, feed: feed, cluster: cluster)
             try await next.write(in: transaction)
         }
         metrics.projectedTasks.increment(by: written)

@@ -167,7 +167,7 @@ function Outcome({ result }: { result: Result }): ReactElement {
           columns={columns.map((column) => ({
             header: label(column.name),
             kind: ["integer", "number", "share", "seconds", "dollars"].includes(column.type) ? "number" : undefined,
-            cell: (row: Record<string, unknown>) => cell(column, row[column.name]),
+            cell: (row: Record<string, unknown>) => cell(column, row[column.name], nodes),
           }))}
         />
       </Card>
@@ -192,8 +192,11 @@ function drawing({ query, nodes, edges, rows }: Result): GraphNode[] {
   });
 }
 
-function cell({ type }: Column, value: unknown): ReactNode {
-  if (Array.isArray(value)) return value.join(", ") || none;
+function cell({ type }: Column, value: unknown, nodes: Result["nodes"]): ReactNode {
+  if (Array.isArray(value)) {
+    const names = value.map((name) => nodes.find(({ id }) => id === `task:${name}`)?.label ?? name).join(", ");
+    return <span title={names}>{names || none}</span>;
+  }
   if (typeof value === "boolean") return value ? "yes" : "no";
   if (typeof value === "number") {
     if (type === "share") return percent(value);
