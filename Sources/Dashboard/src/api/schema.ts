@@ -125,6 +125,7 @@ export interface Schemas {
     "admission_limit_tasks"?: number;
     "cancel_timeout_milliseconds"?: number;
     "default_max_attempts"?: number;
+    "event_retention_days"?: number;
     "event_window_bytes"?: number;
     "event_window_count"?: number;
     "eviction_grace_milliseconds"?: number;
@@ -134,6 +135,7 @@ export interface Schemas {
     "poison_node_deaths"?: number;
     "result_limit_bytes"?: number;
     "retained_limit_bytes"?: number;
+    "task_retention_days"?: number;
     "tasks_per_user"?: number;
     "tombstone_limit"?: number;
     "tombstone_milliseconds"?: number;
@@ -144,6 +146,7 @@ export interface Schemas {
     "admission_limit_tasks"?: number | null;
     "cancel_timeout_milliseconds"?: number | null;
     "default_max_attempts"?: number | null;
+    "event_retention_days"?: number | null;
     "event_window_bytes"?: number | null;
     "event_window_count"?: number | null;
     "eviction_grace_milliseconds"?: number | null;
@@ -153,6 +156,7 @@ export interface Schemas {
     "poison_node_deaths"?: number | null;
     "result_limit_bytes"?: number | null;
     "retained_limit_bytes"?: number | null;
+    "task_retention_days"?: number | null;
     "tasks_per_user"?: number | null;
     "tombstone_limit"?: number | null;
     "tombstone_milliseconds"?: number | null;
@@ -729,7 +733,7 @@ export interface Schemas {
   };
   "NewAPIKey": {
     "lifetime_seconds"?: number;
-    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:approve" | "agent:read" | "agent:admin" | "secret:use" | "secret:write" | "secret:admin" | "integration:read" | "integration:use" | "integration:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
+    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:delete" | "task:approve" | "agent:read" | "agent:admin" | "secret:use" | "secret:write" | "secret:admin" | "integration:read" | "integration:use" | "integration:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
     "title": string;
   };
   "NewUser": {
@@ -1469,6 +1473,14 @@ export interface Operations {
       };
     };
     "response": Schemas["Task"];
+  };
+  "DELETE /api/v1/tasks/{task_id}": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+    };
+    "response": null;
   };
   "GET /api/v1/tasks/{task_id}/progress": {
     "options": {
