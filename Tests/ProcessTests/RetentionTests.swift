@@ -37,7 +37,8 @@ extension ProcessTests {
             try await expect("SELECT username, count(*) FROM notifications GROUP BY 1", ["ann|3"])
             let dump = try await cluster.query("SELECT u::text FROM users u UNION ALL SELECT k::text FROM api_keys k")
                 .joined()
-            #expect(!dump.contains("$") && !dump.contains(try #require(key.json["key"]?.stringValue)), "\(dump)")
+            let secret = try #require(key.json["key"]?.stringValue)
+            #expect(!dump.contains("$") && !dump.contains(secret), "\(dump)")
 
             try await cluster.killDatabase()
             #expect(try await call("DELETE", "/tasks/\(ids[0])", key: login).status == 204)
