@@ -104,8 +104,12 @@ struct DeletionTests {
             #expect(try await node.get(Self.path).status == 200)
             _ = setting.cluster.apply(.settingsChanged(.with { $0.settings.taskRetentionDays = 2 }), inSession: true)
             _ = setting.cluster.apply(.retentionAdvanced(RetentionAdvanced()), inSession: true)
-            _ = try await setting.pool.query("DELETE FROM tasks")
             #expect(try await node.get(Self.path).status == 404)
+            #expect(try await node.request("POST", Self.path + "/execute").status == 404)
+            _ = try await setting.pool.query("DELETE FROM tasks")
+            _ = setting.cluster.apply(.settingsChanged(SettingsChanged()), inSession: true)
+            _ = setting.cluster.apply(.retentionAdvanced(RetentionAdvanced()), inSession: true)
+            #expect(try await node.get(Self.path).status == 404, "not from the cache after retention is switched off")
         }
     }
 

@@ -132,7 +132,7 @@ struct DeletionTests {
         #expect(try cluster.delete("d") == .rejected(.overloaded(retryAfterSeconds: 2)))
     }
 
-    @Test("the retention cutoff follows the clock and never falls")
+    @Test("the retention cutoff follows the clock and the period, and the highest one is kept")
     func retention() throws {
         var cluster = try cluster()
         func cutoff(days: UInt32) throws -> UInt64 {
@@ -144,6 +144,28 @@ struct DeletionTests {
         #expect(try cutoff(days: 0) == 0)
         let first = try cutoff(days: 2)
         #expect(first == cluster.state.wallTimeMicroseconds - 2 * 86_400_000_000)
-        #expect(try cutoff(days: 5) == first)
+        #expect(try cutoff(days: 5) < first && cluster.state.highestExpiredWall == first)
+    }
+
+    @Test("expired tasks leave the state with their documents and events, unless they have run again")
+    func expires() throws {
+        var cluster = try cluster()
+        let ids = ["archived", "retained", "rerun"]
+        for id in ids {
+            try cluster.finished(id) { $0.automation.callbackURL = "https://example.com" }
+            if id == "archived" { try cluster.evictAll() }
+        }
+        try cluster.persistAll()
+        try cluster.execute("rerun")
+        cluster.pass(milliseconds: 2 * 86_400_000)
+        try cluster.request(.settingsChanged(.with { $0.settings.taskRetentionDays = 1 }))
+        try cluster.request(.retentionAdvanced(RetentionAdvanced()))
+        #expect(ids.allSatisfy { cluster.state.hasTraces(of: key($0)) })
+        try cluster.request(.tasksExpired(.with { $0.taskIds = ids }))
+        #expect(ids.filter { cluster.state.hasTraces(of: key($0)) } == ["rerun"])
+        guard case .page(let events, _) = cluster.state.events(after: .zero, limit: 100) else {
+            throw CancellationError()
+        }
+        #expect(Set(events.map(\.record.taskID)) == ["", "rerun"])
     }
 }

@@ -319,7 +319,7 @@ struct AuditChainTests {
             #expect(try await verdict(database, log).fault == nil)
             for statement in [
                 "UPDATE audit_logs SET line = '{}'", "DELETE FROM audit_logs", "TRUNCATE audit_logs",
-                "ALTER TABLE audit_logs DISABLE TRIGGER USER", "DROP TABLE audit_logs", "DELETE FROM task_events",
+                "ALTER TABLE audit_logs DISABLE TRIGGER USER", "DROP TABLE audit_logs", "UPDATE task_events SET kind = ''",
             ] {
                 await #expect(throws: PostgresError.self) { try await service.query(statement) }
             }

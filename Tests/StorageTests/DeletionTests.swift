@@ -137,28 +137,36 @@ struct DeletionTests {
         try await Database.with { database in
             try await writeAll(&log, database)
             let (maintenance, cluster) = (Maintenance(pool: database.pool), log.identity)
-            func batches(_ expiry: Maintenance.Expiry, _ cutoff: WallTime) async throws -> [Int] {
+            func batches(_ batch: () async throws -> Int) async throws -> [Int] {
                 var counts: [Int] = []
-                while counts.last != 0 {
-                    counts.append(try await maintenance.expire(expiry, before: cutoff, of: cluster))
-                }
+                while counts.last != 0 { counts.append(try await batch()) }
                 return counts
             }
-            #expect(try await batches(.events, second) == [Maintenance.expiryBatch, 2, 0])
+            func expireTasks() async throws -> Int {
+                let tasks = try await maintenance.expiredTasks(before: first, of: cluster)
+                return try await maintenance.expire(
+                    tasks + [key("young"), key("unfinished")], before: first, of: cluster)
+            }
+            #expect(
+                try await batches { try await maintenance.expireEvents(before: second, of: cluster) } == [
+                    Maintenance.expiryBatch, 2, 0,
+                ])
             #expect(try await database.count("SELECT count(DISTINCT task_id) FROM task_events") == 2)
             #expect(try await database.events.isIncomplete(key("middle"), of: cluster))
             #expect(try await !database.events.isIncomplete(key("young"), of: cluster))
             let version = try await database.figures.version(of: cluster)
-            #expect(try await batches(.tasks, first) == [Maintenance.expiryBatch, 1, 0])
+            #expect(try await batches(expireTasks) == [Maintenance.expiryBatch, 1, 0])
             #expect(try await database.figures.version(of: cluster) != version)
             #expect(try await traces(of: "old0", database) == [])
             #expect(try await database.count("SELECT count(*) FROM tasks") == 3)
-            #expect(try await batches(.deletions, WallTime(microsecondsSince1970: 0)) == [0])
-            #expect(try await batches(.deletions, WallTime(microsecondsSince1970: .max).clamped) == [250, 1, 0])
+            #expect(try await maintenance.pruneDeletions(before: WallTime(microsecondsSince1970: 0), of: cluster) == 0)
+            let future = WallTime(microsecondsSince1970: .max).clamped
+            #expect(
+                try await batches { try await maintenance.pruneDeletions(before: future, of: cluster) } == [250, 1, 0])
             #expect(try await database.count("SELECT deletions_pruned_through FROM projection") == 251)
             let stranger = ClusterIdentity(clusterID: "another", generation: 1)
             let error = try await storageError {
-                _ = try await maintenance.expire(.tasks, before: second, of: stranger)
+                _ = try await maintenance.expire([key("middle")], before: second, of: stranger)
             }
             #expect(error == .foreignDatabase(clusterID: cluster.clusterID))
         }

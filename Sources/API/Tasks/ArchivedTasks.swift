@@ -30,7 +30,7 @@ struct ArchivedTasks: Sendable {
             else { return nil }
             return TieredCache.Loaded(Entry(task).bytes)
         }
-        guard let found, let entry = Entry(bytes: found.bytes), entry.completedWall >= state.tasksExpiredWall else {
+        guard let found, let entry = Entry(bytes: found.bytes), entry.completedWall >= state.highestExpiredWall else {
             return nil
         }
         return (entry, found.level)

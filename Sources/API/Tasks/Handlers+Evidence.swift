@@ -34,6 +34,11 @@ extension Handlers {
                 logger.debug("task store query failed", metadata: ["error": "\(error)"])
                 throw Problem(error)
             }
+            if state.tasksExpiredWall > 0, let id = command.subjectID, ids.contains(id),
+                let key = TaskKey(tenant: call.caller.tenant, id: id), try await stored(key).get() == nil
+            {
+                throw notFound
+            }
             // Nothing that was needed is there, and what the log said of the rest stands.
             if found.isEmpty, rejection != .stale { throw refusal(rejection) }
             command.take(found, about: ids)

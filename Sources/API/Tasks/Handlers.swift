@@ -121,7 +121,9 @@ struct Handlers: Sendable {
         }
         // Since the first look the task may have come, gone to PostgreSQL, and left the live state.
         let second = isStrong ? first : await stored(key)
-        guard let document = try second.get() else { throw notFound }
+        guard let document = try second.get() else {
+            throw cluster.state.isDeleted(key) ? Problem(.notFound, "the task was deleted") : notFound
+        }
         return document
     }
 
@@ -131,7 +133,7 @@ struct Handlers: Sendable {
             return .success(nil)
         }
         do throws(StorageError) {
-            return .success(try await store.task(key, of: identity))
+            return .success(try await store.task(key, of: identity).flatMap { $0.isExpired(in: cluster.state) ? nil : $0 })
         } catch {
             logger.debug("task store query failed", metadata: ["error": "\(error)"])
             return .failure(Problem(error))

@@ -32,7 +32,8 @@ struct ClusterCommand: ParsableCommand {
                 guard error.code == .failed || error.code == .timeout else { throw error }
                 throw CommandFailure(code: .noQuorum, message: "no node is reachable: \(error.message)")
             }
-            let troubles = Self.troubles(try await client.request(.get, "/api/v1/health", patience: patience).body)
+            let health = try await client.request(.get, "/api/v1/health", patience: patience).body
+            let troubles = Self.troubles(health, ignoring: ["cluster"])
             switch options.output {
             case .json: TaskPrinting.printJSON(body)
             case .table: Terminal.output(([Self.text(body)] + troubles).joined(separator: "\n"))
@@ -42,17 +43,21 @@ struct ClusterCommand: ParsableCommand {
             }
             let missing = Self.members(body).filter { $0["status"]?.stringValue != "available" }
             let reasons =
-                missing.map { "\(TaskPrinting.plain($0["name"])) is \(TaskPrinting.plain($0["status"]))" } + troubles
+                missing.map { "\(TaskPrinting.plain($0["name"])) is \(TaskPrinting.plain($0["status"]))" }
+                + Self.troubles(health, ignoring: ["cluster"] + Self.optionalComponents)
             guard reasons.isEmpty else {
                 let list = reasons.joined(separator: ", ")
                 throw CommandFailure(code: .degraded, message: "the cluster is degraded: \(list)")
             }
         }
 
+        /// No request fails without them, so they do not stop a script that waits for a healthy cluster.
+        private static let optionalComponents: [String] = ["cache", "graph"]
+
         /// What the cluster uses and does not have, by the word of the node that answered.
-        private static func troubles(_ health: JSONValue) -> [String] {
+        private static func troubles(_ health: JSONValue, ignoring ignored: [String]) -> [String] {
             (health["components"]?.arrayValue ?? [])
-                .filter { $0["name"]?.stringValue != "cluster" && $0["status"]?.stringValue != "ok" }
+                .filter { !ignored.contains($0["name"]?.stringValue ?? "") && $0["status"]?.stringValue != "ok" }
                 .map {
                     "\(TaskPrinting.plain($0["name"])) is \(TaskPrinting.plain($0["status"])) "
                         + "(\(TaskPrinting.plain($0["detail"])))"

@@ -139,6 +139,7 @@ extension ClusterState {
             return once(under: key, making: command.changes.first?.id ?? "") { $0.apply(command) }
         case .taskDeleted(let command): return apply(command)
         case .retentionAdvanced(let command): return apply(command)
+        case .tasksExpired(let command): return apply(command)
         case .membersFounded(let command): return apply(command)
         case .memberAdded(let command): return apply(command)
         case .membersRemoved(let command): return apply(command)

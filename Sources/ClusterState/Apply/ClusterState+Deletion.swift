@@ -16,17 +16,25 @@ extension ClusterState {
             return .rejected(.overloaded(retryAfterSeconds: limits.overloadRetrySeconds))
         }
         if removeTask(key) != nil { entry.changedTasks.append(key) }
-        removeDeadLetter(key)
-        tables.feedback.remove(key, &entry.changes)
-        let start = DocumentIndex.Attachment(task: key, document: BytesKey([]))
-        while let next = indexes.documents.attachments.first(from: start), next.task == key {
-            removeDocument(next.document)
-        }
+        removeReferences(to: key)
         raiseArchiveVersion(of: key)
         var record = DeletionRecord()
         (record.revision, record.deletedBy) = (currentRevision.rawValue, command.requestedBy)
         putDeletion(record, at: key)
         return .done(count: 1)
+    }
+
+    /// Removes what outlives a task in the state.
+    private mutating func removeReferences(to key: TaskKey) {
+        removeDeadLetter(key)
+        tables.feedback.remove(key, &entry.changes)
+        while let document = firstDocument(of: key) { removeDocument(document) }
+    }
+
+    func firstDocument(of key: TaskKey) -> BytesKey? {
+        let next = indexes.documents.attachments.first(
+            from: DocumentIndex.Attachment(task: key, document: BytesKey([])))
+        return next?.task == key ? next?.document : nil
     }
 
     /// The oldest deletion makes room once PostgreSQL has applied it, or if PostgreSQL has never stored anything.
@@ -85,16 +93,28 @@ extension ClusterState {
 
     // MARK: Retention
 
+    /// A cutoff falls again if its period is raised, or if the clock was ahead.
     mutating func apply(_ command: RetentionAdvanced) -> Outcome {
-        guard let cutoff = Settings.cutoff(days: settings.taskRetentionDays, at: entry.wallTime) else {
-            return .done(count: 0)
+        let tasks = Settings.cutoff(days: settings.taskRetentionDays, at: entry.wallTime) ?? 0
+        let events = Settings.cutoff(days: settings.eventRetentionDays, at: entry.wallTime) ?? 0
+        changeCluster {
+            ($0.tasksExpiredWall, $0.eventsExpiredWall) = (tasks, events)
+            $0.highestExpiredWall = max($0.highestExpiredWall, tasks)
         }
-        if cutoff > tasksExpiredWall { changeCluster { $0.tasksExpiredWall = cutoff } }
-        while entry.forgottenLeft > 0, let oldest = indexes.deadLetters.first?.task,
-            let letter = tables.deadLetters[oldest], letter.failedWall < cutoff
-        {
-            entry.forgottenLeft -= 1
-            removeDeadLetter(oldest)
+        return .done(count: 1)
+    }
+
+    /// Skips a task that has changed since PostgreSQL got it.
+    mutating func apply(_ command: TasksExpired) -> Outcome {
+        guard command.taskIds.count <= limits.expiredTasksPerCommand else {
+            return .rejected(.invalid(field: "task_ids"))
+        }
+        for key in command.taskIds.compactMap({ TaskKey(tenant: entry.tenant, id: $0) }) {
+            if let task = tables.tasks[key] {
+                guard task.isRetained, task.completedWall < tasksExpiredWall else { continue }
+                evict(key)
+            }
+            removeReferences(to: key)
         }
         return .done(count: 1)
     }

@@ -30,7 +30,7 @@ extension Command {
 
     private var bodyVersion: UInt32 {
         switch body {
-        case .taskDeleted, .retentionAdvanced: ClusterState.deletionSince
+        case .taskDeleted, .retentionAdvanced, .tasksExpired: ClusterState.deletionSince
         case .settingsChanged(let command) where command.settings.hasRetention: ClusterState.deletionSince
         case .documentsChanged: ClusterState.documentsSince
         case .submitTask(let command) where command.spec.hasAutomation: ClusterState.documentsSince

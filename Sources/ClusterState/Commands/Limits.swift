@@ -173,6 +173,7 @@ public struct Limits: Sendable {
 
     /// The newest deletions that the state keeps, to repeat them if PostgreSQL goes back in time.
     public var deletions = 50_000
+    public var expiredTasksPerCommand = 256
     public var retentionDays: UInt32 = 36_500
 
     // MARK: Admission

@@ -37,11 +37,24 @@ public nonisolated struct TaskDeleted: Sendable {
   public init() {}
 }
 
-/// Moves the cluster's `tasks_expired_wall` to the entry's wall time minus the task retention period.
+/// Sets the cluster's cutoffs to the entry's wall time minus the retention periods.
 public nonisolated struct RetentionAdvanced: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// Removes what the state still has of tasks that, according to PostgreSQL, finished before the cutoff.
+public nonisolated struct TasksExpired: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var taskIds: [String] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -118,6 +131,36 @@ nonisolated extension RetentionAdvanced: SwiftProtobuf.Message, SwiftProtobuf._M
   }
 
   public static func ==(lhs: RetentionAdvanced, rhs: RetentionAdvanced) -> Bool {
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension TasksExpired: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".TasksExpired"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_ids\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeRepeatedStringField(value: &self.taskIds) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.taskIds.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.taskIds, fieldNumber: 1)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: TasksExpired, rhs: TasksExpired) -> Bool {
+    if lhs.taskIds != rhs.taskIds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -461,8 +461,14 @@ public nonisolated struct ClusterRecord: Sendable {
 
   public var createdWall: UInt64 = 0
 
-  /// Retention may have deleted tasks that finished before this time, and no others. Never falls (since 10).
+  /// Tasks that finished before this time count as deleted; 0 without retention (since 10).
   public var tasksExpiredWall: UInt64 = 0
+
+  /// The same for events (since 10).
+  public var eventsExpiredWall: UInt64 = 0
+
+  /// The highest `tasks_expired_wall` so far (since 10).
+  public var highestExpiredWall: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1815,7 +1821,7 @@ nonisolated extension BreakerStateCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ClusterRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}generation\0\u{3}machine_version\0\u{1}settings\0\u{3}projected_through\0\u{3}created_at\0\u{3}created_wall\0\u{3}tasks_expired_wall\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_id\0\u{1}generation\0\u{3}machine_version\0\u{1}settings\0\u{3}projected_through\0\u{3}created_at\0\u{3}created_wall\0\u{3}tasks_expired_wall\0\u{3}events_expired_wall\0\u{3}highest_expired_wall\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1831,6 +1837,8 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.createdAt) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.createdWall) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.tasksExpiredWall) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.eventsExpiredWall) }()
+      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.highestExpiredWall) }()
       default: break
       }
     }
@@ -1865,6 +1873,12 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.tasksExpiredWall != 0 {
       try visitor.visitSingularUInt64Field(value: self.tasksExpiredWall, fieldNumber: 8)
     }
+    if self.eventsExpiredWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.eventsExpiredWall, fieldNumber: 9)
+    }
+    if self.highestExpiredWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.highestExpiredWall, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1877,6 +1891,8 @@ nonisolated extension ClusterRecord: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.createdAt != rhs.createdAt {return false}
     if lhs.createdWall != rhs.createdWall {return false}
     if lhs.tasksExpiredWall != rhs.tasksExpiredWall {return false}
+    if lhs.eventsExpiredWall != rhs.eventsExpiredWall {return false}
+    if lhs.highestExpiredWall != rhs.highestExpiredWall {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -6,17 +6,34 @@ extension ClusterState {
 
     public func isDeleted(_ key: TaskKey) -> Bool { tables.deletions.rows[key] != nil }
 
-    public func isDeleted(tenant: String, id: String) -> Bool {
-        !tables.deletions.isEmpty && TaskKey(tenant: tenant, id: id).map(isDeleted) == true
-    }
-
     /// Whether an example's task was deleted, on request or by age. Such an example is neither stored nor trained on again.
     public func isDeleted(_ example: ExampleRecord) -> Bool {
-        example.recordedWall < tasksExpiredWall || isDeleted(tenant: example.tenant, id: example.taskID)
+        example.recordedWall < tasksExpiredWall
+            || !tables.deletions.isEmpty && TaskKey(tenant: example.tenant, id: example.taskID).map(isDeleted) == true
     }
 
-    /// Retention may have deleted tasks that finished before this wall time, and no others.
+    /// Tasks that finished before this wall time count as deleted, whether or not PostgreSQL still has them. 0 for none.
     public var tasksExpiredWall: UInt64 { tables.cluster[SingleKey()]?.tasksExpiredWall ?? 0 }
+
+    /// The same for the events of finished tasks.
+    public var eventsExpiredWall: UInt64 { tables.cluster[SingleKey()]?.eventsExpiredWall ?? 0 }
+
+    /// Retention has never deleted a task that finished at or after this wall time.
+    public var highestExpiredWall: UInt64 { tables.cluster[SingleKey()]?.highestExpiredWall ?? 0 }
+
+    /// Whether an event in the window belongs to a deleted task, or is older than `cutoff` and its task has left the state.
+    public func isDeleted(_ event: EventRecord, expiredBefore cutoff: UInt64) -> Bool {
+        guard event.occurredWall < cutoff || !tables.deletions.isEmpty,
+            let key = TaskKey(tenant: event.tenant, id: event.taskID)
+        else { return false }
+        return isDeleted(key) || event.occurredWall < cutoff && tables.tasks.rows[key] == nil
+    }
+
+    /// Whether `TasksExpired` would find anything of this task.
+    public func hasTraces(of key: TaskKey) -> Bool {
+        tables.tasks.rows[key] != nil || tables.deadLetters.rows[key] != nil || tables.feedback.rows[key] != nil
+            || firstDocument(of: key) != nil
+    }
 
     /// For a task that only PostgreSQL has: a number that rises before its row changes, except by retention. A copy of the
     /// row is current while this number and the generation stay the same. Nil if no copy can be trusted.

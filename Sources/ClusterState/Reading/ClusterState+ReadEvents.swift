@@ -18,6 +18,7 @@ extension ClusterState {
         var events: [Event] = []
         var next = offset
         var looked = 0
+        let cutoff = max(tasksExpiredWall, eventsExpiredWall)
         for (key, row) in tables.events.rows.from(offset) where key > offset {
             guard events.count < limit, looked < scanLimit else { return .page(events, next: next) }
             looked += 1
@@ -26,7 +27,7 @@ extension ClusterState {
             // Most are not wanted: what takes further look-ups comes after the question.
             let record = row.record
             guard isIncluded(Event(offset: key, record: record, result: nil)),
-                !isDeleted(tenant: record.tenant, id: record.taskID)
+                !isDeleted(record, expiredBefore: cutoff)
             else { continue }
             events.append(event(record, at: key))
         }

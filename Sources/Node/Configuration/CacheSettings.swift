@@ -21,7 +21,7 @@ struct CacheSettings: Sendable {
             meaning: "CA certificates (PEM) for rediss://. Empty: those of the system."),
         Setting(
             key: "redis.timeout_milliseconds", kind: .integer(5...10_000), standard: "100",
-            meaning: "How long a read waits for Redis before it asks PostgreSQL."),
+            meaning: "How long a read waits for Redis before it queries PostgreSQL."),
     ]
 
     private(set) var cache = TieredCache.Settings()

@@ -7,8 +7,8 @@ public import Telemetry
 
 /// On the leader, keeps the rollups in PostgreSQL current and deletes what is older than the retention periods.
 public struct Housekeeping: Sendable {
-    private static let foldInterval = Duration.seconds(2)
-    private static let retentionInterval = Duration.seconds(60)
+    private static let interval = Duration.seconds(2)
+    private static let cutoffInterval = Duration.seconds(60)
     /// Longer than the state keeps a delivery, which would otherwise be written again.
     private static let deletionFeedDays: UInt32 = 8
 
@@ -41,7 +41,7 @@ public struct Housekeeping: Sendable {
     }
 
     private func fold() async {
-        while (try? await Task.sleep(for: Self.foldInterval)) != nil {
+        while (try? await Task.sleep(for: Self.interval)) != nil {
             await attempt("cannot update the rollups in PostgreSQL") { () async throws(StorageError) in
                 while let identity, !Task.isCancelled, try await maintenance.fold(of: identity) == Maintenance.foldBatch
                 {}
@@ -51,49 +51,69 @@ public struct Housekeeping: Sendable {
 
     private func retain() async {
         var (due, periods) = (ContinuousClock.now, [UInt32]())
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
-            let settings = cluster.state.settings
-            let current = [settings.taskRetentionDays, settings.eventRetentionDays]
-            guard identity != nil, due <= .now || current != periods else { continue }
-            (due, periods) = (.now + Self.retentionInterval, current)
-            // The log announces the cutoff first, so that no node serves a deleted task from its cache.
-            if settings.taskRetentionDays > 0 {
-                _ = try? await cluster.propose(.retentionAdvanced(RetentionAdvanced()))
+        while (try? await Task.sleep(for: Self.interval)) != nil {
+            guard let identity else { continue }
+            let state = cluster.state
+            let current = [state.settings.taskRetentionDays, state.settings.eventRetentionDays]
+            let isDue = due <= .now || current != periods
+            if isDue, state.settings.hasRetention || state.tasksExpiredWall + state.eventsExpiredWall > 0 {
+                guard case .done? = try? await cluster.propose(.retentionAdvanced(RetentionAdvanced())) else {
+                    continue
+                }
             }
+            if isDue { (due, periods) = (.now + Self.cutoffInterval, current) }
             await attempt("cannot apply the retention periods in PostgreSQL") { () async throws(StorageError) in
-                for expiry in Maintenance.Expiry.allCases { try await expire(expiry) }
+                // Also while the cutoff stands, because PostgreSQL may have gone back in time.
+                try await inBatches { cluster async throws(StorageError) in try await expireTasks(of: cluster) }
+                guard isDue else { return }
+                try await inBatches { cluster async throws(StorageError) in try await expireEvents(of: cluster) }
+                let oldest = Self.time(Settings.cutoff(days: Self.deletionFeedDays, at: Self.now) ?? 0)
+                while try await maintenance.pruneDeletions(before: oldest, of: identity) > 0, !Task.isCancelled {}
             }
         }
     }
 
-    /// Reads the settings before each batch, so that a longer period takes effect at once.
-    private func expire(_ expiry: Maintenance.Expiry) async throws(StorageError) {
-        while let identity, !Task.isCancelled, let cutoff = cutoff(of: expiry, in: cluster.state) {
+    private func inBatches(_ batch: (ClusterIdentity) async throws(StorageError) -> Int) async throws(StorageError) {
+        while let identity, !Task.isCancelled {
             let start = ContinuousClock.now
-            let count = try await maintenance.expire(
-                expiry, before: WallTime(microsecondsSince1970: Int64(clamping: cutoff)), of: identity)
-            switch expiry {
-            case .tasks: expired.with("tasks").increment(by: count)
-            case .events: expired.with("events").increment(by: count)
-            case .deletions: break
-            }
-            guard count >= Maintenance.expiryBatch else { return }
+            guard try await batch(identity) > 0 else { return }
             // Leaves the task projection at least half of the time.
             try? await Task.sleep(for: start.duration(to: .now))
         }
     }
 
-    private func cutoff(of expiry: Maintenance.Expiry, in state: ClusterState) -> UInt64? {
-        let now = UInt64(clamping: WallTime.system().microsecondsSince1970)
-        switch expiry {
-        case .tasks:
-            return Settings.cutoff(days: state.settings.taskRetentionDays, at: now).map {
-                min($0, state.tasksExpiredWall)
-            }
-        case .events: return Settings.cutoff(days: state.settings.eventRetentionDays, at: now)
-        case .deletions: return Settings.cutoff(days: Self.deletionFeedDays, at: now)
+    /// The state first: after the rows are gone, nothing would name the tasks again.
+    private func expireTasks(of identity: ClusterIdentity) async throws(StorageError) -> Int {
+        guard let cutoff = Self.cutoff(cluster.state.tasksExpiredWall, days: cluster.state.settings.taskRetentionDays)
+        else { return 0 }
+        let tasks = try await maintenance.expiredTasks(before: cutoff, of: identity)
+        let traced = tasks.filter(cluster.state.hasTraces)
+        if let tenant = traced.first?.tenant {
+            let command = TasksExpired.with { $0.taskIds = traced.map(\.id) }
+            guard case .done? = try? await cluster.propose(.tasksExpired(command), tenant: tenant) else { return 0 }
         }
+        let count = try await maintenance.expire(tasks, before: cutoff, of: identity)
+        expired.with("tasks").increment(by: count)
+        return count
     }
+
+    private func expireEvents(of identity: ClusterIdentity) async throws(StorageError) -> Int {
+        guard let cutoff = Self.cutoff(cluster.state.eventsExpiredWall, days: cluster.state.settings.eventRetentionDays)
+        else { return 0 }
+        let count = try await maintenance.expireEvents(before: cutoff, of: identity)
+        expired.with("events").increment(by: count)
+        return count
+    }
+
+    /// Never past the logged cutoff, so that no node serves a deleted task from its cache, nor past the current period, so that
+    /// a longer one takes effect at once.
+    private static func cutoff(_ logged: UInt64, days: UInt32) -> WallTime? {
+        Settings.cutoff(days: days, at: now).map { time(min($0, logged)) }
+    }
+
+    private static var now: UInt64 { UInt64(clamping: WallTime.system().microsecondsSince1970) }
+
+    private static func time(_ wall: UInt64) -> WallTime { WallTime(microsecondsSince1970: Int64(clamping: wall)) }
 
     private func attempt(_ failure: Logger.Message, _ work: () async throws(StorageError) -> Void) async {
         do throws(StorageError) {

@@ -63,23 +63,20 @@ extension StorageSchema {
                 ) SELECT tenant FROM found WHERE tenant IS NOT NULL
             $$;
 
-            -- Deletes the oldest tasks that finished before the cutoff, and returns how many.
-            CREATE FUNCTION expire_tasks(cutoff timestamptz, batch integer) RETURNS bigint LANGUAGE plpgsql AS $$
+            -- Deletes those of the tasks that finished before the cutoff, and returns how many.
+            CREATE FUNCTION expire_tasks(owner_tenant text, candidates text[], cutoff timestamptz)
+            RETURNS bigint LANGUAGE plpgsql AS $$
             DECLARE
-                owner_tenant text;
-                ids text[];
-                deleted bigint := 0;
+                ids text[] := ARRAY(
+                    SELECT task_id FROM (
+                        SELECT task_id, completed_at FROM tasks WHERE tenant = owner_tenant AND task_id = ANY (candidates) OFFSET 0
+                    ) t WHERE completed_at < cutoff);
             BEGIN
-                FOR owner_tenant IN SELECT task_tenants() LOOP
-                    ids := ARRAY(
-                        SELECT task_id FROM tasks WHERE tenant = owner_tenant AND completed_at < cutoff
-                        ORDER BY completed_at LIMIT batch - deleted);
-                    CONTINUE WHEN cardinality(ids) = 0;
+                IF cardinality(ids) > 0 THEN
                     PERFORM delete_tasks(owner_tenant, ids, NULL, NULL);
-                    deleted := deleted + cardinality(ids);
-                END LOOP;
-                IF deleted > 0 THEN UPDATE projection SET updated_at = now(); END IF;
-                RETURN deleted;
+                    UPDATE projection SET updated_at = now();
+                END IF;
+                RETURN cardinality(ids);
             END $$;
 
             -- Deletes the events of the next tasks that finished before the cutoff, and returns how many tasks those were.

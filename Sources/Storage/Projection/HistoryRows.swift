@@ -59,7 +59,7 @@ struct EventRows {
             }
             end = Revision(generation: state.generation, index: offset.index)
             // The history is that of tasks.
-            guard !record.taskID.isEmpty, !state.isDeleted(tenant: record.tenant, id: record.taskID) else { continue }
+            guard !record.taskID.isEmpty, !state.isDeleted(record, expiredBefore: state.tasksExpiredWall) else { continue }
             append(record, at: offset)
             bytes += data[data.count - 1].utf8.count
         }

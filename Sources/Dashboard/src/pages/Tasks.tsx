@@ -36,7 +36,8 @@ export function Tasks(): ReactElement {
   const list = useResource(
     key,
     () => read("GET /api/v1/tasks", { query: { ...filters, cursor, detail: "summary", counts: true, limit: 50 } }),
-    { channel: "tasks" },
+    // No event announces a deletion.
+    { channel: "tasks", pollSeconds: 10 },
   );
   const isFiltered = Object.keys(filters).length > 0;
   const counts = list.data?.status_counts;
