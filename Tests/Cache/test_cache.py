@@ -142,6 +142,20 @@ class ClusterTests(unittest.TestCase):
         self.assertTrue(load.counts["reruns"] and load.counts["deletions"] and load.counts["gone"], load.counts)
         print("\ncache drill:", ", ".join(f"{n} {name}" for name, n in sorted(load.counts.items())), file=sys.stderr)
 
+    def test_a_cluster_without_its_redis_is_not_degraded(self) -> None:
+        self.redis.signal(signal.SIGSTOP)
+        self.addCleanup(self.redis.signal, signal.SIGCONT)
+        [task_id] = self.archived_tasks(1)
+        eventually(
+            lambda: (
+                all(node.send("GET", f"/api/v1/analytics/tasks?agent={uuid.uuid4()}") for node in self.nodes)
+                and all(node.metric("amas_cache_redis_breaker_open") for node in self.nodes)
+            ),
+            "every node to notice that Redis hangs",
+        )
+        self.assertEqual(self.nodes[0].read_task(task_id).status, 200)
+        self.cluster.script("status")
+
     def test_the_redis_password_is_in_no_log_or_status(self) -> None:
         password = (self.cluster.data / "redis.url").read_text().removeprefix("redis://:").partition("@")[0]
         logs = [file.read_text() for file in self.cluster.data.glob("nodes/*/log")]

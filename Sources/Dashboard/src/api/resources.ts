@@ -26,7 +26,7 @@ export function useAgents(): Resource<Agent[]> {
 
 /** Returns whether the caller has a permission for the tasks of a user. */
 export function useTaskPermission(): (
-  permission: "task:create" | "task:cancel" | "task:execute" | "task:approve",
+  permission: "task:create" | "task:cancel" | "task:delete" | "task:execute" | "task:approve",
   creator?: string,
 ) => boolean {
   const account = useAccount();
