@@ -125,6 +125,22 @@ struct RollupTests {
         }
     }
 
+    @Test("on a new database, the trigger of an execution finds its task by the unique index")
+    func lookup() async throws {
+        var log = try LoggedState()
+        for number in 0..<20 {
+            try log.submit("t\(number)")
+            try log.run("t\(number)")
+        }
+        try await Database.with { database in
+            try await database.project(log)
+            let scans = "SELECT pg_stat_get_xact_numscans('tasks_task_id'::regclass)"
+            let results = try await database.pool.pipeline(
+                [scans, "UPDATE task_executions SET input_tokens = 1", scans].map { PostgresStatement($0) })
+            #expect(try results[2][0].decode(at: 0, as: Int.self) - results[0][0].decode(at: 0, as: Int.self) >= 40)
+        }
+    }
+
     @Test("a range is covered once, by the largest units")
     func ranges() {
         let (minute, hour, day): (Int64, Int64, Int64) = (60_000_000, 3_600_000_000, 86_400_000_000)

@@ -85,15 +85,23 @@ extension StorageSchema {
             CREATE TRIGGER tasks_written AFTER INSERT OR UPDATE ON tasks FOR EACH ROW EXECUTE FUNCTION note_task_change();
             CREATE TRIGGER tasks_deleted BEFORE DELETE ON tasks FOR EACH ROW EXECUTE FUNCTION note_task_change();
 
-            CREATE FUNCTION note_execution_change() RETURNS trigger LANGUAGE plpgsql AS $$
+            -- Only the unique index has the order of these lookups. For a plain equality, a plan that is made while the table is
+            -- empty may use an index that ends with task_id, and read all of it for every row.
+            CREATE FUNCTION note_execution_change() RETURNS trigger LANGUAGE plpgsql SET enable_sort = off AS $$
             BEGIN
                 IF TG_OP <> 'INSERT' AND OLD.status <> 'running' AND OLD.completed_at IS NOT NULL THEN
                     INSERT INTO rollup_changes SELECT -1, \#(executionChange("OLD"))
-                        FROM tasks t WHERE t.tenant = OLD.tenant AND t.task_id = OLD.task_id;
+                        FROM (
+                            SELECT tenant, task_id, task_type FROM tasks WHERE (tenant, task_id) >= (OLD.tenant, OLD.task_id)
+                            ORDER BY tenant, task_id LIMIT 1
+                        ) t WHERE t.tenant = OLD.tenant AND t.task_id = OLD.task_id;
                 END IF;
                 IF TG_OP <> 'DELETE' AND NEW.status <> 'running' AND NEW.completed_at IS NOT NULL THEN
                     INSERT INTO rollup_changes SELECT 1, \#(executionChange("NEW"))
-                        FROM tasks t WHERE t.tenant = NEW.tenant AND t.task_id = NEW.task_id;
+                        FROM (
+                            SELECT tenant, task_id, task_type FROM tasks WHERE (tenant, task_id) >= (NEW.tenant, NEW.task_id)
+                            ORDER BY tenant, task_id LIMIT 1
+                        ) t WHERE t.tenant = NEW.tenant AND t.task_id = NEW.task_id;
                 END IF;
                 RETURN NULL;
             END $$;
