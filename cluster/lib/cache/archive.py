@@ -1,9 +1,11 @@
-"""What the cache's drill and benchmark share: a small HTTP client, and tasks that only PostgreSQL has."""
+"""What the cache drill and the cache and query benchmarks share: a small HTTP client, and archived tasks."""
 
 import contextlib
 import json
 import re
 import socket
+import subprocess
+import time
 import uuid
 from collections.abc import Iterator
 from dataclasses import dataclass
@@ -85,6 +87,19 @@ def connections(cluster: Cluster) -> Iterator[list[Connection]]:
     """One connection to each node."""
     with contextlib.ExitStack() as stack:
         yield [stack.enter_context(contextlib.closing(Connection(cluster, node))) for node in NODES]
+
+
+def psql(cluster: Cluster, *arguments: str) -> str:
+    settings = dict(line.split("=", 1) for line in (cluster.data / "cluster.env").read_text().splitlines())
+    command = ["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", *arguments, settings["AMAS_PG"]]
+    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
+
+
+def settle(cluster: Cluster) -> None:
+    """Waits for the background work on rows that were stored by SQL, which would slow a measurement."""
+    while psql(cluster, "-c", "SELECT 1 FROM rollup_changes LIMIT 1"):
+        time.sleep(2)
+    psql(cluster, "-c", "VACUUM ANALYZE", "-c", "CHECKPOINT")
 
 
 def archive_early(cluster: Cluster) -> None:

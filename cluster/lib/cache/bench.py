@@ -5,12 +5,11 @@ import itertools
 import json
 import random
 import statistics
-import subprocess
 import sys
 import time
 from pathlib import Path
 
-from archive import Connection, archive_early, await_archived, await_redis, connections
+from archive import Connection, archive_early, await_archived, await_redis, connections, psql, settle
 from demo_cluster import Cluster, running_cluster
 
 # The default of YCSB.
@@ -25,32 +24,24 @@ def report(name: str, value: float, unit: str) -> None:
     print(json.dumps(result | {"unit": unit}, separators=(",", ":")), flush=True)
 
 
-def sql(cluster: Cluster, statement: str) -> str:
-    settings = dict(line.split("=", 1) for line in (cluster.data / "cluster.env").read_text().splitlines())
-    command = ["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", "-c", statement, settings["AMAS_PG"]]
-    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-
-
 def copy_task(cluster: Cluster, original: str, count: int) -> list[str]:
     """Copies the rows of an archived task under new IDs, and returns those."""
     prefix = original[:-8]
     for table in "tasks", "task_executions":
-        columns = sql(
+        columns = psql(
             cluster,
+            "-c",
             f"""SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute WHERE attrelid = '{table}'::regclass
                 AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
                 AND attname <> 'task_id'""",
         )
-        sql(
+        psql(
             cluster,
+            "-c",
             f"""INSERT INTO {table} (task_id, {columns}) SELECT '{prefix}' || lpad(n::text, 8, '0'), {columns}
                 FROM {table}, generate_series(1, {count}) n WHERE task_id = '{original}'""",
         )
-    # Background work on the new rows would slow the measurement.
-    while sql(cluster, "SELECT 1 FROM rollup_changes LIMIT 1"):
-        sql(cluster, "SELECT fold_rollups(10000)")
-    sql(cluster, "VACUUM ANALYZE")
-    sql(cluster, "CHECKPOINT")
+    settle(cluster)
     return [f"{prefix}{number:08}" for number in range(1, count + 1)]
 
 

@@ -4,14 +4,13 @@ import argparse
 import json
 import random
 import statistics
-import subprocess
 import sys
 import time
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from archive import Connection, archive_early, await_archived, connections
+from archive import Connection, archive_early, await_archived, connections, psql, settle
 from demo_cluster import Cluster, running_cluster
 
 WARM_UP: int = 10
@@ -51,20 +50,12 @@ def paths(tasks: int) -> dict[str, Callable[[], str]]:
     }
 
 
-def psql(cluster: Cluster, *arguments: str) -> str:
-    settings = dict(line.split("=", 1) for line in (cluster.data / "cluster.env").read_text().splitlines())
-    command = ["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", *arguments, settings["AMAS_PG"]]
-    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-
-
 def store(cluster: Cluster, original: str, first: int, last: int) -> None:
     print(f"▸ storing tasks {first} to {last}", file=sys.stderr)
     variables = [f"--set={name}={value}" for name, value in (("original", original), ("first", first), ("last", last))]
     psql(cluster, *variables, "--single-transaction", "--file", str(Path(__file__).with_name("seed.sql")))
     print("▸ waiting for the leader to update the rollups", file=sys.stderr)
-    while psql(cluster, "-c", "SELECT 1 FROM rollup_changes LIMIT 1"):
-        time.sleep(2)
-    psql(cluster, "-c", "VACUUM ANALYZE", "-c", "CHECKPOINT")
+    settle(cluster)
 
 
 def measure(node: Connection, tasks: int) -> None:
