@@ -160,6 +160,12 @@ let package = Package(
         // Features
         room("Learning"),
         room("Graph", imports: ["Bolt", "ClusterState", "JSON", "Postgres", "Storage", "Telemetry", logging]),
+        room(
+            "MCP",
+            imports: [
+                "AgentRuntime", "AnalysisKit", "ClusterState", "Egress", "JSON", "Secrets", "Telemetry", "TextEncoding",
+                "Threads", protobuf,
+            ], also: optimizedForSize),
         room("CodeAgents", imports: agentBase + ["CCmark", "TOMLKit"], also: optimizedForSize),
         room("Inputs", imports: agentBase + ["ClusterState", "Storage", "Telemetry", "Threads"]),
         room("OpsAgents", imports: agentBase + ["CExpat", yams], also: optimizedForSize),
@@ -190,7 +196,7 @@ let package = Package(
             "API",
             imports: [
                 "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON", "Access",
-                "Automation", "Cache", "Egress", "Graph", "Inputs", "Integrations", "Learning", "Providers", "Secrets",
+                "Automation", "Cache", "Egress", "Graph", "Inputs", "Integrations", "Learning", "MCP", "Providers", "Secrets",
                 "Storage", "Telemetry", "TextEncoding", logging, protobuf, tracing,
                 .product(name: "HummingbirdCore", package: "hummingbird"),
                 .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
@@ -213,7 +219,7 @@ let package = Package(
             imports: [
                 "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
                 "Automation", "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
-                "Bolt", "Cache", "Graph", "RaftServer", "Redis", "Secrets", "SecurityAgents",
+                "Bolt", "Cache", "Graph", "MCP", "RaftServer", "Redis", "Secrets", "SecurityAgents",
                 "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
             ] + nio, also: optimizedForSize),
         room(

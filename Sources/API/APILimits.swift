@@ -82,6 +82,7 @@ public struct APILimits: Sendable {
     public var dependencies = 64
     public var deadlineSeconds: Double = 30 * 86_400
     public var maxAttempts: Int64 = 100
+    public var concurrency: Int64 = 1_000_000
     public var budgetUSD: Double = 1_000_000
     public var cancelReasonBytes = 1_024
     /// How often a request asks PostgreSQL about tasks that have left the live state, while it has not caught up; with a pause
@@ -116,6 +117,7 @@ public struct APILimits: Sendable {
     public var agentPromptBytes = 16 << 10
     public var agentTools = 32
     public var agentTaskTypes = 16
+    public var agentTurns: Int64 = 200
 
     // MARK: Users and what they show
 

@@ -7,6 +7,7 @@ public import Graph
 import HTTPTypes
 import HummingbirdCore
 public import Logging
+public import MCP
 import NIOCore
 import NIOPosix
 public import Orchestration
@@ -42,6 +43,9 @@ public struct APIServices: Sendable {
     /// Nil: the node runs without PostgreSQL.
     public var graph: GraphService?
     public var automation: Automation?
+    public var mcp: MCPServers?
+    /// Removes from workers' results what the cluster must not store.
+    public var redact: @Sendable (String) -> String = { $0 }
     /// Whether a task may name a file in `parameters.secret_file`.
     public var allowsSecretFiles = true
     public var catalog: AgentCatalog
@@ -98,6 +102,8 @@ public final class APIServer: Sendable {
     private let socketGate: SocketGate
     private let rates: RateLimiter
     private let serviceLevels: ServiceLevels
+    private let work: WorkRoutes
+    private let workDuties = Mutex<Task<Void, Never>?>(nil)
     /// Nil: plaintext.
     private let certificate: ServerCertificate?
     /// That for everybody first.
@@ -142,13 +148,13 @@ public final class APIServer: Sendable {
             egress: services.egress, router: services.router, catalogue: services.catalogue,
             components: services.components,
             registry: services.registry, spans: services.tracer?.spans, limits: limits, metrics: metrics,
-            condition: condition, progress: progress, waits: waits, streamWaits: streamWaits, sockets: gate,
+            condition: condition, progress: progress, workers: WorkerPresence(cluster: services.cluster), mcp: services.mcp, waits: waits, streamWaits: streamWaits, sockets: gate,
             version: configuration.version, clock: services.clock, logger: logger)
         rates = RateLimiter(
             configuration.rates, capacity: limits.countedRequests, cluster: services.cluster, loop: group.next())
         serviceLevels = ServiceLevels(cluster: services.cluster, clock: services.clock)
         let responder = Responder(
-            table: RouteTable([]), access: services.access, trail: services.trail, limits: limits, metrics: metrics,
+            table: RouteTable([]), access: services.access, cluster: services.cluster, trail: services.trail, limits: limits, metrics: metrics,
             serviceLevels: serviceLevels, tracer: services.tracer, origins: origins, proxies: configuration.proxies,
             rates: rates,
             condition: condition, isSecure: configuration.tls != nil,
@@ -159,8 +165,16 @@ public final class APIServer: Sendable {
             limits: limits, hasTLS: configuration.tls != nil)
         let dashboard = DashboardFiles(
             files: Dictionary(uniqueKeysWithValues: configuration.dashboard.map { ($0.path, $0.bytes) }))
-        let routes =
-            handlers.routes() + sessions.routes + dashboard.routes + AutomationRoutes(handlers: handlers).routes
+        work = WorkRoutes(services, handlers: handlers)
+        let queues = QueueRoutes(cluster: services.cluster, presence: handlers.workers, limits: limits)
+        queues.register(in: services.registry)
+        let core = handlers.routes()
+        let endpoint = MCPEndpoint(
+            tools: ClusterTools(handlers: handlers, routes: core, rates: rates), origins: origins, limits: limits,
+            version: configuration.version)
+        let extensions: [Route] = work.routes + queues.routes + MCPServerRoutes(handlers: handlers).routes + [endpoint.route]
+        let routes: [Route] =
+            core + extensions + sessions.routes + dashboard.routes + AutomationRoutes(handlers: handlers).routes
             + UploadRoutes(services, limits: limits).routes + SecretRoutes(services, limits: limits).routes
             + GraphRoutes(services, handlers: handlers).routes
             + ModelRoutes(services, sizes: handlers.sizes, limits: limits).routes + [
@@ -205,6 +219,7 @@ public final class APIServer: Sendable {
         if let certificate, let files = configuration.tls { try await load(files, into: certificate) }
         hub.start()
         rates.start()
+        workDuties.withLock { [work] in $0 = Task { await work.run() } }
         serviceLevels.start(on: group.next())
         warnOfUnknownRoutes(configuration.rates)
         let pause = TimeAmount.milliseconds(configuration.limits.accessCheckMilliseconds)
@@ -309,6 +324,7 @@ public final class APIServer: Sendable {
         }
         hub.stop(freesThread: freesThreads)
         rates.stop()
+        workDuties.withLock { $0?.cancel() }
         serviceLevels.stop()
         accessChecks.withLock { $0?.cancel() }
         guard freesThreads else { return }

@@ -7,6 +7,7 @@ extension AccessControl {
         }
         guard let token = authorization.flatMap(BearerToken.init)?.text else { return .failure(.missing) }
         guard !isIsolated else { return .failure(.unavailable) }
+        if let lease = LeaseToken(token) { return principal(withLease: lease) }
         do throws(AccessRefusal) {
             return .success(
                 try token.hasPrefix(APIKey.prefix) ? principal(withKey: token) : principal(withToken: token))
@@ -26,6 +27,7 @@ extension AccessControl {
     public func current(_ principal: Principal) -> Principal? {
         switch principal.credential {
         case .operatorKey: return principal
+        case .lease: return nil
         case .identityProvider: return current(ofProvider: principal)
         case .login(let id), .apiKey(let id):
             var caller = self.principal(with: id, in: log.state)
@@ -50,6 +52,7 @@ extension AccessControl {
             return principal(named: record.spec.owner, by: .login(id: id), in: state, until: expiresAt)
         case .key(let key):
             var caller = principal(named: record.spec.owner, by: .apiKey(id: id), in: state, until: expiresAt)
+            caller?.queues = key.queues
             // A scope that this build does not know allows nothing; without any, all of them would.
             if !key.scopes.isEmpty {
                 caller?.permissions.formIntersection(key.scopes.compactMap(Permission.init(rawValue:)))

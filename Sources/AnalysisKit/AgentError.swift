@@ -32,6 +32,10 @@ public enum AgentError: Error, Sendable, Equatable, Codable {
     case scratchUnusable(reason: String)
     /// An action of the step has not been delivered yet.
     case pending(reason: String)
+    /// The step has requested an approval, and runs again once a user has granted it.
+    case needsApproval(subject: String)
+    /// A model or an MCP server that the agent cannot work without is missing or failed.
+    case unavailable(reason: String, mayPass: Bool)
 }
 
 extension AgentError: CustomStringConvertible {
@@ -44,7 +48,8 @@ extension AgentError: CustomStringConvertible {
         case .refusedTarget(let place, let reason): "'\(place)' may not be asked: \(reason)"
         case .unreachable(let place, let reason, _): "'\(place)' cannot be reached: \(reason)"
         case .badRoot(let path, let reason): "workspace root '\(path)' cannot be used: \(reason)"
-        case .pending(let reason): reason
+        case .pending(let reason), .unavailable(let reason, _): reason
+        case .needsApproval(let subject): "waiting for approval: \(subject)"
         case .cancelled: "cancelled"
         case .deadlineExceeded: "the deadline was exceeded"
         case .overloaded: "the tool thread queue is full"
@@ -59,7 +64,7 @@ extension AgentError: CustomStringConvertible {
     /// True where the same run may go better a little later.
     public var mayPass: Bool {
         switch self {
-        case .unreachable(_, _, let mayPass): mayPass
+        case .unreachable(_, _, let mayPass), .unavailable(_, let mayPass): mayPass
         case .overloaded, .storeUnavailable, .scratchUnusable: true
         default: false
         }
@@ -68,7 +73,7 @@ extension AgentError: CustomStringConvertible {
     /// True where nobody waits for the run's result any more.
     public var endsWork: Bool {
         switch self {
-        case .cancelled, .deadlineExceeded, .shutDown, .uncertain: true
+        case .cancelled, .deadlineExceeded, .shutDown, .uncertain, .needsApproval: true
         default: false
         }
     }
@@ -77,7 +82,7 @@ extension AgentError: CustomStringConvertible {
     public var endsRun: Bool {
         switch self {
         case .invalidInput, .outsideWorkspace, .targetNotFound, .cancelled, .deadlineExceeded, .shutDown, .uncertain,
-            .pending:
+            .pending, .needsApproval, .unavailable:
             true
         case .unreadable, .refusedTarget, .unreachable, .badRoot, .overloaded, .childProcess, .storeUnavailable,
             .scratchUnusable:

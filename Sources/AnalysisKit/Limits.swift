@@ -101,6 +101,14 @@ public struct Limits: Sendable {
     /// Tokens that a reasoner is asked to stay below.
     public var replyTokens = 2_000
 
+    /// The limits for an agent with MCP tools, which does its work in the model loop.
+    public func forToolLoop(turns: Int) -> Limits {
+        var limits = self
+        (limits.reasoningRounds, limits.reasoningCalls, limits.reasoningTokens) = (turns - 1, 32, .max)
+        (limits.toolResultBytes, limits.replyTokens) = (64 * 1024, 4_096)
+        return limits
+    }
+
     private var groups: [ObjectIdentifier: any LimitGroup] = [:]
 
     /// The defaults.

@@ -21,7 +21,7 @@ struct Amas: AsyncParsableCommand {
             TaskCommand.self,
             UploadsCommand.self, SecretsCommand.self, IntegrationsCommand.self, DeliveriesCommand.self,
             RulesCommand.self, RecipesCommand.self, SchedulesCommand.self, AutomationCommand.self,
-            DeadLettersCommand.self, AgentsCommand.self, PredictCommand.self, ModelsCommand.self, GraphCommand.self,
+            DeadLettersCommand.self, AgentsCommand.self, QueuesCommand.self, WorkersCommand.self, MCPCommand.self, PredictCommand.self, ModelsCommand.self, GraphCommand.self,
             ClusterCommand.self, ProvidersCommand.self,
             BreakersCommand.self, LoginCommand.self, LogoutCommand.self, UsersCommand.self, KeysCommand.self,
             TopCommand.self, EventsCommand.self, TraceCommand.self, SupportCommand.self, DoctorCommand.self,

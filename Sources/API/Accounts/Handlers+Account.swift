@@ -69,14 +69,17 @@ extension Handlers {
     func createKey(_ call: Call) async throws(Problem) -> Answer {
         try requireLogin(call.caller)
         let idempotency = try idempotency(call)
-        var fields = try fields(of: call, known: ["title", "scopes", "lifetime_seconds"])
+        var fields = try fields(of: call, known: ["title", "scopes", "queues", "lifetime_seconds"])
         let title = fields.requiredText("title", 1...limits.keyTitleBytes)
         let scopes = fields.words("scopes", of: Permission.self) ?? []
         let lifetime = fields.integer("lifetime_seconds", 1...limits.keyLifetimeSeconds)
+        let queues = fields.queues(allowingAll: true) ?? []
+        if queues.isEmpty, scopes == [.workQueues] { fields.refuse("queues", "is required with the scope queue:work") }
         try fields.check()
+        if !queues.isEmpty { try cluster.state.requireWorkers(for: "a worker key") }
         do throws(AccessFailure) {
             let made = try await accounts.makeKey(
-                titled: title, scopes: scopes, lifetimeSeconds: lifetime.map { UInt64($0) }, for: call.caller,
+                titled: title, scopes: scopes, queues: queues, lifetimeSeconds: lifetime.map { UInt64($0) }, for: call.caller,
                 act: call.act("user/\(call.caller.name)"), idempotency: idempotency)
             return created(cluster.state.credential(tenant: call.caller.tenant, id: made.id), made.secret)
         } catch {
@@ -131,6 +134,7 @@ extension CredentialView {
         json.field("key_id", id)
         json.field("title", key?.title)
         json.field("scopes", strings: key?.scopes ?? [])
+        json.field("queues", strings: key?.queues ?? [])
         json.field("created_at", WallTime(unsigned: record.createdWall).rfc3339)
         let end = record.expiresAt == 0 ? nil : now.wall(at: ClusterTime(microseconds: record.expiresAt))
         json.field("expires_at", end?.rfc3339)
@@ -143,6 +147,7 @@ extension Principal.Credential {
     fileprivate func write(to json: inout JSONWriter) {
         switch self {
         case .operatorKey: json.field("kind", "operator_key")
+        case .lease: json.field("kind", "lease")
         case .identityProvider: json.field("kind", "identity_provider")
         case .login(let id):
             json.field("kind", "login")

@@ -121,7 +121,7 @@ extension Handlers {
         guard change.roles != nil || change.password != nil else { return }
         switch caller.credential {
         case .operatorKey, .login: break
-        case .apiKey, .identityProvider:
+        case .apiKey, .identityProvider, .lease:
             // Once stolen it must not become a login, which would outlast it.
             let givesAuthority = change.roles?.contains { $0.permissions.contains(.changeUsers) } ?? false
             guard change.password == nil, !givesAuthority else {

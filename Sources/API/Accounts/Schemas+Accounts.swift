@@ -28,6 +28,12 @@ extension Schemas {
                         "type": "array", "items": word(Permission.allCases.map(\.rawValue)), "uniqueItems": true,
                         "description": "Permissions of the key. Default: all permissions of its owner.",
                     ],
+                    "queues": [
+                        "type": "array", "items": text(matching: "^(\\*|\(QueueName.pattern))$", example: "billing"),
+                        "minItems": 1, "maxItems": .integer(Int64(QueueName.limit)),
+                        "description":
+                            "Makes it a worker key for these queues, or * for all: it has queue:work and the given scopes.",
+                    ],
                     "lifetime_seconds": whole(1...Int(limits.keyLifetimeSeconds)),
                 ], required: ["title"], isClosed: true)
         ),
@@ -106,7 +112,7 @@ extension Schemas {
     ]
 
     private static let apiKeyFields: [String: JSONValue] = [
-        "key_id": string, "title": string, "scopes": list(of: string), "created_at": time,
+        "key_id": string, "title": string, "scopes": list(of: string), "queues": list(of: string), "created_at": time,
         "expires_at": nullable(time), "last_used_at": nullable(time),
     ]
 }

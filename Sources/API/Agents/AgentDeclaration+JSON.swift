@@ -38,9 +38,10 @@ extension AgentDeclaration {
             }
         }
         json.name("tools")
-        json.array(of: tools) { json, tool in
+        let remote = remoteTools.map { (name: $0, summary: "From the MCP server \($0.prefix { $0 != "/" }).") }
+        json.array(of: tools.map { (name: $0.name.rawValue, summary: $0.summary) } + remote) { json, tool in
             json.object { json in
-                json.field("name", tool.name.rawValue)
+                json.field("name", tool.name)
                 json.field("description", tool.summary)
             }
         }
@@ -56,7 +57,10 @@ extension AgentDeclaration {
         }
         json.field("needs_one_of", strings: needsOneOf)
         json.field("needs_any_of", strings: needsAnyOf)
+        json.field("takes_any_input", takesAnyInput)
         guard let view else { return }
+        json.field("queue", queue.isEmpty ? nil : queue)
+        json.field("max_turns", remoteTools.isEmpty ? nil : maxTurns)
         json.field("prompt", view.record.spec.prompt)
         json.field("model", view.record.spec.model.isEmpty ? nil : view.record.spec.model)
         json.field("version", view.record.version)

@@ -1,6 +1,7 @@
 import AgentRuntime
 import ClusterState
 import JSON
+import MCP
 
 /// A client's agent while it is read: what is right becomes the specification, what is wrong is listed, all of it.
 struct AgentDraft {
@@ -8,23 +9,34 @@ struct AgentDraft {
     let catalog: AgentCatalog
     /// Models that can be named; nil where no provider is configured, and any may come.
     let models: [String]?
+    let mcpServers: [MCPServer]
     /// Nil where the client leaves the name to us.
     private(set) var id: String?
     private(set) var spec: AgentSpec
     private(set) var problems: [FieldProblem] = []
 
-    static let fields = ["agent_id", "name", "description", "prompt", "tools", "task_types", "model"]
+    static let fields = ["agent_id", "name", "description", "prompt", "tools", "task_types", "model", "queue", "max_turns"]
 
     /// - Parameter known: what the agent is now; empty for a new one. Only the fields that the body has are changed.
-    init(_ body: JSONNode, over known: AgentSpec, catalog: AgentCatalog, models: [String]?, limits: APILimits) {
+    init(_ body: JSONNode, over known: AgentSpec, catalog: AgentCatalog, models: [String]?, mcpServers: [MCPServer], limits: APILimits) {
         self.limits = limits
         self.catalog = catalog
         self.models = models
+        self.mcpServers = mcpServers
         spec = known
         guard case .object(let members) = body.value else { return }
         for member in members { take(member.name, member.value) }
+        let isOfWorkers = !spec.queue.isEmpty || problems.contains { $0.field == "queue" }
+        if isOfWorkers, body["tools"] == nil { (spec.tools, spec.mcpTools) = ([], []) }
+        let hasTools = !(spec.tools + spec.mcpTools).isEmpty
+        if isOfWorkers, hasTools { refuse("tools", "cannot be combined with queue: a worker brings its own") }
+        if isOfWorkers, spec.taskTypes.isEmpty { spec.taskTypes = [chosenID] }
+        if spec.mcpTools.isEmpty {
+            if body["max_turns"] != nil { refuse("max_turns", "applies only to an agent with MCP tools") }
+            spec.maxTurns = 0
+        }
         for (field, isMissing) in [
-            ("name", spec.name.isEmpty), ("prompt", spec.prompt.isEmpty), ("tools", spec.tools.isEmpty),
+            ("name", spec.name.isEmpty), ("prompt", spec.prompt.isEmpty && !isOfWorkers), ("tools", !hasTools && !isOfWorkers),
             ("task_types", spec.taskTypes.isEmpty),
         ] where isMissing && !problems.contains(where: { $0.field == field }) {
             refuse(field, "is required")
@@ -38,12 +50,22 @@ struct AgentDraft {
         case "description": spec.description_p = text(field, value, 0...limits.agentDescriptionBytes) ?? ""
         case "prompt": spec.prompt = text(field, value, 1...limits.agentPromptBytes) ?? ""
         case "tools":
-            spec.tools = texts(field, value, limit: limits.agentTools)
+            let names = texts(field, value, limit: limits.agentTools)
+            (spec.tools, spec.mcpTools) = (names.filter { !$0.contains("/") }, names.filter { $0.contains("/") })
+            for name in spec.mcpTools { checkMCPTool(name) }
             let unknown = spec.tools.filter { catalog.tool(ToolName(rawValue: $0)) == nil }
             if !unknown.isEmpty {
                 let known = catalog.tools.map(\.name.rawValue).joined(separator: ", ")
                 refuse(field, "unknown tool \(unknown.joined(separator: ", ")); available tools: \(known)")
             }
+        case "queue":
+            spec.queue = value.isNull ? "" : value.stringValue ?? "?"
+            if !value.isNull, !QueueName.isValid(spec.queue) { refuse(field, "must be \(QueueName.expectation)") }
+        case "max_turns":
+            guard let turns = value.integerValue, (2...limits.agentTurns).contains(turns) else {
+                return refuse(field, "must be a whole number from 2 to \(limits.agentTurns)")
+            }
+            spec.maxTurns = UInt32(turns)
         case "task_types":
             spec.taskTypes = texts(field, value, limit: limits.agentTaskTypes)
             let areNames = spec.taskTypes.allSatisfy {
@@ -58,6 +80,19 @@ struct AgentDraft {
                 refuse(field, "unknown model; available models: \(models.joined(separator: ", "))")
             }
         default: refuse(field, "unknown field; valid fields: \(Self.fields.joined(separator: ", "))")
+        }
+    }
+
+    private mutating func checkMCPTool(_ name: String) {
+        let parts = MCPTools.parts(of: name)
+        guard let parts, let server = mcpServers.first(where: { $0.name == parts.server }) else {
+            let known = mcpServers.isEmpty ? "none is registered" : "registered: \(mcpServers.map(\.name).joined(separator: ", "))"
+            return refuse("tools", "\(name) names no MCP server; \(known)")
+        }
+        if server.listedWall == 0 {
+            refuse("tools", "the tools of \(server.name) have not been listed yet: run amas mcp refresh \(server.name)")
+        } else if parts.tool != "*", !server.tools.contains(where: { $0.name == parts.tool }) {
+            refuse("tools", "unknown tool \(name); \(server.name) has: \(server.tools.map(\.name).joined(separator: ", "))")
         }
     }
 

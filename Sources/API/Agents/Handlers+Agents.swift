@@ -4,6 +4,7 @@ import ClusterState
 import HTTPTypes
 import JSON
 import Logging
+import MCP
 import Orchestration
 import Providers
 import Raft
@@ -53,7 +54,7 @@ extension Handlers {
     func createAgent(_ call: Call) async throws(Problem) -> Answer {
         var draft = AgentDraft(
             try object(call.body, fields: AgentDraft.fields), over: AgentSpec(), catalog: catalog, models: agentModels,
-            limits: limits)
+            mcpServers: try await mcpServers(for: call), limits: limits)
         let id = draft.chosenID
         if !id.utf8.allSatisfy({ $0.isOfAgentID }) || !(1...limits.agentIDBytes).contains(id.utf8.count) {
             draft.refuse("agent_id", "must be 1 to \(limits.agentIDBytes) characters of a-z, 0-9 and _")
@@ -72,7 +73,7 @@ extension Handlers {
         let fields = AgentDraft.fields.filter { $0 != "agent_id" }
         let draft = AgentDraft(
             try object(call.body, fields: fields), over: known.record.spec, catalog: catalog, models: agentModels,
-            limits: limits)
+            mcpServers: try await mcpServers(for: call), limits: limits)
         guard draft.problems.isEmpty else { throw Problem(.invalid, fields: draft.problems) }
         return try await define(id, draft.spec, observed: known.record.revision, call)
     }
@@ -94,6 +95,13 @@ extension Handlers {
     }
 
     // MARK: Parts
+
+    /// A server may have been registered through another node a moment ago.
+    private func mcpServers(for call: Call) async throws(Problem) -> [MCPServer] {
+        let tools = JSONValue.read(call.body)?["tools"]?.arrayValue ?? []
+        guard let mcp, tools.contains(where: { $0.stringValue?.contains("/") == true }) else { return [] }
+        return mcp.all(in: try await newest()).map(\.server)
+    }
 
     private var agentModels: [String]? {
         let names = ModelChoice.names(of: router.providers, aliases: router.settings.aliases, models: \.chatModels).map(
@@ -117,6 +125,7 @@ extension Handlers {
     private func define(
         _ id: String, _ spec: AgentSpec, observed: UInt64, _ call: Call, idempotency: IdempotencyKey? = nil
     ) async throws(Problem) -> Answer {
+        if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "an agent with a queue or MCP tools") }
         var command = AgentDefined()
         command.agentID = id
         command.spec = spec

@@ -19,7 +19,7 @@ extension Handlers {
                 headers: ["X-Amas-Index", "If-None-Match"], responses: [agent(200, "The agent.")], handler: readAgent),
             Route(
                 method: .post, path: list, access: .needs(.changeAgents), operation: "create_agent",
-                summary: "Create a custom agent from existing tools. It is available on all nodes at once.",
+                summary: "Create a custom agent from tools, or for the workers of a queue. It is available on all nodes at once.",
                 headers: ["Idempotency-Key"], body: .json(schema: "NewAgent", isOptional: false),
                 responses: [
                     agent(201, "The created agent."),

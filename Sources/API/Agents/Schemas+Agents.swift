@@ -17,7 +17,12 @@ extension Schemas {
                         "type": "string", "pattern": "^[a-z0-9_]+$", "minLength": 1, "maxLength": 64,
                         "description": "Default: derived from the name.",
                     ]
-                ]) { $1 }, required: ["name", "prompt", "tools", "task_types"], isClosed: true)
+                ]) { $1 }, required: ["name"], isClosed: true,
+                others: [
+                    "if": ["required": ["queue"], "properties": ["queue": ["type": "string"]]],
+                    "then": ["properties": ["tools": false, "max_turns": false]],
+                    "else": ["required": ["prompt", "tools", "task_types"]],
+                ])
         ),
     ]
 
@@ -30,11 +35,19 @@ extension Schemas {
         "tools": [
             "type": "array", "items": ["type": "string", "minLength": 1, "examples": ["functions"]], "minItems": 1,
             "maxItems": .integer(Int64(limits.agentTools)),
-            "uniqueItems": true, "description": "Tools of existing agents, in execution order.",
+            "uniqueItems": true, "description": "Tools of existing agents, in execution order, and MCP tools as SERVER/TOOL or SERVER/*.",
         ],
         "task_types": set(
             of: text(matching: "^[a-z0-9_]{1,\(limits.taskTypeBytes)}$", example: "code_review"),
             1...limits.agentTaskTypes),
+        "queue": [
+            "anyOf": [text(matching: "^\(QueueName.pattern)$", example: "billing"), ["type": "null"]],
+            "description": "Workers of this queue run the agent. It then has no tools, and its default task type is its ID.",
+        ],
+        "max_turns": [
+            "type": "integer", "minimum": 2, "maximum": .integer(limits.agentTurns),
+            "description": "Model turns of an agent with MCP tools. Default: 25.",
+        ],
         "model": [
             "type": "string", "maxLength": .integer(Int64(limits.agentNameBytes)),
             "description": "Preferred model, as listed by GET /v1/models.",
@@ -60,6 +73,8 @@ extension Schemas {
                 "type": "array", "items": string,
                 "description": "A task must set at least one of these. Empty: none is required.",
             ],
+            "takes_any_input": ["type": "boolean", "description": "It also accepts undeclared parameters and any target."],
+            "queue": nullable(string), "max_turns": nullable(integer),
             "prompt": string, "model": nullable(string), "version": integer, "created_by": string, "created_at": time,
             "updated_by": string, "updated_at": time, "revision": integer,
             "figures": [

@@ -71,7 +71,8 @@ extension Command.OneOf_Body {
             .taskFinished, .cancelAcknowledged, .usageReported, .effectIntended, .effectDone, .persisted,
             .projectionRewound, .probeEnded, .keyLimited, .keyDisabled, .spendingReported, .membersFounded, .userPut,
             .userRemoved, .credentialPut, .credentialsRemoved, .audited, .modelCheckpoint, .commitPinned,
-            .retentionAdvanced, .tasksExpired:
+            .retentionAdvanced, .tasksExpired, .jobsClaimed, .jobReported, .leasesExpired, .checkpointSaved,
+            .approvalRequested:
             ""
         }
     }

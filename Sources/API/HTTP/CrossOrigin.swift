@@ -19,6 +19,7 @@ struct CrossOrigin: Sendable {
             answer.headers[.accessControlAllowMethods] = list
             answer.headers[.accessControlAllowHeaders] =
                 "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Prefer, "
+                + "MCP-Protocol-Version, Mcp-Method, Mcp-Name, "
                 + "X-Amas-Budget-USD, X-Amas-Cache, X-Amas-Index, X-Amas-Timeout, X-Request-Id, traceparent, tracestate"
             answer.headers[.accessControlMaxAge] = "600"
         }

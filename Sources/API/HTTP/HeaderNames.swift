@@ -7,6 +7,9 @@ extension HTTPField.Name {
     }
 
     static let requestID = known("X-Request-Id")
+    static let mcpVersion = known("MCP-Protocol-Version")
+    static let mcpMethod = known("Mcp-Method")
+    static let mcpName = known("Mcp-Name")
     static let amasIndex = known("X-Amas-Index")
     static let amasNode = known("X-Amas-Node")
     static let amasCache = known("X-Amas-Cache")

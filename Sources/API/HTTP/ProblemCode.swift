@@ -11,6 +11,7 @@ enum ProblemCode: String, CaseIterable, Sendable {
     case requestTimeout = "request_timeout"
     case wrongState = "wrong_state"
     case archived
+    case staleLease = "stale_lease"
     case membersRefused = "members_refused"
     case preconditionFailed = "precondition_failed"
     case tooLarge = "too_large"
@@ -45,7 +46,7 @@ enum ProblemCode: String, CaseIterable, Sendable {
         case .notFound, .modelNotFound: 404
         case .methodNotAllowed: 405
         case .requestTimeout: 408
-        case .wrongState, .archived, .membersRefused: 409
+        case .wrongState, .archived, .staleLease, .membersRefused: 409
         case .preconditionFailed: 412
         case .tooLarge: 413
         case .unsupportedMediaType: 415
@@ -75,6 +76,7 @@ enum ProblemCode: String, CaseIterable, Sendable {
         case .requestTimeout: "The request timed out"
         case .wrongState: "The current state does not allow this operation"
         case .archived: "The task is finished and has left the live state"
+        case .staleLease: "The lease has ended"
         case .membersRefused: "The membership change was rejected"
         case .preconditionFailed: "The resource has changed since it was read"
         case .tooLarge: "The request is too large"
@@ -108,7 +110,7 @@ enum ProblemCode: String, CaseIterable, Sendable {
         case .noQuorum, .notReady, .outcomeUnknown, .readTimeout, .policyUnavailable: true
         case .badRequest, .malformedJSON, .invalid, .unauthenticated, .loginTooOld, .forbidden, .notFound,
             .methodNotAllowed, .requestTimeout, .wrongState, .archived, .membersRefused, .preconditionFailed, .tooLarge,
-            .headersTooLarge,
+            .headersTooLarge, .staleLease,
             .unsupportedMediaType, .expectationFailed, .idempotencyConflict, .upgradeRequired, .internal,
             .outcomeForgotten, .overloaded, .storeUnavailable, .modelNotFound, .contextLengthExceeded,
             .contentPolicyViolation, .insufficientQuota, .rateLimited, .noProviderAvailable, .providersFailed:
@@ -124,7 +126,7 @@ enum ProblemCode: String, CaseIterable, Sendable {
         case .storeUnavailable, .noProviderAvailable: 5
         case .badRequest, .malformedJSON, .invalid, .unauthenticated, .loginTooOld, .forbidden, .notFound,
             .methodNotAllowed, .requestTimeout, .wrongState, .archived, .membersRefused, .preconditionFailed, .tooLarge,
-            .headersTooLarge,
+            .headersTooLarge, .staleLease,
             .unsupportedMediaType, .expectationFailed, .idempotencyConflict, .upgradeRequired, .internal,
             .outcomeForgotten, .modelNotFound, .contextLengthExceeded, .contentPolicyViolation, .insufficientQuota,
             .rateLimited:

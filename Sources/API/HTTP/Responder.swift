@@ -5,6 +5,7 @@ import HummingbirdCore
 import Logging
 import NIOCore
 import NIOHTTPTypes
+import Orchestration
 import Synchronization
 import Telemetry
 import TextEncoding
@@ -13,6 +14,7 @@ import TextEncoding
 struct Responder: Sendable {
     var table: RouteTable
     let access: any AccessPolicy
+    let cluster: any ClusterService
     let trail: AuditTrail
     let limits: APILimits
     let metrics: APIMetrics
@@ -37,6 +39,10 @@ struct Responder: Sendable {
         defer { if isAtWork { endWork() } }
         var call = makeCall(request.head, channel)
         var answer: Answer
+        // A worker may use its lease here before this node has applied the claim.
+        if call.path.hasPrefix("/v1/"), let lease = LeaseToken(authorization: call.modelAuthorization) {
+            _ = try? await cluster.read(.session(lease.revision))
+        }
         do {
             switch try admit(&call, busy: busy) {
             case .answered(let early): answer = early
@@ -49,7 +55,7 @@ struct Responder: Sendable {
                         try await route.handler(complete)
                     }
                 }
-                answer = route.asksModels ? try await ClientWatch.run(on: channel, handle) : try await handle()
+                answer = route.asksModels || route.isOfWorker && call.requestClass == .waiting ? try await ClientWatch.run(on: channel, handle) : try await handle()
             }
         } catch let problem as Problem {
             if [.forbidden, .loginTooOld].contains(problem.code) { noteRefusal(problem, call) }
@@ -109,7 +115,7 @@ struct Responder: Sendable {
         call.operation = route.operation
         call.template = route.path
         call.deprecation = route.deprecation
-        let waits = route.asksModels || (try? call.wait(limits: limits)) != nil
+        let waits = route.asksModels || route.path == MCPEndpoint.path || (try? call.wait(limits: limits)) != nil
         call.requestClass = route.isProbe ? .probe : waits ? .waiting : .immediate
         guard busy <= limits.requestsInFlight || route.isProbe else {
             metrics.refusals.with("in_flight").increment()
@@ -301,7 +307,7 @@ struct Responder: Sendable {
         if answer.problem == .rateLimited { return .debug }
         switch call.head.method {
         case .get, .head, .options,
-            _ where call.template.hasPrefix("/v1/"):
+            _ where call.template.hasPrefix("/v1/") || call.template.hasPrefix(WorkRoutes.prefix):
             let isProbe = ["/readyz", "/livez", "/startupz", "/api/v1/ready", "/api/v1/health"].contains(call.path)
             let isRefused = answer.status >= 500 || answer.status == 401 || answer.status == 403
             return isRefused && !isProbe ? .info : .debug

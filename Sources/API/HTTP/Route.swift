@@ -62,6 +62,8 @@ struct Route: Sendable {
     var deprecation: Deprecation?
     /// Models answer it: that may take `modelSeconds`, costs money, and ends when the client goes away.
     var asksModels = false
+    /// A call of a worker: as frequent as steps, so it has no rate limit and no log line, and it ends with its client.
+    var isOfWorker = false
     /// Another server writes its query, and may say more there than anybody here knows.
     var takesOtherQuery = false
     /// Unique, for generated clients.

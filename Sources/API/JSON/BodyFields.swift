@@ -84,8 +84,10 @@ struct BodyFields {
     mutating func refuse(_ field: String, _ message: String) { problems.append(FieldProblem(field, message)) }
 
     /// Throws all that was wrong.
-    func check() throws(Problem) {
-        if !problems.isEmpty { throw Problem(.invalid, fields: problems) }
+    /// - Parameter parent: the field whose object was read, if it was not the body.
+    func check(within parent: String? = nil) throws(Problem) {
+        guard !problems.isEmpty else { return }
+        throw Problem(.invalid, fields: problems.map { FieldProblem((parent.map { $0 + "." } ?? "") + $0.field, $0.message) })
     }
 }
 
@@ -98,8 +100,8 @@ extension Handlers {
 
 extension JSONNode {
     /// Reads a request body that may have only these fields.
-    static func object(_ text: [UInt8], fields: [String], _ limits: APILimits) throws(Problem) -> JSONNode {
-        let (node, members) = try JSONNode.body(text, limits)
+    static func object(_ text: [UInt8], fields: [String], _ limits: APILimits, takesNUL: Bool = false) throws(Problem) -> JSONNode {
+        let (node, members) = try JSONNode.body(text, limits, takesNUL: takesNUL)
         let known =
             fields.isEmpty ? "this request accepts no fields" : "valid fields: \(fields.joined(separator: ", "))"
         let unknown = members.filter { !fields.contains($0.name) }
@@ -109,11 +111,23 @@ extension JSONNode {
         return node
     }
 
+    /// The fields of an object within a body.
+    func fields(_ known: [String], at parent: String) throws(Problem) -> BodyFields {
+        guard case .object(let members) = value else { throw .invalid(parent, "must be an object, not \(typeName)") }
+        var fields = BodyFields(self)
+        for member in members where !known.contains(member.name) {
+            fields.refuse(member.name, "unknown; valid fields: \(known.joined(separator: ", "))")
+        }
+        return fields
+    }
+
     /// Reads what a client has sent, which must be an object.
-    static func body(_ text: [UInt8], _ limits: APILimits) throws(Problem) -> (node: JSONNode, members: [JSONMember]) {
+    static func body(_ text: [UInt8], _ limits: APILimits, takesNUL: Bool = false) throws(Problem) -> (node: JSONNode, members: [JSONMember]) {
+        var bounds = limits.json
+        bounds.takesNUL = takesNUL
         let node: JSONNode
         do throws(JSONError) {
-            node = try JSONReader.read(text, limits: limits.json)
+            node = try JSONReader.read(text, limits: bounds)
         } catch {
             throw Problem(error)
         }

@@ -12,16 +12,18 @@ extension Handlers {
         let choice = try ModelChoice(request.model, among: router.providers, aliases: router.settings.aliases) {
             $0.chatModels
         }
-        let options = try RoutingOptions(call, choice, limits)
+        var options = try RoutingOptions(call, choice, limits)
+        let meter = try TaskMeter(call, on: cluster, limiting: &options)
         let identity = ResponseIdentity(id: call.requestID.rawValue, created: clock().microsecondsSince1970 / 1_000_000)
         do throws(RoutingError) {
-            if request.isStream { return stream(try await router.stream(request.chat, options), format, identity) }
+            if request.isStream { return stream(try await router.stream(request.chat, options), format, identity, meter) }
             var completion = try await router.complete(request.chat, options)
+            await meter?.book(completion, model: completion.value.model)
             if request.takesOneToolCall { completion.value.toolCalls = Array(completion.value.toolCalls.prefix(1)) }
             completion.changes.dropped += request.dropped
             return described(.json(format.response(completion.value, identity)), completion)
         } catch {
-            throw Problem(error, of: router)
+            throw await meter?.book(error) ?? Problem(error, of: router)
         }
     }
 
@@ -31,9 +33,11 @@ extension Handlers {
         return .json { $0.field("input_tokens", max(1, tokens)) }
     }
 
-    private func stream(_ stream: RoutedStream, _ format: some ClientFormat, _ identity: ResponseIdentity) -> Answer {
+    private func stream(_ stream: RoutedStream, _ format: some ClientFormat, _ identity: ResponseIdentity, _ meter: TaskMeter?) -> Answer {
         var head = Answer.stream(type: "text/event-stream") { write in
             var encoder = format.stream(model: stream.model, identity)
+            var isBooked = false
+            defer { if !isBooked, let meter { Task { await meter.book(stream) } } }
             while true {
                 var events: [ChatEvent]?
                 do throws(ProviderFailure) {
@@ -48,6 +52,8 @@ extension Handlers {
                 let text = encoder.encode(events)
                 if !text.isEmpty { try await write(text) }
             }
+            isBooked = true
+            await meter?.book(stream)
             try await write(encoder.end(usage: stream.usage))
         }
         head.headers[.amasProvider] = stream.provider.text

@@ -26,18 +26,20 @@ extension Handlers {
             $0.embeddingModels
         }
         var options = try RoutingOptions(call, choice, limits)
+        let meter = try TaskMeter(call, on: cluster, limiting: &options)
         let configured = router.providers
         let named = options.providers?.compactMap { id in configured.first { $0.id == id } }
         options.providers = Self.makersOfEqualVectors(among: named ?? configured)
         do throws(RoutingError) {
             var routed = try await router.embed(request, options)
+            await meter?.book(routed, model: routed.value.model)
             routed.changes.dropped = dropped
             return described(.json(Self.document(routed.value, isBase64: isBase64)), routed)
         } catch {
             if case .invalidRequest(let text) = error, !request.tokens.isEmpty {
                 throw .badRequest("input", "is rejected: \(text)")
             }
-            throw Problem(error, of: router)
+            throw await meter?.book(error) ?? Problem(error, of: router)
         }
     }
 

@@ -99,9 +99,9 @@ extension RateKey {
     /// Open routes that check no password.
     private static let notLogins: Set = ["refresh_login", "refresh_session", "delete_session", "read_login_methods"]
 
-    /// Nil for what is not counted: probes, and what the operator's own key asks.
+    /// Nil for what is not counted: probes, workers' calls, and what the operator's own key asks.
     init?(_ call: Call, to route: Route) {
-        guard !route.isProbe, let caller = Self.caller(call.principal, at: call.origin.network) else { return nil }
+        guard !route.isProbe, !route.isOfWorker, let caller = Self.caller(call.principal, at: call.origin.network) else { return nil }
         self.route = route.operation
         self.caller = caller
         // Nobody guesses a refresh token, and all who are behind one address need a new one every quarter of an hour.
@@ -121,7 +121,7 @@ extension RateKey {
         case .operatorKey: nil
         // Each key by itself: a program that runs wild does not lock out the one who made its key.
         case .apiKey(let id): "key \(id)"
-        case .login, .identityProvider: "user \(principal?.tenant ?? "")/\(principal?.name ?? "")"
+        case .login, .identityProvider, .lease: "user \(principal?.tenant ?? "")/\(principal?.name ?? "")"
         case nil: network
         }
     }

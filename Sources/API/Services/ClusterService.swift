@@ -11,6 +11,8 @@ public protocol ClusterService: Sendable {
     var state: ClusterState { get }
     /// Whether the state is one to be shown, not merely the part of the log that has been read since the start.
     var hasRecovered: Bool { get }
+    /// Whether this node has not heard a leader for so long that it may have been replaced.
+    var isFenced: Bool { get }
     /// Nil until the node's first moment.
     var status: ClusterStatus? { get }
     /// This node's standing, then every change of it.

@@ -155,7 +155,13 @@ enum OpenAPI {
         json.field(
             "content",
             object: { json in
-                json.name(type)
+                // An error in another protocol's form; the faults of every request remain problems.
+                let isForeign = type == "application/problem+json" && schema == "MCPResponse"
+                if isForeign {
+                    json.name(type)
+                    json.value(["schema": Schemas.reference("Problem")])
+                }
+                json.name(isForeign ? "application/json" : type)
                 json.object { $0.field("schema", object: { $0.field("$ref", "#/components/schemas/\(schema)") }) }
                 guard streams else { return }
                 json.name("text/event-stream")

@@ -7,13 +7,13 @@ import Orchestration
 enum Schemas {
     static let all: [(name: String, schema: JSONValue)] = [
         general, models, providers, agents, deadLetters, accounts, audit, events, analytics, notifications,
-        sessions, serviceLevels, providerChecks, learning, inputs, automation, graph,
+        sessions, serviceLevels, providerChecks, learning, inputs, automation, graph, workers, mcp,
     ].flatMap { $0 }
 
     private static let general: [(name: String, schema: JSONValue)] = [
         ("Cancellation", object(["reason": reason], isClosed: true)),
         ("Cluster", cluster),
-        ("Decision", object(["step": stepID, "reason": reason], isClosed: true)),
+        ("Decision", object(["step": stepID, "reason": reason, "request": approvalRequest], isClosed: true)),
         ("Drain", object(["drain": ["type": "boolean", "default": true]], isClosed: true)),
         ("Execution", execution),
         (
@@ -123,6 +123,10 @@ enum Schemas {
     static let tokens = record(["input": integer, "output": integer])
 
     private static let reason = text(0...limits.cancelReasonBytes)
+    private static let approvalRequest: JSONValue = [
+        "type": "string", "minLength": 1, "maxLength": 256,
+        "description": "The `approval.request` that was reviewed. The decision is refused if the step awaits another one.",
+    ]
     private static let stepID = text(1...limits.stepIDBytes)
     private static let taskIDs = set(
         of: text(matching: "^[!-~]{1,64}$", example: "task_01mag7kdq5f2c0a8"), 0...limits.dependencies)
@@ -158,9 +162,11 @@ enum Schemas {
             "deadline_seconds": amount(upTo: limits.deadlineSeconds),
             "max_attempts": whole(1...Int(limits.maxAttempts)),
             "budget_usd": dollars,
+            "concurrency_key": text(1...256), "concurrency_limit": whole(1...Int(limits.concurrency)),
         ], required: ["title", "task_type"], isClosed: true,
         others: [
             "examples": [["title": "A first look", "task_type": "code_analysis", "target": "."]],
+            "dependentRequired": ["concurrency_limit": ["concurrency_key"]],
             // It says both already.
             "dependentSchemas": [
                 "plan": ["properties": ["agents": false, "selection": false, "strategy": ["const": "auto"]]],
@@ -245,13 +251,16 @@ enum Schemas {
         "id": string, "agent": string, "needs": strings, "status": string, "attempt": nullable(integer),
         "started_at": nullable(time),
         "completed_at": nullable(time),
+        "checkpoints": ["type": "integer", "description": "The checkpoints that the step has; 0 once it has ended."],
+        "job": nullable(record(["queue": string, "worker": nullable(string), "claims": integer])),
         "approval": nullable(
             record([
+                "request": nullable(string),
                 "state": ["type": "string", "enum": ["awaited", "approved", "rejected"]], "subject": nullable(string),
                 "parameters": [
                     "type": ["object", "null"],
                     "description":
-                        "The step's own parameters, in addition to the task's. Returned while approval is pending.",
+                        "The step's own parameters, or the details of its request. Returned while approval is pending.",
                 ],
                 "decided_by": nullable(string), "reason": nullable(string), "asked_at": nullable(time),
                 "decided_at": nullable(time),

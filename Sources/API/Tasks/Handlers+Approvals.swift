@@ -12,20 +12,24 @@ extension Handlers {
 
     private func decide(_ call: Call, isApproved: Bool) async throws(Problem) -> Answer {
         let key = try key(call)
-        var fields = try fields(of: call, known: ["step", "reason"])
+        var fields = try fields(of: call, known: ["step", "reason", "request"])
         let reason = fields.text("reason", 0...limits.cancelReasonBytes) ?? ""
         let step = fields.text("step", 1...limits.stepIDBytes)
+        let request = fields.text("request", 1...Limits.version1.checkpointNameBytes) ?? ""
         try fields.check()
+        if !request.isEmpty { try cluster.state.requireWorkers(for: "request") }
         var command = StepDecided()
         command.taskID = key.id
         command.stepID = try await waitingStep(of: key, named: step)
         command.isApproved = isApproved
         command.decidedBy = call.caller.name
         command.reason = reason
+        command.request = request
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }
         switch try await propose(.stepDecided(command), call) {
         case .accepted(let accepted): return try await triggered(accepted)
         case .rejected(.unknownStep): throw .invalid("step", "the task has no step with this ID")
+        case .rejected(.stale): throw Problem(.wrongState, "the step is awaiting approval of another request")
         case .rejected(.wrongState): throw Problem(.wrongState, "the step is not awaiting approval")
         case .rejected(let rejection): throw refusal(rejection)
         }

@@ -39,7 +39,7 @@ extension Handlers {
                     json.name("tasks")
                     json.array(of: listing.tasks) { json, task in
                         let view = task.status.isTerminal ? nil : state.task(task.key)
-                        task.write(to: &json) { $0.waiting(view.flatMap { WaitingReason($0, in: state, now: now) }) }
+                        task.write(to: &json) { $0.waiting(view.flatMap { WaitingReason($0, in: state, now: now, workers: workers) }) }
                     }
                     json.field("total", listing.total)
                     json.field("next_cursor", listing.next?.text)

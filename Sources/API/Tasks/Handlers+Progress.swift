@@ -28,10 +28,11 @@ extension Handlers {
                 let ordinal = UInt32(element.offset)
                 element.element.write(
                     to: &json, in: document, execution: executions.first { $0.step == ordinal },
-                    approval: record?.approval(ofStep: ordinal), parameters: parameters[ordinal])
+                    approval: record?.approval(ofStep: ordinal), parameters: parameters[ordinal],
+                    job: record?.job(ofStep: ordinal), checkpoints: state.checkpoints(of: key, step: ordinal))
             }
             json.field("depends_on", strings: document.dependsOn)
-            json.waiting(state.task(key).flatMap { WaitingReason($0, in: state, now: moment(in: state)) })
+            json.waiting(state.task(key).flatMap { WaitingReason($0, in: state, now: moment(in: state), workers: workers) })
             json.field("elapsed_seconds", decimal: elapsed, digits: 3)
             json.field("estimated_remaining_seconds", decimal: remaining(document, percent, elapsed), digits: 3)
             json.field("node", document.execution.node)
@@ -45,12 +46,14 @@ extension Handlers {
     /// What is to be decided on: the parameters of the steps that wait for a person, as JSON.
     private func awaitedParameters(of key: TaskKey, in state: ClusterState) async -> [UInt32: [UInt8]] {
         guard let view = state.task(key) else { return [:] }
-        let awaited = view.record.approvals.filter { $0.code == .awaited }.map(\.step)
+        let awaited = view.record.approvals.filter { $0.code == .awaited }
         guard !awaited.isEmpty else { return [:] }
         return await state.reading { state in
             var parameters: [UInt32: [UInt8]] = [:]
-            for step in awaited {
-                let payload = view.spec.steps[Int(step)].parameters
+            for approval in awaited {
+                let step = approval.step
+                let request = state.checkpoint(approval.request, of: key, step: step, isApproval: true)
+                let payload = request?.value ?? view.spec.steps[Int(step)].parameters
                 if !payload.isEmpty { parameters[step] = try? state.content(of: payload) }
             }
             return parameters
@@ -101,14 +104,26 @@ extension StoredTask.PlannedStep {
     ///   - parameters: its own, as JSON, while somebody has to decide on them.
     fileprivate func write(
         to json: inout JSONWriter, in task: StoredTask, execution: StoredExecution?, approval: ApprovalRecord?,
-        parameters: [UInt8]?
+        parameters: [UInt8]?, job: JobRecord?, checkpoints: [CheckpointView]
     ) {
         json.object { json in
             json.field("id", id)
             json.field("agent", agent)
             json.field("needs", strings: needs.map { task.plan[Int($0)].id })
             let isWaiting = approval?.code == .awaited
-            json.field("status", isWaiting ? TaskStatus.waitingApproval.name : execution?.status.name ?? "pending")
+            let status = job?.hasLease == false ? nil : execution?.status.name
+            json.field("status", isWaiting ? TaskStatus.waitingApproval.name : status ?? "pending")
+            json.field("checkpoints", checkpoints.count { !$0.isApproval })
+            json.name("job")
+            if let job {
+                json.object { json in
+                    json.field("queue", job.queue)
+                    json.field("worker", job.hasLease ? job.lease.worker : nil)
+                    json.field("claims", job.claims)
+                }
+            } else {
+                json.null()
+            }
             json.field("attempt", execution?.attempt)
             json.field("started_at", execution?.startedAt?.rfc3339)
             json.field("completed_at", execution?.completedAt?.rfc3339)
@@ -128,6 +143,7 @@ extension ApprovalRecord {
             case .unspecified, .UNRECOGNIZED: "unknown"
             }
         json.field("state", state)
+        json.field("request", request.isEmpty ? nil : request)
         json.field("subject", subject.isEmpty ? nil : subject)
         json.name("parameters")
         if let parameters { json.parameters(parameters) } else { json.null() }

@@ -32,6 +32,7 @@ extension Handlers {
         let draft = try await draft(call, seed: .random(in: 1 ... .max))
         var spec = draft.spec
         if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
+        if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "concurrency_key") }
         try await requireReading(of: spec.dependsOn, in: "depends_on", call)
         try await checkAutomation(of: draft, call)
         try await keepUploads(of: spec)

@@ -6,6 +6,7 @@ import ClusterState
 import Egress
 import HTTPTypes
 import Logging
+import MCP
 import Orchestration
 import Providers
 import Raft
@@ -47,6 +48,9 @@ struct Handlers: Sendable {
     let metrics: APIMetrics
     let condition: ServerCondition
     let progress: ProgressBoard
+    let workers: WorkerPresence
+    /// Nil: the node has no MCP client.
+    let mcp: MCPServers?
     let waits: Waits
     /// Clients of event streams, while nothing happens.
     let streamWaits: Waits

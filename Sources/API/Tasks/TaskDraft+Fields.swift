@@ -27,6 +27,9 @@ extension TaskDraft {
         case "deadline_seconds": deadline(value)
         case "max_attempts": attempts(value)
         case "budget_usd": budget(value)
+        case "concurrency_key":
+            spec.concurrencyKey = identifier(field, value, limit: Limits.version1.concurrencyKeyBytes)
+        case "concurrency_limit": spec.concurrencyLimit = UInt32(integer(field, value, 1...limits.concurrency) ?? 0)
         default: refuse(field, "unknown field; valid fields: \(Self.fields.joined(separator: ", "))")
         }
     }
@@ -41,9 +44,9 @@ extension TaskDraft {
         return text
     }
 
-    private mutating func identifier(_ field: String, _ value: JSONNode) -> String {
+    private mutating func identifier(_ field: String, _ value: JSONNode, limit: Int = 64) -> String {
         guard let text = string(field, value) else { return "" }
-        if !(1...64).contains(text.utf8.count) { refuse(field, "must be 1 to 64 bytes long") }
+        if !(1...limit).contains(text.utf8.count) { refuse(field, "must be 1 to \(limit) bytes long") }
         return text
     }
 

@@ -1,6 +1,7 @@
 import AgentRuntime
 import ClusterState
 import JSON
+import Orchestration
 
 extension TaskDraft {
     mutating func taskParameters(_ value: JSONNode) {
@@ -9,16 +10,31 @@ extension TaskDraft {
         parameters = members
     }
 
+    /// Gives the steps of workers their queues. An agent that takes any parameter gets JSON as JSON, unless an agent of the same
+    /// task declares that name as a text.
+    mutating func prepareCustomSteps(_ known: KnownAgents, parameters node: JSONNode?) {
+        guard problems.isEmpty, spec.steps.contains(where: { catalog.agent(AgentID(rawValue: $0.agent)) == nil }) else { return }
+        let agents = spec.steps.compactMap { known.agent(AgentID(rawValue: $0.agent)) }
+        guard agents.count == spec.steps.count, agents.contains(where: \.takesAnyInput) else { return }
+        if let node, let read = parameterObject("parameters", node, of: agents) { (spec.parameters, parameters) = read }
+        for (place, agent) in agents.enumerated() {
+            spec.steps[place].queue = agent.queue
+            let id = spec.steps[place].id
+            guard let own = stepParameterNodes[id], let read = parameterObject("plan", own, of: [agent]) else { continue }
+            (spec.steps[place].parameters, stepParameters[id]) = read
+        }
+    }
+
     /// A JSON object as it goes into the state and as agents check it.
     ///
     /// Where agents take a text, other JSON is that text, as the client has written it, so that nobody has to write JSON into JSON.
     /// All else stays the client's own bytes.
-    mutating func parameterObject(_ field: String, _ value: JSONNode) -> (Payload, [String: JSONValue])? {
+    mutating func parameterObject(_ field: String, _ value: JSONNode, of agents: [AgentDeclaration]? = nil) -> (Payload, [String: JSONValue])? {
         guard case .object(let members) = value.value else {
             refuse(field, "must be an object, not \(value.typeName)")
             return nil
         }
-        let names = textNames
+        let names = Self.textNames(of: agents ?? catalog.declarations)
         let texts = members.map { names.contains($0.name) ? writtenText($0.value) : nil }
         let bytes = texts.allSatisfy { $0 == nil } ? source(of: value) : object(members, texts)[...]
         guard bytes.count <= limits.parametersBytes else {
@@ -33,9 +49,9 @@ extension TaskDraft {
     }
 
     /// Parameters that are texts to every agent that takes them.
-    private var textNames: Set<String> {
+    private static func textNames(of agents: [AgentDeclaration]) -> Set<String> {
         var (texts, others): (Set<String>, Set<String>) = ([], [])
-        for parameter in catalog.declarations.flatMap(\.parameters) {
+        for parameter in agents.flatMap(\.parameters) {
             if case .text = parameter.type { texts.insert(parameter.name) } else { others.insert(parameter.name) }
         }
         return texts.subtracting(others)

@@ -72,7 +72,7 @@ extension TaskDraft {
             case "parameters":
                 guard let (payload, values) = parameterObject(field, member.value) else { continue }
                 draft.step.parameters = payload
-                if let id = element["id"]?.stringValue { stepParameters[id] = values }
+                if let id = element["id"]?.stringValue { (stepParameters[id], stepParameterNodes[id]) = (values, member.value) }
             case "requires_approval":
                 guard case .bool(let flag) = member.value.value else {
                     refuse(field, "must be a boolean, not \(member.value.typeName)")

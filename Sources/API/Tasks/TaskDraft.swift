@@ -29,7 +29,7 @@ struct TaskDraft {
     static let fields = [
         "title", "description", "task_type", "target", "parameters", "priority", "agents", "strategy", "plan",
         "depends_on", "auto_execute", "deadline_seconds", "max_attempts", "budget_usd", "selection", "secret",
-        "baseline_task_id", "callback_url", "callback_secret", "run_at",
+        "baseline_task_id", "callback_url", "callback_secret", "run_at", "concurrency_key", "concurrency_limit",
     ]
 
     struct Accepted {
@@ -61,6 +61,7 @@ struct TaskDraft {
         draft.spec.conditions = conditions
         draft.select(agents, workspace, egress, context)
         draft.choosePlan(agents)
+        draft.prepareCustomSteps(agents, parameters: members.first { $0.name == "parameters" }?.value)
         draft.validateInputs(agents, workspace, egress)
         guard draft.problems.isEmpty, let ranking = draft.ranking else {
             throw Problem(draft.isTooLarge ? .tooLarge : .invalid, draft.summary, fields: draft.problems)
@@ -91,6 +92,8 @@ struct TaskDraft {
         for field in ["title", "task_type"] where !members.contains(where: { $0.name == field }) {
             refuse(field, "is required")
         }
+        if spec.concurrencyKey.isEmpty, spec.concurrencyLimit > 0 { refuse("concurrency_limit", "needs a concurrency_key") }
+        if !spec.concurrencyKey.isEmpty { spec.concurrencyLimit = max(1, spec.concurrencyLimit) }
     }
 
     /// The bytes of a value, as the client wrote them.
@@ -114,7 +117,7 @@ struct TaskDraft {
 
     private mutating func noteRemoteInputs(_ input: AgentInput, of agent: AgentDeclaration) {
         let remote = input.target.flatMap { try? RemoteInput.named(by: $0, for: agent.target) }
-        var uploads = input.uploadParameters.values.sorted()
+        var uploads = agent.queue.isEmpty ? input.uploadParameters.values.sorted() : []
         if case .upload(let id)? = remote { uploads.append(id) }
         for id in uploads where !spec.uploads.contains(id) { spec.uploads.append(id) }
         if let url = remote?.url { servers.insert(url.endpoint) }
@@ -128,6 +131,8 @@ struct TaskDraft {
 
     /// By step id: what a plan gives a step beside the task's parameters.
     var stepParameters: [String: [String: JSONValue]] = [:]
+    /// By step id: the same, as the client wrote it.
+    var stepParameterNodes: [String: JSONNode] = [:]
     /// Whether more is wrong than is listed.
     private(set) var areMoreProblems = false
     /// Whether one of the problems is a size.

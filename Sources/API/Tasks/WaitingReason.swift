@@ -5,7 +5,7 @@ import Telemetry
 /// Why a task, or one of its steps, is not running.
 struct WaitingReason: Equatable {
     enum Kind: String, CaseIterable {
-        case approval, held, dependencies, retry, limit, capacity
+        case approval, held, dependencies, retry, limit, capacity, worker
     }
 
     let kind: Kind
@@ -16,13 +16,25 @@ struct WaitingReason: Equatable {
     private(set) var until: WallTime?
 
     /// Nil for a task that waits for nothing.
-    init?(_ task: TaskView, in state: ClusterState, now: ClusterMoment) {
+    init?(_ task: TaskView, in state: ClusterState, now: ClusterMoment, workers: WorkerPresence) {
         let record = task.record
         guard !task.status.isTerminal, task.status != .cancelling else { return nil }
         let awaited = record.approvals.filter { $0.code == .awaited }
         if !awaited.isEmpty {
             let steps = awaited.map { task.spec.steps[Int($0.step)].id }.joined(separator: ", ")
             (kind, message) = (.approval, "Waiting for approval of \(awaited.count == 1 ? "step" : "steps") \(steps).")
+        } else if let job = record.jobs.first(where: { !$0.hasLease }) {
+            if job.resumeAt != 0 {
+                (kind, message) = (.retry, "Backing off before attempt \(job.claims + 1).")
+                until = now.wall(at: ClusterTime(microseconds: job.resumeAt))
+            } else {
+                let counts = state.jobCounts(tenant: task.key.tenant, queue: job.queue)
+                kind = .worker
+                message =
+                    counts.running == 0 && !workers.serves(job.queue, tenant: task.key.tenant)
+                    ? "There is no worker for \(job.queue)."
+                    : "Waiting for a free worker of \(job.queue); the queue length is \(counts.waiting)."
+            }
         } else if task.status != .pending {
             return nil
         } else if record.held, case let time = task.spec.automation.runAtWall, time != 0 {
@@ -38,6 +50,12 @@ struct WaitingReason: Equatable {
         } else if record.resumeAt != 0 {
             (kind, message) = (.retry, "Backing off before attempt \(record.attempt).")
             until = now.wall(at: ClusterTime(microseconds: record.resumeAt))
+        } else if record.awaitedPermit.hasPrefix("key:") {
+            let spec = task.spec
+            (kind, message) = (
+                .limit,
+                "The limit of \(spec.concurrencyLimit) for the concurrency key \(spec.concurrencyKey) is reached."
+            )
         } else if !record.awaitedPermit.isEmpty {
             let setting = record.awaitedPermit.hasPrefix("user:") ? "tasks_per_user" : "type_limits"
             let subject = record.awaitedPermit.replacing(":", with: " ", maxReplacements: 1)

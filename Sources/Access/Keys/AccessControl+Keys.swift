@@ -6,17 +6,22 @@ import SwiftProtobuf
 extension AccessControl {
     /// - Parameters:
     ///   - scopes: what the key is cut down to; empty for all that its user may do.
+    ///   - queues: the worker queues that it serves. With them, `scopes` defaults to `queue:work` alone.
     ///   - lifetimeSeconds: nil for ever, at most ten years.
     ///   - idempotency: of a client that may ask twice.
     /// - Throws: `invalid` also for a caller that has not logged in: a stolen key must not make others, which would
     ///   outlive it; `loginTooOld`; `rejected(repeated)`, with the key's id, if the same request has made it before:
     ///   nobody can be told the key itself again.
     public func makeKey(
-        titled title: String, scopes: [Permission], lifetimeSeconds: UInt64?, for principal: Principal, act: Act,
+        titled title: String, scopes: [Permission], queues: [String] = [], lifetimeSeconds: UInt64?, for principal: Principal, act: Act,
         idempotency: IdempotencyKey? = nil
     ) async throws(AccessFailure) -> NewKey {
         guard case .login = principal.credential else {
             throw .invalid(field: "authorization", reason: "is not a user login: log in as a user to create API keys")
+        }
+        let scopes = queues.isEmpty ? scopes : scopes + [.workQueues]
+        guard queues.isEmpty || !scopes.contains(.approveSteps) else {
+            throw .invalid(field: "scopes", reason: "a worker key cannot have task:approve")
         }
         try checkKey(title, scopes, lifetimeSeconds, of: principal)
         try await requireFreshLogin(of: principal)
@@ -33,6 +38,7 @@ extension AccessControl {
             $0.spec.key.title = title
             $0.spec.key.secretSha256 = Data(key.digest)
             $0.spec.key.scopes = Set(scopes).map(\.rawValue).sorted()
+            $0.spec.key.queues = Set(queues).sorted()
             $0.lifetimeMilliseconds = (lifetimeSeconds ?? 0) * 1_000
         }
         if let idempotency { command.idempotency = idempotency }

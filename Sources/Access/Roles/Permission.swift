@@ -9,6 +9,8 @@ public enum Permission: String, CaseIterable, Sendable {
     case approveSteps = "task:approve"
     case readAgents = "agent:read"
     case changeAgents = "agent:admin"
+    /// Claim and run steps as a worker. An API key also needs the queue.
+    case workQueues = "queue:work"
     /// List the secrets that one owns or that are shared with one, and name them in tasks.
     case useSecrets = "secret:use"
     /// Create secrets, and replace and delete one's own.

@@ -8,6 +8,8 @@ public struct Principal: Hashable, Sendable {
         case apiKey(id: String)
         /// A token of the identity provider itself.
         case identityProvider
+        /// A worker's lease, with which it calls models for one step of one task.
+        case lease(taskID: String, step: UInt32)
     }
 
     /// What `created_by` shows, and the unit of fairness and of idempotency keys within a tenant. At most 256 bytes.
@@ -21,6 +23,8 @@ public struct Principal: Hashable, Sendable {
     public var reachesAllTasks: Bool
     /// Microseconds since 1970 at which the credential ends; nil if it does not.
     public var expiresAt: UInt64?
+    /// The worker queues of an API key; `*` stands for all.
+    public var queues: [String] = []
 
     public init(
         name: String, tenant: String = "default", credential: Credential, roles: [Role] = [],
@@ -48,6 +52,12 @@ public struct Principal: Hashable, Sendable {
     }
 
     public func may(_ permission: Permission) -> Bool { permissions.contains(permission) }
+
+    /// Whether the caller may run the steps of a queue. Only API keys are limited to some.
+    public func mayWork(on queue: String) -> Bool {
+        guard case .apiKey = credential else { return may(.workQueues) }
+        return may(.workQueues) && (queues.contains(queue) || queues.contains("*"))
+    }
 
     /// Whether the caller may do it with a task that somebody has made. Everybody who may read tasks may read all.
     public func may(_ permission: Permission, toTaskOf creator: String) -> Bool {

@@ -22,7 +22,7 @@ public enum Role: String, CaseIterable, Sendable {
         case .analyst: Role.user.permissions
         case .manager:
             Role.analyst.permissions.union([
-                .changeAgents, .approveSteps, .readIntegrations, .useIntegrations, .changeIntegrations,
+                .changeAgents, .workQueues, .approveSteps, .readIntegrations, .useIntegrations, .changeIntegrations,
             ])
         case .admin: Set(Permission.allCases)
         case .clusterAdmin: [.readCluster, .changeCluster, .monitorSystem, .useAccount, .readContract]

@@ -11,6 +11,7 @@ extension AccessControl {
         switch principal.credential {
         case .operatorKey: credential = Self.operatorCredential
         case .login(let id), .apiKey(let id): credential = id
+        case .lease: throw .refused(.invalid)
         case .identityProvider:
             throw .invalid(field: "authorization", reason: "belongs to the identity provider: log in with it first")
         }

@@ -46,7 +46,7 @@ public struct Agent: Sendable {
         }
 
         /// What a tool has found when it looked closer, and not before.
-        mutating func add(_ closer: [Evidence]) {
+        mutating func add(_ closer: [(tool: ToolName, findings: [Finding])]) {
             guard !closer.isEmpty else { return }
             var known = Set(evidence.flatMap { $0.findings.map(\.id) + $0.suppressedIDs } + baselineIDs)
             for more in closer {
@@ -57,14 +57,15 @@ public struct Agent: Sendable {
     }
 
     private func gather(_ input: AgentInput, in context: AgentContext) async throws(AgentError) -> Gathered {
+        guard !declaration.tools.isEmpty else { return Gathered() }
         // Composing takes the last share of the bar.
         let (names, shares) = (declaration.tools.map(\.name.rawValue), declaration.tools.count + 1)
         let session = ToolSession(deadline: context.deadline, effects: context.effects) { place in
             context.progress(AgentProgress(percent: place * 100 / shares, step: names[place]))
         }
-        var input = input
+        var input = input.declared(by: declaration)
         // An agent without this parameter, such as a custom one, reports all that its tools find.
-        if !declaration.takes("include_info") { input.parameters["include_info"] = true }
+        if !declaration.declares("include_info") { input.parameters["include_info"] = true }
         let outcomes = try await context.tools.run(declaration.tools, input.arguments, in: session)
         return Gathered(evidence: outcomes.compactMap(\.evidence), runs: outcomes.map(\.run))
     }
@@ -73,6 +74,9 @@ public struct Agent: Sendable {
         _ gathered: inout Gathered, for input: AgentInput, in context: AgentContext
     ) async throws(AgentError) -> AgentResult {
         let share = declaration.tools.count * 100 / (declaration.tools.count + 1)
+        guard declaration.remoteTools.isEmpty else {
+            return try await runToolLoop(&gathered, for: input, in: context, startPercent: share)
+        }
         let synthesiser = Synthesiser(declaration: declaration, limits: context.limits)
         let result = synthesiser.compose(
             input: input, evidence: gathered.evidence, runs: gathered.runs, inBaseline: gathered.baselineIDs.count)
@@ -82,7 +86,7 @@ public struct Agent: Sendable {
         }
         context.progress(AgentProgress(percent: share, step: "reasoning"))
         let prompt = ReasoningPrompt(declaration: declaration, input: input, limits: context.limits)
-        let loop = ReasoningLoop(declaration: declaration, input: input, reasoner: reasoner, context: context)
+        let loop = ReasoningLoop(declaration: declaration, input: input, reasoner: reasoner, context: context, startPercent: share)
         let course = try await loop.run(prompt.request(evidence: gathered.evidence, deadline: context.deadline))
         gathered.add(course.closer)
         gathered.hide(input.baseline)
@@ -93,6 +97,40 @@ public struct Agent: Sendable {
         reasoned.apply(course, limits: context.limits)
         return reasoned
     }
+
+    /// An agent with MCP tools has no result without its model.
+    private func runToolLoop(
+        _ gathered: inout Gathered, for input: AgentInput, in context: AgentContext, startPercent: Int
+    ) async throws(AgentError) -> AgentResult {
+        guard let reasoner = context.reasoner else {
+            throw .unavailable(reason: "an agent with MCP tools needs a model, and no provider is configured", mayPass: false)
+        }
+        var context = context
+        context.limits = context.limits.forToolLoop(turns: declaration.maxTurns)
+        let prompt = ReasoningPrompt(declaration: declaration, input: input, limits: context.limits)
+        let loop = ReasoningLoop(
+            declaration: declaration, input: input, reasoner: reasoner, context: context, startPercent: startPercent)
+        let course = try await loop.run(prompt.request(evidence: gathered.evidence, deadline: context.deadline))
+        if let failure = course.failure {
+            throw .unavailable(reason: "no model answered: \(failure)", mayPass: !course.isRefused)
+        }
+        gathered.add(course.closer)
+        gathered.hide(input.baseline)
+        var result =
+            declaration.tools.isEmpty
+            ? AgentResult(summary: "", output: "", provider: course.provider)
+            : Synthesiser(declaration: declaration, limits: context.limits).compose(
+                input: input, evidence: gathered.evidence, runs: gathered.runs, inBaseline: gathered.baselineIDs.count)
+        result.apply(course, limits: context.limits)
+        result.success = true
+        result.notes += context.remoteTools.notes
+        if course.isTruncated { result.notes.append("The model's answer was cut off at the token limit.") }
+        gathered.runs += course.runs.suffix(Self.listedCalls)
+        return result
+    }
+
+    /// The newest tool calls that a result lists.
+    private static let listedCalls: Int = 100
 
     static func checkTime(_ deadline: ContinuousClock.Instant?) throws(AgentError) {
         if Task.isCancelled { throw .cancelled }

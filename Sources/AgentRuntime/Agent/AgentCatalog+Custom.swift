@@ -6,10 +6,10 @@ extension AgentCatalog {
     /// - Returns: nil where one of the tools does not exist.
     public func agent(
         _ id: AgentID, name: String, description: String, taskTypes: [TaskType], tools names: [ToolName],
-        prompt: String
+        prompt: String, queue: String = "", remoteTools: [String] = []
     ) -> AgentDeclaration? {
         let tools = names.compactMap(tool)
-        guard !tools.isEmpty, tools.count == names.count else { return nil }
+        guard !(tools.isEmpty && queue.isEmpty && remoteTools.isEmpty), tools.count == names.count else { return nil }
         let owners = names.compactMap(owner)
         var parameters: [ParameterDeclaration] = []
         for parameter in owners.flatMap(\.parameters) where !parameters.contains(where: { $0.name == parameter.name }) {
@@ -21,11 +21,13 @@ extension AgentCatalog {
             parameters[code].type = .text(maximumBytes: 64 << 10)
         }
         // Where the tools come from agents with different needs, each says for itself what it lacks.
-        func common(_ needs: [[String]]) -> [String] { needs.allSatisfy { $0 == needs[0] } ? needs[0] : [] }
-        return AgentDeclaration(
+        func common(_ needs: [[String]]) -> [String] { needs.allSatisfy { $0 == needs[0] } ? needs.first ?? [] : [] }
+        var agent = AgentDeclaration(
             id: id, name: name, description: description, taskTypes: taskTypes, tools: tools, prompt: prompt,
             target: owners.reduce([]) { $0.union($1.target) }, parameters: parameters,
             needsOneOf: common(owners.map(\.needsOneOf)), needsAnyOf: common(owners.map(\.needsAnyOf)))
+        (agent.queue, agent.remoteTools) = (queue, remoteTools)
+        return agent
     }
 
     /// Every tool, once, in the order of the agents.

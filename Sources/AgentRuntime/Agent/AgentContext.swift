@@ -14,6 +14,9 @@ public struct AgentContext: Sendable {
     /// Called on no particular thread, in order, and not after `Agent.run` has returned. Must not block.
     public var progress: @Sendable (AgentProgress) -> Void
     public var effects: any EffectLog
+    /// Makes the model loop durable; nil outside a cluster.
+    public var checkpoints: (any CheckpointLog)?
+    public var remoteTools = RemoteTools()
     /// Takes out of the result's texts what may not be kept.
     public var redact: @Sendable (String) -> String
 

@@ -25,6 +25,17 @@ public struct AgentDeclaration: Sendable {
     public var seeks: String
     /// The JSON schema of its result; `AgentResult.schema` for every agent whose result has no extra form.
     public var resultSchema: JSONValue
+    /// The queue of the workers that run it; empty if nodes do.
+    public var queue: String = ""
+    /// The MCP tools that its model may call, as `SERVER/TOOL`.
+    public var remoteTools: [String] = []
+    /// Bounds the model loop of an agent with MCP tools.
+    public var maxTurns: Int = AgentDeclaration.defaultTurns
+
+    public static let defaultTurns: Int = 25
+
+    /// Whether it also accepts undeclared parameters, and any target if it declares none.
+    public var takesAnyInput: Bool { !queue.isEmpty || !remoteTools.isEmpty }
 
     public init(
         id: AgentID, name: String, description: String, taskTypes: [TaskType], tools: [any Tool], prompt: String,
@@ -46,7 +57,9 @@ public struct AgentDeclaration: Sendable {
     }
 
     /// Whether a task's parameter is for this agent; others may work on the same task.
-    public func takes(_ parameter: String) -> Bool {
+    public func takes(_ parameter: String) -> Bool { takesAnyInput || declares(parameter) }
+
+    public func declares(_ parameter: String) -> Bool {
         parameter == "target" || parameters.contains { $0.name == parameter }
     }
 }

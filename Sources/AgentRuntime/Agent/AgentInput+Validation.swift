@@ -12,7 +12,7 @@ extension AgentDeclaration {
         var errors: [FieldError] = []
         let known = Set(parameters.map(\.name))
         let unknown = input.parameters.keys.filter { !known.contains($0) }.sorted().prefix(limits.unknownParameters)
-        for name in unknown {
+        for name in unknown where !takesAnyInput {
             let names = parameters.map(\.name).joined(separator: ", ")
             errors.append(FieldError(field: "parameters.\(name)", message: "unknown parameter; \(id) accepts \(names)"))
         }
@@ -29,7 +29,7 @@ extension AgentDeclaration {
 
     private func targetErrors(_ target: String, in workspace: Workspace, limits: Limits) -> [FieldError] {
         guard !self.target.isEmpty else {
-            return [FieldError(field: "target", message: "\(id) does not accept a target")]
+            return takesAnyInput ? [] : [FieldError(field: "target", message: "\(id) does not accept a target")]
         }
         do throws(AgentError) {
             if try RemoteInput.named(by: target, for: self.target) != nil { return [] }
@@ -46,7 +46,7 @@ extension AgentDeclaration {
     /// Why the outbound policy will never let the target be asked; nil if it may be, or if that depends on where its
     /// name leads: then it is judged when the task runs.
     public func refusal(of input: AgentInput, by policy: EgressPolicy, limits: Limits = Limits()) -> FieldError? {
-        guard let text = input.target else { return nil }
+        guard let text = input.target, !target.isEmpty else { return nil }
         let download = (try? RemoteInput.named(by: text, for: target))?.url.map(AgentTarget.address)
         guard let named = download ?? (try? AgentTarget(text, as: target, limits: limits)) else { return nil }
         let denials: [PolicyDenial]

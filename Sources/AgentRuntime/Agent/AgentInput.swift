@@ -35,6 +35,14 @@ public struct AgentInput: Sendable, Hashable {
         self.baseline = baseline
     }
 
+    /// Without the parameters that only the model of an agent with MCP tools gets.
+    func declared(by agent: AgentDeclaration) -> AgentInput {
+        guard agent.takesAnyInput else { return self }
+        var input = self
+        input.parameters = parameters.filter { agent.declares($0.key) }
+        return input
+    }
+
     /// The JSON object that tools are called with: the parameters, and `target` beside them.
     var arguments: JSONValue {
         var members = parameters

@@ -62,6 +62,7 @@ extension AgentResult {
             "success": ["type": "boolean"],
             "output": ["type": "string"],
             "summary": ["type": "string"],
+            "data": ["description": "The JSON value that a worker returned."],
             "findings": ["type": "array", "items": Finding.schema],
             "findings_list": [
                 "type": "object", "required": ["id", "count"],

@@ -16,6 +16,7 @@ extension AgentResult {
         json.field("confidence", number: confidence)
         json.field("cost_usd", number: Double(costMicroUSD) / 1_000_000)
         if let coverage { json.field("coverage", object: coverage.write) }
+        if let data { json.field("data", raw: data) }
         json.field("duration_seconds", number: durationSeconds)
         json.field(
             "finding_counts",

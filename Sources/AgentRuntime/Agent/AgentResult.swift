@@ -47,6 +47,8 @@ public struct AgentResult: Sendable, Hashable, Decodable {
     public var baselineFindings = 0
     /// Where all findings are stored, if `findings` was cut.
     public var storedList: StoredList?
+    /// The JSON value that a worker returned. A decoded result does not have it.
+    public var data: [UInt8]?
     /// Set where `findings` was cut.
     var uncutFindings: [Finding]?
 
@@ -70,7 +72,7 @@ extension AgentResult {
 }
 
 /// Tokens as the provider counts them.
-public struct TokenCount: Sendable, Hashable, Decodable {
+public struct TokenCount: Sendable, Hashable, Codable {
     public var input: Int
     public var output: Int
 
@@ -81,7 +83,7 @@ public struct TokenCount: Sendable, Hashable, Decodable {
 }
 
 /// One tool's part in a run.
-public struct ToolRun: Sendable, Hashable, Decodable {
+public struct ToolRun: Sendable, Hashable, Codable {
     public var name: ToolName
     public var ok: Bool
     public var durationSeconds: Double
@@ -105,7 +107,7 @@ public struct ToolRun: Sendable, Hashable, Decodable {
 }
 
 /// One request to one provider.
-public struct ProviderAttempt: Sendable, Hashable, Decodable {
+public struct ProviderAttempt: Sendable, Hashable, Codable {
     public var provider: String
     /// `ok`, or the class of the failure, such as `timeout` or `malformed_answer`.
     public var outcome: String

@@ -64,10 +64,10 @@ public enum ChildProcess {
     ///   - keepsErrors: whether its standard error is this process's own.
     ///   - leadsSession: whether the scheduler weighs it apart from this process.
     /// - Returns: the child, which leads a process group. To be waited for by the caller.
-    static func spawn(
+    package static func spawn(
         _ program: String, _ arguments: [String], environment: [String], input: Int32?, output: Int32,
         keepsErrors: Bool = false, mergesErrors: Bool = false, leadsSession: Bool = false
-    ) throws(AgentError) -> pid_t {
+    ) throws(AgentError) -> Int32 {
         var actions = posix_spawn_file_actions_t()
         posix_spawn_file_actions_init(&actions)
         defer { posix_spawn_file_actions_destroy(&actions) }

@@ -23,8 +23,8 @@ public struct ReasoningRequest: Sendable {
     public var tools: [ReasoningTool] = []
     /// Whether it may ask for tools in place of an answer.
     public var mayCall = false
-    /// The JSON schema of the answer.
-    public var answerSchema: JSONValue
+    /// The JSON schema of the answer; nil for plain text from a model that does the work with its tools.
+    public var answerSchema: JSONValue?
     /// Tokens the answer should stay below.
     public var maximumTokens: Int
     /// Millionths of a US dollar that all attempts together may cost; nil for no limit.
@@ -36,8 +36,8 @@ public struct ReasoningRequest: Sendable {
     var flags: [String]
 }
 
-/// What came of a question.
-public struct ReasoningOutcome: Sendable {
+/// What came of a question. Its JSON is a stored format: the checkpoint of a turn.
+public struct ReasoningOutcome: Sendable, Codable {
     /// The model's text and where it came from; nil where no provider answered.
     public var answer: Answer?
     /// Every provider that was asked, in order, the answering one included.
@@ -48,7 +48,7 @@ public struct ReasoningOutcome: Sendable {
     /// Why no provider was called, where the attempts do not say it.
     public var refusal: String?
 
-    public struct Answer: Sendable {
+    public struct Answer: Sendable, Codable {
         public var text: String
         /// Tools that the model wants to see run before it answers.
         public var calls: [ReasoningCall]

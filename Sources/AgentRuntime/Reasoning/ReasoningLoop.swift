@@ -8,6 +8,8 @@ struct ReasoningLoop {
     let input: AgentInput
     let reasoner: any Reasoner
     let context: AgentContext
+    /// The progress that the run has reported before the loop.
+    let startPercent: Int
 
     /// How an attempt has ended whose answer cannot be used.
     private static let malformed = "malformed_answer"
@@ -19,6 +21,9 @@ struct ReasoningLoop {
         var failure: String?
         /// Whether a model responded, but nothing that it said could be used.
         var isRejected = false
+        /// Whether the request itself was refused, so that another attempt would be too.
+        var isRefused = false
+        var isTruncated = false
         var provider = ""
         var model = ""
         var attempts: [ProviderAttempt] = []
@@ -26,7 +31,7 @@ struct ReasoningLoop {
         var costMicroUSD: Int64 = 0
         var flags: [String]
         /// What the tools found when they looked closer.
-        var closer: [Evidence] = []
+        var closer: [(tool: ToolName, findings: [Finding])] = []
         var runs: [ToolRun] = []
         /// The ids that the reply may refer to.
         var knownFindings: Set<String>
@@ -49,6 +54,14 @@ struct ReasoningLoop {
             costMicroUSD += outcome.costMicroUSD
         }
 
+        fileprivate mutating func add(_ result: CallResult) {
+            if let flag = result.flag { self.flag(flag) }
+            guard let run = result.run else { return }
+            runs.append(run)
+            knownFindings.formUnion(result.findings.map(\.id))
+            if !result.findings.isEmpty { closer.append((run.name, result.findings)) }
+        }
+
         fileprivate mutating func flag(_ name: String) {
             if !flags.contains(name) { flags.append(name) }
         }
@@ -56,21 +69,21 @@ struct ReasoningLoop {
 
     /// - Throws: what ends the run: `cancelled`, `deadlineExceeded`, `shutDown`.
     func run(_ question: ReasoningRequest) async throws(AgentError) -> Course {
-        let (limits, arguments) = (
-            context.limits, NarrowedArguments(declaration: declaration, input: input, limits: context.limits)
-        )
+        let limits = context.limits
         var request = question
-        // Without a target there is nothing to look at more closely.
-        request.tools = (input.target == nil ? [] : callableTools).map {
-            ReasoningTool(name: $0.name.rawValue, summary: $0.summary, schema: arguments.schema)
-        }
+        request.tools =
+            callableTools.map { ReasoningTool(name: $0.name.rawValue, summary: $0.summary, schema: narrowedArguments.schema) }
+            + context.remoteTools.tools.map { ReasoningTool(name: $0.modelName, summary: $0.summary, schema: $0.schema) }
         var course = Course(flags: question.flags, knownFindings: question.knownFindings)
         var (rounds, hasObjected) = (0, false)
         while true {
             let isWithinTokens = course.tokens.input + course.tokens.output < limits.reasoningTokens
             request.mayCall =
                 !hasObjected && rounds < limits.reasoningRounds && isWithinTokens && !request.tools.isEmpty
-            let outcome = await reasoner.reason(request)
+            // A turn that the loop continues from is a checkpoint. The last one is committed with the step's result.
+            let turn = "turn.\(request.turns.count + 1)"
+            let saved = try await context.checkpoints?.read(turn, as: ReasoningOutcome.self)
+            let outcome = if let saved { saved } else { await reasoner.reason(request) }
             course.add(outcome)
             try Agent.checkTime(context.deadline)
             guard let answer = outcome.answer else {
@@ -78,6 +91,7 @@ struct ReasoningLoop {
                     first
                 }
                 let reasons = errors.sorted { $0.key < $1.key }.prefix(3).map { "\($0): \($1)" }.joined(separator: "; ")
+                course.isRefused = outcome.refusal != nil
                 course.failure = outcome.refusal ?? (reasons.isEmpty ? "no time was left to call a provider" : reasons)
                 return course
             }
@@ -85,15 +99,23 @@ struct ReasoningLoop {
                 rounds += 1
                 let calls = Array(answer.calls.prefix(limits.reasoningCalls))
                 var results: [String] = []
-                for call in calls { results.append(try await result(of: call, arguments, &course)) }
+                if saved == nil { try await save(turn, outcome) }
+                for (place, call) in calls.enumerated() {
+                    context.progress(AgentProgress(percent: startPercent, step: call.tool.shortened(toBytes: 64).printable))
+                    let result = try await result(of: call, named: "\(turn).call.\(place + 1)")
+                    course.add(result)
+                    results.append(result.text)
+                }
                 request.turns.append(.calls(calls, results: results, reasoning: answer.reasoning))
                 continue
             }
             let reason: String
             do throws(ReasoningReply.Misfit) {
-                let reply = try ReasoningReply(text: answer.text, limits: limits)
+                let reply =
+                    try hasRemoteTools ? ReasoningReply(plain: answer.text) : ReasoningReply(text: answer.text, limits: limits)
                 if !reply.keyFindings.allSatisfy(course.knownFindings.contains) { course.flag("unknown_finding_cited") }
-                try reply.check(citing: course.knownFindings, instruction: request.instruction)
+                if !hasRemoteTools { try reply.check(citing: course.knownFindings, instruction: request.instruction) }
+                course.isTruncated = hasRemoteTools && answer.isTruncated
                 (course.reply, course.failure, course.isRejected) = (reply, nil, false)
                 (course.provider, course.model) = (answer.provider, answer.model)
                 return course
@@ -108,44 +130,20 @@ struct ReasoningLoop {
             // The same limit would cut a second response too.
             guard !hasObjected, !answer.isTruncated else { return course }
             hasObjected = true
+            if saved == nil { try await save(turn, outcome) }
             request.turns.append(
                 .misfit(
                     answer: answer.text.shortened(toBytes: limits.toolResultBytes),
-                    objection: "This is not the JSON object that was asked for: \(reason). "
+                    objection: hasRemoteTools
+                        ? "Call no more tools, and write your final answer now."
+                        : "This is not the JSON object that was asked for: \(reason). "
                         + "Answer with the whole object and nothing else."))
         }
     }
 
-    private var callableTools: [any Tool] { declaration.tools.filter { !$0.hasEffects } }
+    var hasRemoteTools: Bool { !declaration.remoteTools.isEmpty }
 
-    /// What the model is told of one call. Whatever it asks for, it gets words back.
-    private func result(
-        of call: ReasoningCall, _ arguments: NarrowedArguments, _ course: inout Course
-    ) async throws(AgentError) -> String {
-        guard let tool = callableTools.first(where: { $0.name.rawValue == call.tool }) else {
-            course.flag("unknown_tool_requested")
-            return
-                "There is no such tool. There are: \(callableTools.map(\.name.rawValue).joined(separator: ", "))."
-        }
-        guard let narrowed = arguments.read(call.arguments) else {
-            course.flag("refused_tool_arguments")
-            return "Refused: a tool may look closer at what the task names, and at nothing else."
-        }
-        let outcome: ToolOutcome
-        do throws(AgentError) {
-            let session = ToolSession(deadline: context.deadline, effects: context.effects)
-            outcome = try await context.tools.run([tool], narrowed, in: session)[0]
-        } catch {
-            // What the model asks for need not exist.
-            guard !error.endsWork else { throw error }
-            outcome = ToolOutcome(tool.name, failure: error.description, durationSeconds: 0)
-        }
-        course.runs.append(outcome.run)
-        guard let evidence = outcome.evidence else {
-            return "The tool failed: \((outcome.run.error ?? "no reason given").shortened(toBytes: 500))"
-        }
-        course.closer.append(evidence)
-        course.knownFindings.formUnion(evidence.findings.map(\.id))
-        return ReasoningPrompt.closer(evidence, limits: context.limits)
+    var narrowedArguments: NarrowedArguments {
+        NarrowedArguments(declaration: declaration, input: input.declared(by: declaration), limits: context.limits)
     }
 }

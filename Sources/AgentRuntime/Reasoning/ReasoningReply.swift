@@ -76,6 +76,15 @@ struct ReasoningReply {
     }
 }
 
+extension ReasoningReply {
+    /// The final answer of an agent with MCP tools.
+    init(plain text: String) throws(Misfit) {
+        guard !text.trimmed.isEmpty else { throw Misfit(reason: "it has no text") }
+        (summary, report) = (AgentResult.summary(of: text), text.trimmed)
+        (recommendations, keyFindings, confidence) = ([], [], 1)
+    }
+}
+
 extension AgentResult {
     /// Takes over a reasoner's answer, or keeps what the synthesiser composed; the attempts and the cost are kept
     /// either way.
@@ -99,10 +108,11 @@ extension AgentResult {
         let words = SecretScanner.masked(SafeMarkdown.sanitised(reply.report))
         // The evidence stays below, within what is left: a reader can check what the model says.
         // Once more, for the cut may have left code open.
-        output =
-            SafeMarkdown.sanitised(words.shortened(toBytes: limits.reportBytes * 2 / 3, atLine: true)) + "\n\n---\n\n"
-            + output.replacing(
-                "_Composed from the evidence", with: "_From here on composed from the evidence")
+        let evidence =
+            output.isEmpty
+            ? "" : "\n\n---\n\n" + output.replacing("_Composed from the evidence", with: "_From here on composed from the evidence")
+        let room = evidence.isEmpty ? limits.reportBytes : limits.reportBytes * 2 / 3
+        output = SafeMarkdown.sanitised(words.shortened(toBytes: room, atLine: true)) + evidence
         for text in reply.recommendations.filter(ReasoningReply.isProse).prefix(limits.recommendations) {
             let recommendation = SecretScanner.masked(SafeMarkdown.sanitised(text.trimmed))
             if !recommendations.contains(recommendation) { recommendations.append(recommendation) }

@@ -9,7 +9,7 @@ public struct ReasoningTool: Sendable, Hashable {
 }
 
 /// What a reasoner asks of a tool. Written by a model: neither the name nor the arguments need exist.
-public struct ReasoningCall: Sendable, Hashable {
+public struct ReasoningCall: Sendable, Hashable, Codable {
     public var id: String
     public var tool: String
     /// JSON text.

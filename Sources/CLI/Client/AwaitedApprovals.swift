@@ -34,7 +34,7 @@ final class AwaitedApprovals: Sendable {
             .filter { !known.contains(TaskPrinting.plain($0["id"])) }
         let names = steps.map { TaskPrinting.plain($0["id"]) }
         named.withLock { $0.formUnion(names) }
-        return zip(names, steps).map { name, step in Self.intention(name, step) + sentence(name) }
+        return zip(names, steps).map { name, step in Self.intention(name, step) + sentence(name, request: step["approval"]?["request"]?.stringValue) }
     }
 
     /// A line that says what the step is to do, where its plan says more than the task.
@@ -44,7 +44,9 @@ final class AwaitedApprovals: Sendable {
         else { return "" }
         let text = String(decoding: json, as: UTF8.self)
         let shown = text.cut(toBytes: intentionBytes)
-        return "step \(name) will run \(TaskPrinting.plain(step["agent"])) with \(shown)\(shown == text ? "" : "…")\n"
+        let isRequest = step["approval"]?["request"]?.stringValue != nil
+        let action = isRequest ? "requests: \(TaskPrinting.plain(step["approval"]?["subject"]))," : "will run \(TaskPrinting.plain(step["agent"]))"
+        return "step \(name) \(action) with \(shown)\(shown == text ? "" : "…")\n"
     }
 
     func take(_ event: JSONValue) {
@@ -53,10 +55,17 @@ final class AwaitedApprovals: Sendable {
             // It may have to ask again.
             return named.withLock { _ = $0.remove(step) }
         }
+        // The event has only the subject of what a step has requested.
+        guard event["data"]?["subject"]?.stringValue?.isEmpty ?? true else {
+            Task { await look() }
+            return
+        }
         if named.withLock({ $0.insert(step).inserted }) { Terminal.error(sentence(step)) }
     }
 
-    private func sentence(_ step: String) -> String {
-        "step \(step) is awaiting approval: amas task approve \(taskID), or reject"
+    private func sentence(_ step: String, request: String? = nil) -> String {
+        let isPlain = request?.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-".contains($0)) } == true
+        let option = isPlain ? " --request=\(request ?? "")" : ""
+        return "step \(step) is awaiting approval: amas task approve \(taskID)\(option), or reject"
     }
 }

@@ -42,7 +42,7 @@ struct AgentsCommand: ParsableCommand {
                 }
             }
             let head = [
-                "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "model",
+                "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "queue", "model",
                 "prompt",
             ].map { [$0, TaskPrinting.plain(agent[$0])] }.filter { !$0[1].isEmpty }
             Terminal.output(
@@ -56,23 +56,34 @@ struct AgentsCommand: ParsableCommand {
 
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Create a custom agent from existing tools.",
-            discussion: "amas agents show ID lists the tools of an agent. A custom agent can use any of them.")
+            abstract: "Create a custom agent from tools, or for the workers of a queue.",
+            discussion: """
+                amas agents show ID lists the tools of an agent, and amas mcp show SERVER those of an MCP server. Name an \
+                MCP tool as SERVER/TOOL, or all of a server as SERVER/*. An agent with --queue needs only --name.
+                """)
         @OptionGroup var options: ClientOptions
         @Option(name: .long, help: "Agent name. The ID is derived from it.") var name: String
         @Option(name: .long, help: "Description of the agent.") var description: String = ""
-        @Option(name: .long, help: "Tool to use. Repeat for several; they run in the given order.") var tool: [String]
-        @Option(name: .long, help: "Task type that the agent handles. Can be repeated.") var type: [String]
+        @Option(name: .long, help: "Tool to use. Repeat for several; they run in the given order.") var tool: [String] = []
+        @Option(name: .long, help: "Task type that the agent handles. Can be repeated.") var type: [String] = []
         @Option(name: .long, help: "File with the instructions for the model; - for standard input.") var promptFile:
-            String
+            String?
         @Option(name: .long, help: "Preferred model.") var model: String?
+        @Option(name: .long, help: "Queue of the workers that run the agent.") var queue: String?
+        @Option(name: .long, help: "Model turns of an agent with MCP tools (default: 25).") var maxTurns: Int64?
+
+        func validate() throws {
+            guard queue != nil || !tool.isEmpty && !type.isEmpty && promptFile != nil else {
+                throw ValidationError("give --tool, --type and --prompt-file, or --queue")
+            }
+        }
 
         func run() async throws {
-            let prompt = try InputFile.text(promptFile)
-            var body: [String: JSONValue] = [
-                "name": .string(name), "prompt": .string(prompt.trimmed), "tools": .array(tool.map { .string($0) }),
-                "task_types": .array(type.map { .string($0) }), "description": .string(description),
-            ]
+            var body: [String: JSONValue] = ["name": .string(name), "description": .string(description)]
+            body["prompt"] = try promptFile.map { .string(try InputFile.text($0).trimmed) }
+            if !tool.isEmpty { body["tools"] = .array(tool.map(JSONValue.string)) }
+            if !type.isEmpty { body["task_types"] = .array(type.map(JSONValue.string)) }
+            (body["queue"], body["max_turns"]) = (queue.map(JSONValue.string), maxTurns.map(JSONValue.integer))
             if let model { body["model"] = .string(model) }
             let agent = try await options.client().request(.post, AgentsCommand.path, body: JSONValue(members: body))
                 .body

@@ -22,9 +22,9 @@ struct KeysCommand: ParsableCommand {
         func run() async throws {
             let body = try await options.client().list(owner.path, "api_keys")
             guard options.output == .table else { return TaskPrinting.printJSON(body) }
-            let names = ["key_id", "title", "scopes", "created_at", "expires_at", "last_used_at"]
+            let names = ["key_id", "title", "scopes", "created_at", "expires_at", "last_used_at", "queues"]
             let rows = (body["api_keys"]?.arrayValue ?? []).map { key in names.map { TaskPrinting.plain(key[$0]) } }
-            Terminal.output(Terminal.table([["KEY", "TITLE", "MAY", "MADE", "UNTIL", "USED"]] + rows))
+            Terminal.output(Terminal.table([["KEY", "TITLE", "MAY", "MADE", "UNTIL", "USED", "QUEUES"]] + rows))
         }
     }
 
@@ -38,6 +38,8 @@ struct KeysCommand: ParsableCommand {
         @Argument(help: "Title that describes the key's purpose.") var title: String
         @Option(name: .long, help: "Permission to grant, such as task:create. Can be repeated (default: all of yours).")
         var scope: [String] = []
+        @Option(name: .long, help: "Create a worker key for this queue, or * for all. Can be repeated.")
+        var queue: [String] = []
         @Option(name: .long, help: "Days until the key expires (default: never).") var days: Int?
         @OptionGroup var options: ClientOptions
 
@@ -48,6 +50,7 @@ struct KeysCommand: ParsableCommand {
         func run() async throws {
             var body: [String: JSONValue] = ["title": .string(title)]
             if !scope.isEmpty { body["scopes"] = .array(scope.map { .string($0) }) }
+            if !queue.isEmpty { body["queues"] = .array(queue.map { .string($0) }) }
             if let days { body["lifetime_seconds"] = .integer(Int64(days) * 86_400) }
             let key = try await options.client().request(.post, KeysCommand.path, body: JSONValue(members: body)).body
             guard options.output == .table else { return TaskPrinting.printJSON(key) }

@@ -15,6 +15,12 @@ struct NewTask: ParsableArguments {
     @OptionGroup var inputs: InputOptions
     @Option(name: .long, help: "Parameter as name=value. Can be repeated. JSON values need no extra quoting.")
     var parameter: [String] = []
+    @Option(name: .customLong("parameters"), help: "Parameters as one JSON object; --parameter adds to them.")
+    var parameterObject: String?
+    @Option(name: .long, help: "Tasks with the same key run one at a time, or up to --concurrency-limit.")
+    var concurrencyKey: String?
+    @Option(name: .long, help: "How many tasks with the concurrency key run at once.")
+    var concurrencyLimit: Int64?
     @Option(name: .long, help: "Agent to run. Can be repeated (default: selected automatically).")
     var agent: [String] = []
     @Option(name: .long, help: "How the agent is selected: learned or table (default: table for built-in task types).")
@@ -50,7 +56,13 @@ struct NewTask: ParsableArguments {
         members["title"] = heading.map(JSONValue.string)
         members["description"] = description.map(JSONValue.string)
         members["target"] = target.map(JSONValue.string)
-        if !parameter.isEmpty { members["parameters"] = JSONValue(members: try Self.parameters(parameter)) }
+        guard let object = JSONValue.read(Array((parameterObject ?? "{}").utf8))?.objectValue else {
+            throw ValidationError("--parameters must be a JSON object")
+        }
+        let parameters = object.merging(try Self.parameters(parameter)) { $1 }
+        if !parameters.isEmpty { members["parameters"] = JSONValue(members: parameters) }
+        members["concurrency_key"] = concurrencyKey.map(JSONValue.string)
+        members["concurrency_limit"] = concurrencyLimit.map(JSONValue.integer)
         if !agent.isEmpty { members["agents"] = .array(agent.map(JSONValue.string)) }
         members["selection"] = selection.map(JSONValue.string)
         if sequential { members["strategy"] = "sequential" }

@@ -114,11 +114,13 @@ struct TaskCommand: ParsableCommand {
         @Argument(help: "Task ID.") var id: String
         @Option(help: "Step ID. Optional if only one step is awaiting approval.") var step: String?
         @Option(help: "Reason, visible to other users.") var reason: String?
+        @Option(help: "Decide only if the step awaits the request with this name.") var request: String?
         @OptionGroup var options: ClientOptions
 
         func send(_ word: String) async throws {
             var body: [String: JSONValue] = [:]
             if let step { body["step"] = .string(step) }
+            if let request { body["request"] = .string(request) }
             if let reason { body["reason"] = .string(reason) }
             let answer = try await options.client().request(
                 .post, "/api/v1/tasks/\(id.percentEncoded)/\(word)", body: JSONValue(members: body))

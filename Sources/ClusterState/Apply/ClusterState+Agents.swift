@@ -18,8 +18,7 @@ extension ClusterState {
             return .rejected(.tooManyAgents(limit: UInt64(limits.agents)))
         }
         if let old = known?.spec,
-            !([old.prompt, old.model] + old.tools).elementsEqual(
-                [command.spec.prompt, command.spec.model] + command.spec.tools, by: { Bytes.equal($0, $1) })
+            !old.behaviour.elementsEqual(command.spec.behaviour, by: { Bytes.equal($0, $1) })
         {
             recordChange(ofAgent: command.agentID)
         }
@@ -63,9 +62,15 @@ extension ClusterState {
         if !isName(command.requestedBy, limits.principalBytes) { return "requested_by" }
         if !isName(spec.name, limits.nameBytes) { return "spec.name" }
         if spec.description_p.utf8.count > limits.messageBytes { return "spec.description" }
-        if !isName(spec.prompt, limits.promptBytes) { return "spec.prompt" }
+        if spec.prompt.utf8.count > limits.promptBytes || spec.prompt.isEmpty && spec.queue.isEmpty {
+            return "spec.prompt"
+        }
+        if spec.queue.utf8.count > limits.identifierBytes { return "spec.queue" }
+        if spec.mcpTools.count > limits.mcpTools || !spec.mcpTools.allSatisfy({ isName($0, limits.mcpToolNameBytes) }) {
+            return "spec.mcp_tools"
+        }
         if spec.model.utf8.count > limits.nameBytes { return "spec.model" }
-        if !(1...limits.agentTools).contains(spec.tools.count)
+        if spec.tools.count > limits.agentTools || (spec.tools + spec.mcpTools).isEmpty == spec.queue.isEmpty
             || !spec.tools.allSatisfy({ isName($0, limits.identifierBytes) })
         {
             return "spec.tools"
@@ -106,4 +111,9 @@ extension ClusterState {
         }
         return tables.agents[BytesKey([tenant.utf8, id.utf8])].map { AgentView(id: id, record: $0) }
     }
+}
+
+extension AgentSpec {
+    /// What its results depend on.
+    fileprivate var behaviour: [String] { [prompt, model, queue] + tools + mcpTools }
 }

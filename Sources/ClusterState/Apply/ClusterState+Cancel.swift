@@ -32,11 +32,12 @@ extension ClusterState {
     }
 
     private mutating func cancel(_ record: inout TaskRecord, at key: TaskKey) {
-        guard record.status.isOnNode else {
+        guard record.isOnNode else {
             terminate(&record, at: key, as: .cancelled)
             return
         }
         record.status = .cancelling
+        record.jobs = []
         record.cancelAt = position.now.adding(milliseconds: settings.cancelTimeoutMilliseconds).microseconds
         touch(&record)
         putTask(record, at: key)

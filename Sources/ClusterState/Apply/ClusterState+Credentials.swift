@@ -95,7 +95,8 @@ extension ClusterState {
             let isSound =
                 !spec.owner.isEmpty && key.secretSha256.count == StateHash.byteCount
                 && key.title.utf8.count <= limits.nameBytes && key.scopes.count <= limits.scopesPerKey
-                && key.scopes.allSatisfy { (1...limits.identifierBytes).contains($0.utf8.count) }
+                && key.queues.count <= limits.queues
+                && (key.scopes + key.queues).allSatisfy { (1...limits.identifierBytes).contains($0.utf8.count) }
             return isSound ? nil : "spec.key"
         case .signingKey(let key):
             return spec.owner.isEmpty && (1...limits.publicKeyBytes).contains(key.jwk.utf8.count)

@@ -13,7 +13,7 @@ extension ClusterState {
         guard let (key, record) = tables.tasks.find(named) else { return .refused(.rejected(absence(of: named))) }
         if record.epoch == epoch, record.status.isTerminal { return .refused(.rejected(.wrongState(record.status))) }
         let isReleasing = !tables.work.isEmpty && tables.work[WorkKey(.release(record.boot))] != nil
-        if record.epoch != epoch || !record.status.isOnNode || isReleasing {
+        if record.epoch != epoch || !record.isOnNode || isReleasing {
             count { $0.fenced += 1 }
             return .refused(.rejected(.fenced(current: Epoch(record.epoch))))
         }
@@ -41,13 +41,16 @@ extension ClusterState {
             if record.status == .cancelling { return .rejected(.wrongState(.cancelling)) }
             guard steps.count <= limits.stepCount else { return .rejected(.invalid(field: "steps")) }
             for step in steps {
-                guard step < spec.steps.count else { return .rejected(.unknownStep) }
+                guard step < spec.steps.count, spec.steps[Int(step)].queue.isEmpty else {
+                    return .rejected(.unknownStep)
+                }
                 if hasEnded(step, of: key, record) { return .rejected(.stepAlreadyCompleted) }
                 guard isAllowed(step, spec, record) else { return .rejected(.notApproved) }
             }
             markStarted(key, &record, spec)
             touch(&record)
             askForApprovals(key, &record, spec)
+            offerJobs(key, &record, spec)
             for step in steps { startStep(step, of: key, &record, spec) }
             putTask(record, at: key)
             return .task(key, currentRevision)
@@ -76,7 +79,9 @@ extension ClusterState {
     private mutating func beginReadySteps(of key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec) {
         askForApprovals(key, &record, spec)
         guard machineVersion >= Self.promptStepsSince, record.status == .executing else { return }
-        for step in stepsWhoseTurnItIs(key, record) where entry.movesLeft > 0 && isAllowed(step, spec, record) {
+        offerJobs(key, &record, spec)
+        for step in stepsWhoseTurnItIs(key, record)
+        where entry.movesLeft > 0 && spec.steps[Int(step)].queue.isEmpty && isAllowed(step, spec, record) {
             entry.movesLeft -= 1
             startStep(step, of: key, &record, spec)
         }
@@ -114,6 +119,7 @@ extension ClusterState {
         switch claim(command.taskID, epoch: command.epoch) {
         case .refused(let outcome): return outcome
         case .valid(let key, var record, let spec):
+            if isOfWorker(command, key, record, spec) { return .rejected(.unknownStep) }
             if let rejection = rejection(of: command, key, record, spec) { return .rejected(rejection) }
             markStarted(key, &record, spec)
             touch(&record)
@@ -127,6 +133,13 @@ extension ClusterState {
             }
             return .task(key, currentRevision)
         }
+    }
+
+    /// An executor may only skip a worker's step, and only before it was offered.
+    private func isOfWorker(_ command: StepCompleted, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> Bool {
+        guard command.step < spec.steps.count, !spec.steps[Int(command.step)].queue.isEmpty else { return false }
+        return command.outcomeCode != .skipped || record.job(ofStep: command.step) != nil
+            || currentStep(command.step, of: key, record)?.step.status == .running
     }
 
     private func rejection(
@@ -146,6 +159,12 @@ extension ClusterState {
         guard isRunning || command.outcomeCode == .skipped || isAllowed(command.step, spec, record) else {
             return .notApproved
         }
+        return rejection(ofContent: command, key, record, spec)
+    }
+
+    func rejection(
+        ofContent command: StepCompleted, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec
+    ) -> Rejection? {
         switch problem(with: command.result, of: key, record) {
         case nil: break
         case .tooLarge: return .tooLarge(limitBytes: record.resultLimitBytes)
@@ -167,27 +186,27 @@ extension ClusterState {
         usage.provider.utf8.count <= limits.nameBytes && usage.model.utf8.count <= limits.nameBytes
     }
 
-    private mutating func complete(
+    mutating func complete(
         _ command: StepCompleted, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec
     ) {
         guard let status = StepStatus(command.outcomeCode) else { preconditionFailure("checked by `rejection`") }
-        let stepKey = StepKey(task: key, step: command.step, attempt: record.attempt)
+        let stepKey = rowKey(ofStep: command.step, key, record, spec)
         var step = tables.steps[stepKey] ?? StepRecord()
         step.status = status
-        step.epoch = record.epoch
-        step.nodeID = record.nodeID
+        if spec.steps[Int(command.step)].queue.isEmpty { (step.epoch, step.nodeID) = (record.epoch, record.nodeID) }
         if step.startedWall == 0 { step.startedWall = entry.wallTime }
         step.completedWall = entry.wallTime
-        step.durationMilliseconds = command.durationMilliseconds
+        step.durationMilliseconds = step.durationMilliseconds.addingSaturated(command.durationMilliseconds)
         step.summary = command.summary
         if !command.result.isEmpty { step.result = keep(command.result, of: key) }
-        if command.hasUsage { step.usage = command.usage }
+        if command.hasUsage { step.usage.add(command.usage) }
         if command.hasQualityPpm { step.qualityPpm = command.qualityPpm }
         if command.hasFailure { step.failure = command.failure }
         putStep(step, at: stepKey, of: &record)
         add(command.usage, to: &record)
         recordExample(step, ordinal: command.step, key, record, spec)
         if status.isSettled { record.approvals.removeAll { $0.step == command.step && $0.code == .awaited } }
+        if status.isSettled { removeCheckpoints(of: key, step: command.step, &record) }
         switch status {
         case .completed:
             record.stepsCompleted += 1
@@ -196,7 +215,9 @@ extension ClusterState {
         case .failed:
             emitStep(.agentFailed, key, record, spec, ordinal: command.step, step)
         case .interrupted:
-            emitStep(.agentFailed, key, record, spec, ordinal: command.step, step)
+            // A step that stops to wait for the approval that it has requested has not failed.
+            let awaitsApproval = record.approval(ofStep: command.step).map { $0.code == .awaited && !$0.request.isEmpty }
+            if awaitsApproval != true { emitStep(.agentFailed, key, record, spec, ordinal: command.step, step) }
             if command.sparesAttempt, record.usedAttempts > 0 { record.sparedAttempts += 1 }
             let pause = min(command.retryMilliseconds, limits.retryMilliseconds)
             record.resumeAt = max(record.resumeAt, position.now.adding(milliseconds: pause).microseconds)
@@ -208,7 +229,7 @@ extension ClusterState {
     }
 
     /// Sums stop at their greatest value: a command must not overflow them.
-    private func add(_ usage: StepUsage, to record: inout TaskRecord) {
+    func add(_ usage: StepUsage, to record: inout TaskRecord) {
         record.inputTokens = record.inputTokens.addingSaturated(usage.inputTokens)
         record.outputTokens = record.outputTokens.addingSaturated(usage.outputTokens)
         record.costMicroUsd = record.costMicroUsd.addingSaturated(usage.costMicroUsd)
@@ -226,9 +247,13 @@ extension ClusterState {
             return .rejected(rejection)
         }
         guard command.step < spec(of: key).steps.count else { return .rejected(.unknownStep) }
-        count { $0.lateCostMicroUsd = $0.lateCostMicroUsd.addingSaturated(cost) }
-        add(command.usage, to: &record)
-        record.lateCostMicroUsd = record.lateCostMicroUsd.addingSaturated(cost)
+        if command.isCurrent, currentStep(command.step, of: key, record)?.step.status == .running {
+            book(command.usage, onStep: command.step, of: key, &record)
+        } else {
+            count { $0.lateCostMicroUsd = $0.lateCostMicroUsd.addingSaturated(cost) }
+            add(command.usage, to: &record)
+            record.lateCostMicroUsd = record.lateCostMicroUsd.addingSaturated(cost)
+        }
         touch(&record)
         putTask(record, at: key)
         return .task(key, currentRevision)

@@ -49,7 +49,7 @@ extension ClusterState {
     }
 
     mutating func finish(_ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec, _ finish: Finish) {
-        precondition(record.status.isOnNode, "a task is finished by the node that has it")
+        precondition(!record.status.isTerminal, "a task is finished by the node or the worker that has it")
         if record.startedWall == 0 { record.startedWall = entry.wallTime }
         record.summary = finish.summary
         record.durationMilliseconds = finish.durationMilliseconds

@@ -66,6 +66,21 @@ extension ClusterState {
         account(for: result, byteCount, insteadOf: old, &record)
     }
 
+    mutating func putCheckpoint(_ checkpoint: CheckpointRecord, at key: CheckpointKey, of record: inout TaskRecord) {
+        let old = tables.checkpoints.rows[key]
+        let byteCount = tables.checkpoints.put(checkpoint, at: key, &entry.changes)
+        account(for: checkpoint, byteCount, insteadOf: old, &record)
+        if old == nil { record.checkpoints += 1 }
+        record.checkpointBytes = record.checkpointBytes - (old?.record.value.length ?? 0) + checkpoint.value.length
+    }
+
+    mutating func removeCheckpoint(_ key: CheckpointKey, of record: inout TaskRecord) {
+        guard let row = tables.checkpoints.remove(key, &entry.changes) else { return }
+        record.storedBytes -= forget(row)
+        record.checkpoints -= 1
+        record.checkpointBytes -= row.record.value.length
+    }
+
     // Each returns the bytes that the row and what it names have taken.
 
     @discardableResult
@@ -118,6 +133,10 @@ extension TaskSpec: PayloadBearing {
 
 extension StepRecord: PayloadBearing {
     var payloadParts: [PayloadPart] { hasResult ? result.parts : [] }
+}
+
+extension CheckpointRecord: PayloadBearing {
+    var payloadParts: [PayloadPart] { value.parts }
 }
 
 extension ResultRecord: PayloadBearing {

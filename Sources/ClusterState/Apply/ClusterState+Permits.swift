@@ -6,18 +6,21 @@ import Raft
 ///
 /// The user's permit comes first: who then waits for the type's holds up nobody but himself. As all take them in this order,
 /// nobody waits in a circle; as a permit is handed on when it is given back, whoever waits for one waits behind one who has it.
+///
+/// The permit of a concurrency key (since 11) comes before both, and the task keeps it until it ends.
 extension ClusterState {
     /// Whom one that gives its permit back lets go on: more than one, so that a higher limit is soon used.
     private static let permitsHandedOn = 2
 
     /// Completes the task's permits. False if it has to wait for one, which the record then names.
     func takePermits(_ record: inout TaskRecord, at key: TaskKey) -> Bool {
-        guard settings.limitsConcurrency || !indexes.permitWaits.isEmpty else { return true }
         let spec = spec(of: key)
-        for name in ["user:\(spec.createdBy)", "type:\(spec.taskType)"]
+        let keys = spec.concurrencyKey.isEmpty ? [] : ["key:\(spec.concurrencyKey)"]
+        guard settings.limitsConcurrency || !indexes.permitWaits.isEmpty || !keys.isEmpty else { return true }
+        for name in keys + ["user:\(spec.createdBy)", "type:\(spec.taskType)"]
         where !record.permits.contains(where: { Bytes.equal($0, name) }) {
             let permit = Indexes.permit(name, key)
-            let limit = settings.limit(ofPermit: name)
+            let limit = settings.limit(ofPermit: name, for: spec)
             // With a limit that was lifted, those that still wait for it go on only behind others.
             guard limit != nil || indexes.firstWaiting(for: permit) != nil else { continue }
             guard indexes.holders(of: permit) < limit ?? .max else {
@@ -35,7 +38,7 @@ extension ClusterState {
             let permit = Indexes.permit(name, key)
             for _ in 0..<Self.permitsHandedOn {
                 guard let next = indexes.firstWaiting(for: permit),
-                    indexes.holders(of: permit) < settings.limit(ofPermit: name) ?? .max
+                    indexes.holders(of: permit) < settings.limit(ofPermit: name, for: spec(of: next)) ?? .max
                 else { break }
                 guard var record = tables.tasks[next] else { preconditionFailure("the index names live tasks") }
                 record.awaitedPermit = ""
@@ -50,7 +53,8 @@ extension Settings {
     var limitsConcurrency: Bool { tasksPerUser > 0 || !typeLimits.isEmpty }
 
     /// How many tasks may have the permit at once; nil for any number.
-    fileprivate func limit(ofPermit name: String) -> Int? {
+    fileprivate func limit(ofPermit name: String, for spec: TaskSpec) -> Int? {
+        if name.utf8.starts(with: "key:".utf8) { return Int(spec.concurrencyLimit) }
         if name.utf8.starts(with: "user:".utf8) { return tasksPerUser == 0 ? nil : Int(tasksPerUser) }
         return typeLimits.first { name.utf8.dropFirst(5).elementsEqual($0.taskType.utf8) }.map { Int($0.tasks) }
     }
@@ -58,7 +62,7 @@ extension Settings {
 
 extension TaskRecord {
     mutating func forgetPermits() {
-        permits = []
+        permits.removeAll { [isOver = status.isTerminal] in isOver || !$0.utf8.starts(with: "key:".utf8) }
         awaitedPermit = ""
     }
 }

@@ -18,6 +18,7 @@ extension ClusterState {
         record.queueIndex = position.index.rawValue
         record.queueTag = 0
         if machineVersion >= Self.waitingSince { record.queuedAt = position.now.microseconds }
+        guard record.routeCode == .node else { return }
         if indexes.queue.isEmpty, entry.assignmentsLeft > 0, let node = indexes.roomiestNode,
             takePermits(&record, at: key)
         {

@@ -34,7 +34,7 @@ extension ClusterState {
 
     private mutating func release(_ key: TaskKey, _ work: WorkRecord) {
         guard var record = tables.tasks[key] else { preconditionFailure("the index names live tasks") }
-        precondition(record.status.isOnNode, "the index names tasks that a node has")
+        precondition(record.isOnNode, "the index names tasks that a node has")
         announceRelease(of: key, record)
         count { $0.releases += 1 }
         switch record.status {
@@ -45,7 +45,7 @@ extension ClusterState {
             removeUploads(of: key)
             requeue(&record, at: key)
         case .executing:
-            interruptSteps(of: key, &record)
+            interruptSteps(of: key, &record, onlyOfNode: true)
             removeUploads(of: key)
             if work.nodeDied, work.lastSeenIndex == 0 || record.epoch <= work.lastSeenIndex {
                 countDeath(of: &record)

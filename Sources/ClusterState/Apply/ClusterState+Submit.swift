@@ -74,6 +74,7 @@ extension ClusterState {
             terminate(&record, at: key, as: .failed, failure: Failure(.dependencyFailed, subject: id))
         case .unmet(let ids):
             record.unmet = ids
+            if spec.steps.allSatisfy({ !$0.needs.isEmpty || !$0.queue.isEmpty }) { record.routeCode = .toWorkers }
             if record.isRunnable { makeRunnable(&record, at: key, principal: spec.createdBy) }
             putTask(record, at: key)
         case .refused:

@@ -4,9 +4,9 @@ import Raft
 extension ClusterState {
     mutating func putTask(_ record: TaskRecord, at key: TaskKey) {
         precondition(record.reservedBytes == 0 || !record.status.isTerminal, "a task that ended holds no reservation")
-        precondition(record.status.isOnNode == (record.nodeID != 0) || record.status.isTerminal)
+        precondition(record.hasValidNode || record.status.isTerminal)
         var record = record
-        if !record.status.isOnNode && !record.isReady { record.forgetPermits() }
+        if !record.isOnNode && !record.isReady && record.routeCode != .withWorkers { record.forgetPermits() }
         let old = tables.tasks[key]
         indexes.taskChanged(key, from: old, to: record)
         tables.tasks.put(record, at: key, &entry.changes)
@@ -41,10 +41,10 @@ extension ClusterState {
         return newest
     }
 
-    /// A run that ends or loses its node leaves no step running.
-    mutating func interruptSteps(of key: TaskKey, _ record: inout TaskRecord) {
+    /// A run that ends or loses its node leaves no step running. Steps of workers outlive a node.
+    mutating func interruptSteps(of key: TaskKey, _ record: inout TaskRecord, onlyOfNode: Bool = false) {
         let running = stepRows(of: key).filter { $0.value.record.status == .running }
-        for row in running {
+        for row in running where !onlyOfNode || row.value.record.nodeID != 0 {
             var step = row.value.record
             step.status = .interrupted
             step.completedWall = entry.wallTime
@@ -60,6 +60,8 @@ extension ClusterState {
         precondition(status.isTerminal && !record.status.isTerminal, "a task ends once in a run")
         interruptSteps(of: key, &record)
         removeUploads(of: key)
+        removeCheckpoints(of: key, &record)
+        (record.jobs, record.routeCode) = ([], .node)
         record.status = status
         record.held = false
         record.unmet = []
@@ -86,7 +88,7 @@ extension ClusterState {
 
     /// Tells the executor that it has lost the task. Before the record forgets who has it.
     mutating func announceRelease(of key: TaskKey, _ record: TaskRecord) {
-        precondition(record.status.isOnNode, "only what a node has can be taken from it")
+        precondition(record.isOnNode, "only what a node has can be taken from it")
         entry.assignments.append(.released(key, Assignment(record)))
     }
 }

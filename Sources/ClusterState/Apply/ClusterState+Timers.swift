@@ -19,7 +19,7 @@ extension ClusterState {
         switch timer {
         case .deadline(let key):
             var record = task(of: timer, key)
-            if record.status.isOnNode { announceRelease(of: key, record) }
+            if record.isOnNode { announceRelease(of: key, record) }
             recordTimeouts(of: key, record)
             terminate(&record, at: key, as: .failed, failure: Failure(.deadline))
         case .cancelTimeout(let key):
@@ -37,6 +37,11 @@ extension ClusterState {
         case .resumption(let key):
             var record = task(of: timer, key)
             record.resumeAt = 0
+            putTask(record, at: key)
+        case .jobResumption(let key):
+            var record = task(of: timer, key)
+            let due = record.jobResumeAt
+            for place in record.jobs.indices where record.jobs[place].resumeAt == due { record.jobs[place].resumeAt = 0 }
             putTask(record, at: key)
         case .credentialExpiry(let key):
             removeCredential(key)

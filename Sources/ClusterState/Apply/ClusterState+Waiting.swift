@@ -13,11 +13,20 @@ extension ClusterState {
         case .refused(let outcome): return outcome
         case .valid(let key, var record, let spec):
             let steps = steps(of: key)
-            guard record.status == .executing, !steps.contains(where: { $0.status == .running }) else {
+            guard record.status == .executing, !steps.contains(where: { $0.status == .running && $0.plan.queue.isEmpty })
+            else {
                 return .rejected(.wrongState(record.status))
             }
             if steps.contains(where: { $0.status == .interrupted && $0.attempt == record.attempt }) {
                 record.attempt += 1
+            }
+            if spec.hasWorkerSteps {
+                removeUploads(of: key)
+                (record.nodeID, record.bootID) = (0, 0)
+                route(key, &record, spec)
+                touch(&record)
+                putTask(record, at: key)
+                return .task(key, currentRevision)
             }
             let isAwaited = record.approvals.contains { $0.code == .awaited }
             // Whoever parks it may not know yet what was decided a moment ago: there is a step to run, or one to skip.
@@ -48,7 +57,8 @@ extension ClusterState {
 
     /// - Parameter subject: what is to be decided, where it is not the step as a whole.
     mutating func askForApproval(
-        ofStep step: UInt32, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec, subject: String = ""
+        ofStep step: UInt32, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec, subject: String = "",
+        request: String = ""
     ) {
         record.approvals.removeAll { $0.step == step }
         record.approvals.append(
@@ -57,6 +67,7 @@ extension ClusterState {
                 $0.code = .awaited
                 $0.askedWall = entry.wallTime
                 $0.subject = subject
+                $0.request = request
             })
         emitStep(.approvalRequired, key, record, spec, ordinal: step, .with { $0.summary = subject })
     }
@@ -80,7 +91,11 @@ extension ClusterState {
         guard !record.status.isTerminal, record.status != .cancelling,
             let place = record.approvals.firstIndex(where: { $0.step == step && $0.code == .awaited })
         else { return .rejected(.wrongState(record.status)) }
+        guard command.request.isEmpty || Bytes.equal(command.request, record.approvals[place].request) else {
+            return .rejected(.stale)
+        }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
+        if command.isApproved { grant(record.approvals[place], by: command, key, &record) }
         record.approvals[place].code = command.isApproved ? .approved : .rejected
         record.approvals[place].decidedBy = command.decidedBy
         record.approvals[place].reason = command.reason
@@ -95,7 +110,12 @@ extension ClusterState {
                 .approvalGiven, key, record, spec, ordinal: UInt32(step), .with { $0.summary = command.reason },
                 decidedBy: command.decidedBy)
         }
-        if record.status == .waitingApproval { record.status = .pending }
+        if record.status == .waitingApproval {
+            record.status = .pending
+            if spec.hasWorkerSteps { record.routeCode = .toWorkers }
+        } else {
+            continuePlan(key, &record, spec)
+        }
         putTask(record, at: key)
         remember(idempotency, key, currentRevision)
         return .task(key, currentRevision)
@@ -105,12 +125,14 @@ extension ClusterState {
     private mutating func refuse(
         _ ordinal: UInt32, of key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec, _ command: StepDecided
     ) {
-        var step = StepRecord()
+        let stepKey = rowKey(ofStep: ordinal, key, record, spec)
+        var step = spec.steps[Int(ordinal)].queue.isEmpty ? StepRecord() : tables.steps[stepKey] ?? StepRecord()
+        removeCheckpoints(of: key, step: ordinal, &record)
         step.status = .failed
-        step.startedWall = entry.wallTime
+        if step.startedWall == 0 { step.startedWall = entry.wallTime }
         step.completedWall = entry.wallTime
         step.failure = Failure(.rejected, message: command.reason, subject: command.decidedBy)
-        putStep(step, at: StepKey(task: key, step: ordinal, attempt: record.attempt), of: &record)
+        putStep(step, at: stepKey, of: &record)
         emitStep(.agentFailed, key, record, spec, ordinal: ordinal, step)
     }
 }

@@ -16,6 +16,7 @@ extension ClusterState {
         }
         guard isCreated else { return }
         evictUnderPressure()
+        sendToWorkers()
         assignQueued()
         beginAssigned()
     }
@@ -32,7 +33,7 @@ extension ClusterState {
 
     /// Whether an entry would do something although no timer is due.
     var hasWork: Bool {
-        if !tables.work.isEmpty { return true }
+        if !tables.work.isEmpty || !indexes.toWorkers.isEmpty { return true }
         if !indexes.queue.isEmpty && indexes.roomiestNode != nil { return true }
         return indexes.retainedBytes > settings.retainedLimitBytes && !indexes.timers.evictions.isEmpty
     }

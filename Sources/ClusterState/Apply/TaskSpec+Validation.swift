@@ -23,6 +23,10 @@ extension TaskSpec {
         {
             return .invalid(field: "inputs")
         }
+        if over(concurrencyKey, limits.concurrencyKeyBytes) || concurrencyKey.isEmpty != (concurrencyLimit == 0) {
+            return .invalid(field: "concurrency_key")
+        }
+        if steps.contains(where: { over($0.queue, limits.identifierBytes) }) { return .invalid(field: "steps.queue") }
         if hasAutomation, !automation.isBounded(limits) { return .invalid(field: "automation") }
         let parametersBytes = version >= ClusterState.inputsSince ? limits.largeParametersBytes : limits.parametersBytes
         if let rejection = Self.rejection(parameters, "parameters", parametersBytes) { return rejection }

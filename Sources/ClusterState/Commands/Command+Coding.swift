@@ -30,6 +30,8 @@ extension Command {
 
     private var bodyVersion: UInt32 {
         switch body {
+        case .jobsClaimed, .jobReported, .leasesExpired, .checkpointSaved, .approvalRequested: ClusterState.workersSince
+        case _ where body?.hasWorkerFields == true: ClusterState.workersSince
         case .taskDeleted, .retentionAdvanced, .tasksExpired: ClusterState.deletionSince
         case .settingsChanged(let command) where command.settings.hasRetention: ClusterState.deletionSince
         case .documentsChanged: ClusterState.documentsSince
@@ -122,4 +124,32 @@ extension Envelope {
             trace: trace, codec: block == nil ? .raw : .lz4Block, decodedBodyLength: UInt32(body.count),
             body: ArraySlice(block ?? body))
     }
+}
+
+extension Command.OneOf_Body {
+    /// Whether a command of an older version carries a field of `ClusterState.workersSince`.
+    fileprivate var hasWorkerFields: Bool {
+        switch self {
+        case .submitTask(let command): command.spec.hasWorkerFields
+        case .executeTask(let command): command.archive.spec.hasWorkerFields
+        case .documentsChanged(let command): command.tasks.contains { $0.spec.hasWorkerFields }
+        case .agentDefined(let command): command.spec.hasWorkerFields
+        case .credentialPut(let command): !command.spec.key.queues.isEmpty
+        case .stepDecided(let command): !command.request.isEmpty
+        case .usageReported(let command): command.isCurrent
+        default: false
+        }
+    }
+}
+
+extension TaskSpec {
+    /// Whether it needs the machine version `ClusterState.workersSince`.
+    public var hasWorkerFields: Bool { !concurrencyKey.isEmpty || concurrencyLimit > 0 || hasWorkerSteps }
+
+    public var hasWorkerSteps: Bool { steps.contains { !$0.queue.isEmpty } }
+}
+
+extension AgentSpec {
+    /// Whether it needs the machine version `ClusterState.workersSince`.
+    public var hasWorkerFields: Bool { !queue.isEmpty || !mcpTools.isEmpty || maxTurns > 0 }
 }

@@ -176,6 +176,21 @@ public struct Limits: Sendable {
     public var expiredTasksPerCommand = 256
     public var retentionDays: UInt32 = 36_500
 
+    // MARK: Workers and checkpoints (since 11)
+
+    /// Queues that one claim or one key names.
+    public var queues = 32
+    public var jobsPerClaim = 64
+    public var leaseMilliseconds: UInt32 = 24 * 60 * 60 * 1_000
+    public var concurrencyKeyBytes = 256
+    public var checkpointNameBytes = 256
+    public var checkpointBytes: UInt64 = 900 << 10
+    /// Of all unsettled steps of one task.
+    public var checkpointsPerTask: UInt32 = 10_000
+    public var checkpointBytesPerTask: UInt64 = 16 << 20
+    public var mcpTools = 128
+    public var mcpToolNameBytes = 200
+
     // MARK: Admission
 
     /// What a refused client is told to wait.

@@ -196,6 +196,9 @@ public nonisolated struct KeyCredential: Sendable {
 
   public var usedWall: UInt64 = 0
 
+  /// The worker queues that it may serve; `*` for all (since 11).
+  public var queues: [String] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -492,7 +495,7 @@ nonisolated extension LoginCredential: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension KeyCredential: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".KeyCredential"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{3}secret_sha256\0\u{1}scopes\0\u{3}used_wall\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{3}secret_sha256\0\u{1}scopes\0\u{3}used_wall\0\u{1}queues\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -504,6 +507,7 @@ nonisolated extension KeyCredential: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 2: try { try decoder.decodeSingularBytesField(value: &self.secretSha256) }()
       case 3: try { try decoder.decodeRepeatedStringField(value: &self.scopes) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.usedWall) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.queues) }()
       default: break
       }
     }
@@ -522,6 +526,9 @@ nonisolated extension KeyCredential: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.usedWall != 0 {
       try visitor.visitSingularUInt64Field(value: self.usedWall, fieldNumber: 4)
     }
+    if !self.queues.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.queues, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -530,6 +537,7 @@ nonisolated extension KeyCredential: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.secretSha256 != rhs.secretSha256 {return false}
     if lhs.scopes != rhs.scopes {return false}
     if lhs.usedWall != rhs.usedWall {return false}
+    if lhs.queues != rhs.queues {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

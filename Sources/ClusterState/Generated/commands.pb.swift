@@ -855,6 +855,47 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .tasksExpired(newValue)}
   }
 
+  /// Workers and checkpoints (since 11)
+  public var jobsClaimed: JobsClaimed {
+    get {
+      if case .jobsClaimed(let v)? = _storage._body {return v}
+      return JobsClaimed()
+    }
+    set {_uniqueStorage()._body = .jobsClaimed(newValue)}
+  }
+
+  public var jobReported: JobReported {
+    get {
+      if case .jobReported(let v)? = _storage._body {return v}
+      return JobReported()
+    }
+    set {_uniqueStorage()._body = .jobReported(newValue)}
+  }
+
+  public var leasesExpired: LeasesExpired {
+    get {
+      if case .leasesExpired(let v)? = _storage._body {return v}
+      return LeasesExpired()
+    }
+    set {_uniqueStorage()._body = .leasesExpired(newValue)}
+  }
+
+  public var checkpointSaved: CheckpointSaved {
+    get {
+      if case .checkpointSaved(let v)? = _storage._body {return v}
+      return CheckpointSaved()
+    }
+    set {_uniqueStorage()._body = .checkpointSaved(newValue)}
+  }
+
+  public var approvalRequested: ApprovalRequested {
+    get {
+      if case .approvalRequested(let v)? = _storage._body {return v}
+      return ApprovalRequested()
+    }
+    set {_uniqueStorage()._body = .approvalRequested(newValue)}
+  }
+
   /// Who asked for this: becomes a record of the audit chain together with what came of it (since 7).
   public var act: Act {
     get {_storage._act ?? Act()}
@@ -934,6 +975,12 @@ public nonisolated struct Command: @unchecked Sendable {
     case taskDeleted(TaskDeleted)
     case retentionAdvanced(RetentionAdvanced)
     case tasksExpired(TasksExpired)
+    /// Workers and checkpoints (since 11)
+    case jobsClaimed(JobsClaimed)
+    case jobReported(JobReported)
+    case leasesExpired(LeasesExpired)
+    case checkpointSaved(CheckpointSaved)
+    case approvalRequested(ApprovalRequested)
 
   }
 
@@ -1445,6 +1492,31 @@ public nonisolated struct StepCompleted: @unchecked Sendable {
   fileprivate var _storage = _StorageClass.defaultInstance
 }
 
+/// A worker ends its lease (since 11). The report has no epoch. With RETRY the job goes back to its queue, and `spares_attempt`
+/// says that it did not fail. `finish` is ignored unless all other steps are settled.
+public nonisolated struct JobReported: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var leaseSha256: Data = Data()
+
+  public var report: StepCompleted {
+    get {_report ?? StepCompleted()}
+    set {_report = newValue}
+  }
+  /// Returns true if `report` has been explicitly set.
+  public var hasReport: Bool {self._report != nil}
+  /// Clears the value of `report`. Subsequent reads from it will return its default value.
+  public mutating func clearReport() {self._report = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _report: StepCompleted? = nil
+}
+
 /// A piece of a result that is larger than a command. The upload is known by task, epoch and digest; its result is seen by
 /// nobody before a StepCompleted or a Finish names it.
 public nonisolated struct ResultChunk: Sendable {
@@ -1623,6 +1695,9 @@ public nonisolated struct StepDecided: Sendable {
   /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
   public mutating func clearIdempotency() {self._idempotency = nil}
 
+  /// The name of the request that the user saw; refused as stale if another one is awaited. Empty for any (since 11).
+  public var request: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1712,6 +1787,9 @@ public nonisolated struct UsageReported: Sendable {
   public var hasUsage: Bool {self._usage != nil}
   /// Clears the value of `usage`. Subsequent reads from it will return its default value.
   public mutating func clearUsage() {self._usage = nil}
+
+  /// A model call of a worker's step: it is added to the step, and is no late cost (since 11).
+  public var isCurrent: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2321,7 +2399,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -3046,6 +3124,71 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
             _storage._body = .tasksExpired(v)
           }
         }()
+        case 140: try {
+          var v: JobsClaimed?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .jobsClaimed(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .jobsClaimed(v)
+          }
+        }()
+        case 141: try {
+          var v: JobReported?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .jobReported(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .jobReported(v)
+          }
+        }()
+        case 142: try {
+          var v: LeasesExpired?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .leasesExpired(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .leasesExpired(v)
+          }
+        }()
+        case 143: try {
+          var v: CheckpointSaved?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .checkpointSaved(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .checkpointSaved(v)
+          }
+        }()
+        case 144: try {
+          var v: ApprovalRequested?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .approvalRequested(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .approvalRequested(v)
+          }
+        }()
         default: break
         }
       }
@@ -3276,6 +3419,26 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       case .tasksExpired?: try {
         guard case .tasksExpired(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 137)
+      }()
+      case .jobsClaimed?: try {
+        guard case .jobsClaimed(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 140)
+      }()
+      case .jobReported?: try {
+        guard case .jobReported(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 141)
+      }()
+      case .leasesExpired?: try {
+        guard case .leasesExpired(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 142)
+      }()
+      case .checkpointSaved?: try {
+        guard case .checkpointSaved(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 143)
+      }()
+      case .approvalRequested?: try {
+        guard case .approvalRequested(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 144)
       }()
       default: break
       }
@@ -4227,6 +4390,45 @@ nonisolated extension StepCompleted: SwiftProtobuf.Message, SwiftProtobuf._Messa
   }
 }
 
+nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".JobReported"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}lease_sha256\0\u{1}report\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.leaseSha256) }()
+      case 2: try { try decoder.decodeSingularMessageField(value: &self._report) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.leaseSha256.isEmpty {
+      try visitor.visitSingularBytesField(value: self.leaseSha256, fieldNumber: 1)
+    }
+    try { if let v = self._report {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: JobReported, rhs: JobReported) -> Bool {
+    if lhs.leaseSha256 != rhs.leaseSha256 {return false}
+    if lhs._report != rhs._report {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
 nonisolated extension ResultChunk: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ResultChunk"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}epoch\0\u{1}sha256\0\u{1}offset\0\u{1}data\0")
@@ -4485,7 +4687,7 @@ nonisolated extension TaskParked: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension StepDecided: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StepDecided"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}step_id\0\u{3}is_approved\0\u{3}decided_by\0\u{1}reason\0\u{1}idempotency\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}step_id\0\u{3}is_approved\0\u{3}decided_by\0\u{1}reason\0\u{1}idempotency\0\u{1}request\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4499,6 +4701,7 @@ nonisolated extension StepDecided: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 4: try { try decoder.decodeSingularStringField(value: &self.decidedBy) }()
       case 5: try { try decoder.decodeSingularStringField(value: &self.reason) }()
       case 6: try { try decoder.decodeSingularMessageField(value: &self._idempotency) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.request) }()
       default: break
       }
     }
@@ -4527,6 +4730,9 @@ nonisolated extension StepDecided: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._idempotency {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
     } }()
+    if !self.request.isEmpty {
+      try visitor.visitSingularStringField(value: self.request, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4537,6 +4743,7 @@ nonisolated extension StepDecided: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.decidedBy != rhs.decidedBy {return false}
     if lhs.reason != rhs.reason {return false}
     if lhs._idempotency != rhs._idempotency {return false}
+    if lhs.request != rhs.request {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4689,7 +4896,7 @@ nonisolated extension DeadLetterPurged: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UsageReported"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}epoch\0\u{1}step\0\u{1}usage\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}epoch\0\u{1}step\0\u{1}usage\0\u{3}is_current\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4701,6 +4908,7 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 2: try { try decoder.decodeSingularUInt64Field(value: &self.epoch) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._usage) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isCurrent) }()
       default: break
       }
     }
@@ -4723,6 +4931,9 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
     try { if let v = self._usage {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if self.isCurrent != false {
+      try visitor.visitSingularBoolField(value: self.isCurrent, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4731,6 +4942,7 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.epoch != rhs.epoch {return false}
     if lhs.step != rhs.step {return false}
     if lhs._usage != rhs._usage {return false}
+    if lhs.isCurrent != rhs.isCurrent {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -869,6 +869,28 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
     set {_uniqueStorage()._pins = newValue}
   }
 
+  /// The remaining fields are used since 11.
+  public var routeCode: RouteCode {
+    get {_storage._routeCode}
+    set {_uniqueStorage()._routeCode = newValue}
+  }
+
+  public var jobs: [JobRecord] {
+    get {_storage._jobs}
+    set {_uniqueStorage()._jobs = newValue}
+  }
+
+  /// The number and the decoded bytes of its checkpoints.
+  public var checkpoints: UInt32 {
+    get {_storage._checkpoints}
+    set {_uniqueStorage()._checkpoints = newValue}
+  }
+
+  public var checkpointBytes: UInt64 {
+    get {_storage._checkpointBytes}
+    set {_uniqueStorage()._checkpointBytes = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -929,6 +951,9 @@ public nonisolated struct ApprovalRecord: Sendable {
 
   /// What is to be decided, where it is not whether the step may begin.
   public var subject: String = String()
+
+  /// The name under which the step itself requested it; empty otherwise (since 11).
+  public var request: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1081,6 +1106,12 @@ public nonisolated struct StepRecord: @unchecked Sendable {
   public var hasFailure: Bool {_storage._failure != nil}
   /// Clears the value of `failure`. Subsequent reads from it will return its default value.
   public mutating func clearFailure() {_uniqueStorage()._failure = nil}
+
+  /// The last lease that its worker ended, so that a repeated report succeeds (since 11).
+  public var endedLease: Data {
+    get {_storage._endedLease}
+    set {_uniqueStorage()._endedLease = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2135,7 +2166,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2187,6 +2218,10 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _sparedNodeID: UInt64 = 0
     var _sparedAttempts: UInt32 = 0
     var _pins: [PinnedCommit] = []
+    var _routeCode: RouteCode = .node
+    var _jobs: [JobRecord] = []
+    var _checkpoints: UInt32 = 0
+    var _checkpointBytes: UInt64 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2246,6 +2281,10 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _sparedNodeID = source._sparedNodeID
       _sparedAttempts = source._sparedAttempts
       _pins = source._pins
+      _routeCode = source._routeCode
+      _jobs = source._jobs
+      _checkpoints = source._checkpoints
+      _checkpointBytes = source._checkpointBytes
     }
   }
 
@@ -2313,6 +2352,10 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 47: try { try decoder.decodeSingularUInt64Field(value: &_storage._sparedNodeID) }()
         case 48: try { try decoder.decodeSingularUInt32Field(value: &_storage._sparedAttempts) }()
         case 49: try { try decoder.decodeRepeatedMessageField(value: &_storage._pins) }()
+        case 50: try { try decoder.decodeSingularEnumField(value: &_storage._routeCode) }()
+        case 51: try { try decoder.decodeRepeatedMessageField(value: &_storage._jobs) }()
+        case 52: try { try decoder.decodeSingularUInt32Field(value: &_storage._checkpoints) }()
+        case 53: try { try decoder.decodeSingularUInt64Field(value: &_storage._checkpointBytes) }()
         default: break
         }
       }
@@ -2472,6 +2515,18 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._pins.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._pins, fieldNumber: 49)
       }
+      if _storage._routeCode != .node {
+        try visitor.visitSingularEnumField(value: _storage._routeCode, fieldNumber: 50)
+      }
+      if !_storage._jobs.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._jobs, fieldNumber: 51)
+      }
+      if _storage._checkpoints != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._checkpoints, fieldNumber: 52)
+      }
+      if _storage._checkpointBytes != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._checkpointBytes, fieldNumber: 53)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2530,6 +2585,10 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._sparedNodeID != rhs_storage._sparedNodeID {return false}
         if _storage._sparedAttempts != rhs_storage._sparedAttempts {return false}
         if _storage._pins != rhs_storage._pins {return false}
+        if _storage._routeCode != rhs_storage._routeCode {return false}
+        if _storage._jobs != rhs_storage._jobs {return false}
+        if _storage._checkpoints != rhs_storage._checkpoints {return false}
+        if _storage._checkpointBytes != rhs_storage._checkpointBytes {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2616,7 +2675,7 @@ nonisolated extension EffectRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ApprovalRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2631,6 +2690,7 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 5: try { try decoder.decodeSingularStringField(value: &self.decidedBy) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.reason) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.subject) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.request) }()
       default: break
       }
     }
@@ -2658,6 +2718,9 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if !self.subject.isEmpty {
       try visitor.visitSingularStringField(value: self.subject, fieldNumber: 7)
     }
+    if !self.request.isEmpty {
+      try visitor.visitSingularStringField(value: self.request, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2669,6 +2732,7 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.decidedBy != rhs.decidedBy {return false}
     if lhs.reason != rhs.reason {return false}
     if lhs.subject != rhs.subject {return false}
+    if lhs.request != rhs.request {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2804,7 +2868,7 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StepRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}epoch\0\u{3}node_id\0\u{1}result\0\u{1}summary\0\u{1}usage\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}duration_milliseconds\0\u{3}quality_ppm\0\u{1}failure\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}epoch\0\u{3}node_id\0\u{1}result\0\u{1}summary\0\u{1}usage\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}duration_milliseconds\0\u{3}quality_ppm\0\u{1}failure\0\u{3}ended_lease\0")
 
   fileprivate class _StorageClass {
     var _statusCode: StepStatusCode = .unspecified
@@ -2818,6 +2882,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _durationMilliseconds: UInt64 = 0
     var _qualityPpm: UInt32? = nil
     var _failure: Failure? = nil
+    var _endedLease: Data = Data()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2839,6 +2904,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _durationMilliseconds = source._durationMilliseconds
       _qualityPpm = source._qualityPpm
       _failure = source._failure
+      _endedLease = source._endedLease
     }
   }
 
@@ -2868,6 +2934,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._durationMilliseconds) }()
         case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._qualityPpm) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
+        case 12: try { try decoder.decodeSingularBytesField(value: &_storage._endedLease) }()
         default: break
         }
       }
@@ -2913,6 +2980,9 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       try { if let v = _storage._failure {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
       } }()
+      if !_storage._endedLease.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._endedLease, fieldNumber: 12)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2933,6 +3003,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._durationMilliseconds != rhs_storage._durationMilliseconds {return false}
         if _storage._qualityPpm != rhs_storage._qualityPpm {return false}
         if _storage._failure != rhs_storage._failure {return false}
+        if _storage._endedLease != rhs_storage._endedLease {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -417,6 +417,17 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
   /// Clears the value of `automation`. Subsequent reads from it will return its default value.
   public mutating func clearAutomation() {_uniqueStorage()._automation = nil}
 
+  /// At most `concurrency_limit` tasks with this key are between their start and their end (since 11).
+  public var concurrencyKey: String {
+    get {_storage._concurrencyKey}
+    set {_uniqueStorage()._concurrencyKey = newValue}
+  }
+
+  public var concurrencyLimit: UInt32 {
+    get {_storage._concurrencyLimit}
+    set {_uniqueStorage()._concurrencyLimit = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -447,6 +458,9 @@ public nonisolated struct PlanStep: Sendable {
   public mutating func clearParameters() {self._parameters = nil}
 
   public var requiresApproval: Bool = false
+
+  /// The queue from which a worker claims the step; empty if a node runs it (since 11).
+  public var queue: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -514,6 +528,15 @@ public nonisolated struct AgentSpec: Sendable {
 
   /// `provider` or `provider/model` that it is asked for first; empty for none.
   public var model: String = String()
+
+  /// Workers of this queue run it; then it has no tools (since 11).
+  public var queue: String = String()
+
+  /// `SERVER/TOOL` (since 11).
+  public var mcpTools: [String] = []
+
+  /// Model turns of an agent with MCP tools; 0 for the default (since 11).
+  public var maxTurns: UInt32 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -587,7 +610,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -613,6 +636,8 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _secret: String = String()
     var _baselineTaskID: String = String()
     var _automation: TaskAutomation? = nil
+    var _concurrencyKey: String = String()
+    var _concurrencyLimit: UInt32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -646,6 +671,8 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _secret = source._secret
       _baselineTaskID = source._baselineTaskID
       _automation = source._automation
+      _concurrencyKey = source._concurrencyKey
+      _concurrencyLimit = source._concurrencyLimit
     }
   }
 
@@ -687,6 +714,8 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 21: try { try decoder.decodeSingularStringField(value: &_storage._secret) }()
         case 22: try { try decoder.decodeSingularStringField(value: &_storage._baselineTaskID) }()
         case 23: try { try decoder.decodeSingularMessageField(value: &_storage._automation) }()
+        case 24: try { try decoder.decodeSingularStringField(value: &_storage._concurrencyKey) }()
+        case 25: try { try decoder.decodeSingularUInt32Field(value: &_storage._concurrencyLimit) }()
         default: break
         }
       }
@@ -768,6 +797,12 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       try { if let v = _storage._automation {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 23)
       } }()
+      if !_storage._concurrencyKey.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._concurrencyKey, fieldNumber: 24)
+      }
+      if _storage._concurrencyLimit != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._concurrencyLimit, fieldNumber: 25)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -800,6 +835,8 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._secret != rhs_storage._secret {return false}
         if _storage._baselineTaskID != rhs_storage._baselineTaskID {return false}
         if _storage._automation != rhs_storage._automation {return false}
+        if _storage._concurrencyKey != rhs_storage._concurrencyKey {return false}
+        if _storage._concurrencyLimit != rhs_storage._concurrencyLimit {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -811,7 +848,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
 
 nonisolated extension PlanStep: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".PlanStep"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}agent\0\u{1}needs\0\u{1}parameters\0\u{3}requires_approval\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}agent\0\u{1}needs\0\u{1}parameters\0\u{3}requires_approval\0\u{1}queue\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -824,6 +861,7 @@ nonisolated extension PlanStep: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 3: try { try decoder.decodeRepeatedUInt32Field(value: &self.needs) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._parameters) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.requiresApproval) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.queue) }()
       default: break
       }
     }
@@ -849,6 +887,9 @@ nonisolated extension PlanStep: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if self.requiresApproval != false {
       try visitor.visitSingularBoolField(value: self.requiresApproval, fieldNumber: 5)
     }
+    if !self.queue.isEmpty {
+      try visitor.visitSingularStringField(value: self.queue, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -858,6 +899,7 @@ nonisolated extension PlanStep: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs.needs != rhs.needs {return false}
     if lhs._parameters != rhs._parameters {return false}
     if lhs.requiresApproval != rhs.requiresApproval {return false}
+    if lhs.queue != rhs.queue {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -955,7 +997,7 @@ nonisolated extension Failure: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
 
 nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AgentSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -969,6 +1011,9 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 4: try { try decoder.decodeRepeatedStringField(value: &self.tools) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.taskTypes) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.model) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.queue) }()
+      case 8: try { try decoder.decodeRepeatedStringField(value: &self.mcpTools) }()
+      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.maxTurns) }()
       default: break
       }
     }
@@ -993,6 +1038,15 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if !self.model.isEmpty {
       try visitor.visitSingularStringField(value: self.model, fieldNumber: 6)
     }
+    if !self.queue.isEmpty {
+      try visitor.visitSingularStringField(value: self.queue, fieldNumber: 7)
+    }
+    if !self.mcpTools.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.mcpTools, fieldNumber: 8)
+    }
+    if self.maxTurns != 0 {
+      try visitor.visitSingularUInt32Field(value: self.maxTurns, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1003,6 +1057,9 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.tools != rhs.tools {return false}
     if lhs.taskTypes != rhs.taskTypes {return false}
     if lhs.model != rhs.model {return false}
+    if lhs.queue != rhs.queue {return false}
+    if lhs.mcpTools != rhs.mcpTools {return false}
+    if lhs.maxTurns != rhs.maxTurns {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -18,7 +18,7 @@ public enum TaskStatus: UInt8, CaseIterable, Sendable {
         }
     }
 
-    /// A node has it: it occupies a slot there.
+    /// A node has it and it occupies a slot there, unless only workers execute it.
     public var isOnNode: Bool {
         switch self {
         case .assigned, .executing, .cancelling: true

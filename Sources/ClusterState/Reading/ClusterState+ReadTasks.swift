@@ -28,10 +28,11 @@ extension ClusterState {
         }
     }
 
-    /// Steps that can begin: all they need is completed, who must approve them has, and in this attempt they have not begun.
+    /// Steps that a node can begin: all they need is completed, who must approve them has, and in this attempt they have not begun.
     public func readySteps(of key: TaskKey) -> [UInt32] {
         guard let record = tables.tasks[key], !record.status.isTerminal else { return [] }
-        return stepsWhoseTurnItIs(key, record).filter { isAllowed($0, spec(of: key), record) }
+        let spec = spec(of: key)
+        return stepsWhoseTurnItIs(key, record).filter { spec.steps[Int($0)].queue.isEmpty && isAllowed($0, spec, record) }
     }
 
     /// Whether the plan's agents take turns: each is asked, whatever came of those before.
@@ -44,7 +45,10 @@ extension ClusterState {
         let steps = steps(of: key)
         let takesTurns = takesTurns(spec(of: key))
         return steps.filter { step in
-            let isOpen = step.status == nil || (step.status == .interrupted && step.attempt != record.attempt)
+            let isOpen =
+                step.plan.queue.isEmpty
+                ? step.status == nil || (step.status == .interrupted && step.attempt != record.attempt)
+                : step.status?.isSettled != true && record.job(ofStep: step.ordinal) == nil
             return isOpen
                 && step.plan.needs.allSatisfy { need in
                     let status = steps[Int(need)].status

@@ -12,7 +12,7 @@ public struct TaskView: Sendable {
     public var revision: Revision { record.lastRevision }
 
     /// Who has it; nil unless it is on a node.
-    public var assignment: Assignment? { record.status.isOnNode ? Assignment(record) : nil }
+    public var assignment: Assignment? { record.isOnNode ? Assignment(record) : nil }
 
     /// 0 to 100, by steps: what every node agrees on. Finer progress travels outside the log.
     public var progressPercent: Int {

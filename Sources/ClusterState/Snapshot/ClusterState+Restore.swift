@@ -107,6 +107,9 @@ extension ClusterState {
             guard let (key, record) = tables.deletions.restore(key: key, record: record) else { return false }
             indexes.deletionChanged(key, from: nil, to: record)
             return true
+        case .checkpoints:
+            guard let (_, record) = tables.checkpoints.restore(key: key, record: record) else { return false }
+            return restorePayloads(of: record)
         case .models: return tables.models.restore(key: key, record: record) != nil
         }
     }
@@ -142,14 +145,25 @@ extension ClusterState {
             guard let spec = tables.specs[key] else { return .specs }
             if row.record.stepsCompleted > spec.steps.count { return .tasks }
             if row.record.approvals.contains(where: { $0.step >= spec.steps.count }) { return .tasks }
+            if row.record.jobs.contains(where: { $0.step >= spec.steps.count }) { return .tasks }
             if row.record.effects.contains(where: { $0.step >= spec.steps.count }) { return .tasks }
         }
         for (key, _) in tables.steps.rows {
             guard let spec = tables.specs[key.task], key.step < spec.steps.count else { return .steps }
         }
         for (key, row) in tables.uploads.rows {
-            guard let task = tables.tasks[key.task], task.status.isOnNode, task.epoch == row.record.epoch else {
+            guard let task = tables.tasks[key.task], task.isOnNode, task.epoch == row.record.epoch else {
                 return .uploads
+            }
+        }
+        var checkpoints = OrderedMap<TaskKey, (count: UInt32, bytes: UInt64)>()
+        for (key, row) in tables.checkpoints.rows {
+            let sum = checkpoints[key.task] ?? (0, 0)
+            checkpoints.updateValue((sum.count &+ 1, sum.bytes &+ row.record.value.length), forKey: key.task)
+        }
+        for (key, sum) in checkpoints {
+            guard let task = tables.tasks[key], (task.checkpoints, task.checkpointBytes) == sum else {
+                return .checkpoints
             }
         }
         for (key, _) in tables.results.rows where tables.tasks[key] == nil { return .results }
@@ -192,10 +206,14 @@ extension TaskRecord {
         guard (1...10).contains(priority), attempt >= runAttempt, runAttempt >= 1, persistedRevision <= revision,
             UInt64(interruptions) + UInt64(sparedAttempts) <= UInt64(attempt - runAttempt) + 1
         else { return false }
+        guard RouteCode.allCases.contains(routeCode),
+            jobs.allSatisfy({ $0.queue.utf8.count <= UInt8.max && (!$0.hasLease || $0.leaseID != nil) })
+        else { return false }
         if status.isTerminal {
+            guard jobs.isEmpty, routeCode == .node else { return false }
             return deadlineAt == 0 && cancelAt == 0 && resumeAt == 0 && reservedBytes == 0 && unmet.isEmpty
         }
-        return (status == .cancelling) == (cancelAt != 0) && status.isOnNode == (nodeID != 0) && evictAt == 0
+        return (status == .cancelling) == (cancelAt != 0) && hasValidNode && evictAt == 0
     }
 }
 

@@ -59,6 +59,7 @@ struct RowCursor: Sendable {
         case .secrets: AnyRows(tables.secrets)
         case .documents: AnyRows(tables.documents)
         case .deletions: AnyRows(tables.deletions)
+        case .checkpoints: AnyRows(tables.checkpoints)
         }
     }
 }

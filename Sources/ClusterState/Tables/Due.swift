@@ -24,6 +24,8 @@ struct Timers: Sendable {
         case resumption(TaskKey)
         case credentialExpiry(BytesKey)
         case documentExpiry(BytesKey)
+        /// A job of the task can be claimed again.
+        case jobResumption(TaskKey)
     }
 
     var deadlines = OrderedSet<Due<TaskKey>>()
@@ -35,10 +37,12 @@ struct Timers: Sendable {
     var resumptions = OrderedSet<Due<TaskKey>>()
     var credentialExpiries = OrderedSet<Due<BytesKey>>()
     var documentExpiries = OrderedSet<Due<BytesKey>>()
+    var jobResumptions = OrderedSet<Due<TaskKey>>()
 
     var count: Int {
         deadlines.count + cancelTimeouts.count + idempotencyExpiries.count + evictions.count + tombstoneExpiries.count
             + breakers.count + resumptions.count + credentialExpiries.count + documentExpiries.count
+            + jobResumptions.count
     }
 
     var first: (time: ClusterTime, timer: Timer)? {
@@ -56,6 +60,7 @@ struct Timers: Sendable {
         if let due = resumptions.first { consider(due.time, .resumption(due.subject)) }
         if let due = credentialExpiries.first { consider(due.time, .credentialExpiry(due.subject)) }
         if let due = documentExpiries.first { consider(due.time, .documentExpiry(due.subject)) }
+        if let due = jobResumptions.first { consider(due.time, .jobResumption(due.subject)) }
         return first
     }
 }

@@ -13,6 +13,9 @@ struct Indexes: Sendable {
     private(set) var created = OrderedSet<CreatedKey>()
     private(set) var outbox = OrderedSet<OutboxKey>()
     private(set) var queue = OrderedSet<QueueKey>()
+    /// Runnable tasks that need no slot.
+    private(set) var toWorkers = OrderedSet<QueueKey>()
+    private(set) var jobs = JobIndex()
     private(set) var dependents = OrderedSet<DependentKey>()
     private(set) var assigned = OrderedSet<AssignedKey>()
     private(set) var permitWaits = OrderedSet<PermitWaitKey>()
@@ -63,6 +66,9 @@ struct Indexes: Sendable {
         }
         moveInOutbox(key, from: old, to: new)
         moveInQueue(key, from: old, to: new)
+        moveToWorkers(key, from: old, to: new)
+        jobs.taskChanged(key, from: old?.jobs ?? [], to: new?.jobs ?? [])
+        timers.jobResumptions.reschedule(key, from: old?.jobResumeAt ?? 0, to: new?.jobResumeAt ?? 0)
         moveOnNodes(key, from: old, to: new)
         movePermits(key, from: old, to: new)
         moveDependencies(key, from: old?.unmet ?? [], to: new?.unmet ?? [])
@@ -94,6 +100,11 @@ struct Indexes: Sendable {
             queue.insert(after)
             queuedCounts[after.priority] += 1
         }
+    }
+
+    private mutating func moveToWorkers(_ key: TaskKey, from old: TaskRecord?, to new: TaskRecord?) {
+        if let old, old.routeCode == .toWorkers, old.isRunnable { toWorkers.remove(Self.place(of: old, key)) }
+        if let new, new.routeCode == .toWorkers, new.isRunnable { toWorkers.insert(Self.place(of: new, key)) }
     }
 
     private mutating func movePermits(_ key: TaskKey, from old: TaskRecord?, to new: TaskRecord?) {
@@ -135,7 +146,7 @@ struct Indexes: Sendable {
     func queuedCount(ofPriority priority: UInt32) -> Int { queuedCounts[priority] }
 
     private static func queueKey(of record: TaskRecord, _ key: TaskKey) -> QueueKey? {
-        record.isRunnable ? place(of: record, key) : nil
+        record.isRunnable && record.routeCode == .node ? place(of: record, key) : nil
     }
 
     private static func place(of record: TaskRecord, _ key: TaskKey) -> QueueKey {
@@ -143,8 +154,8 @@ struct Indexes: Sendable {
     }
 
     private mutating func moveOnNodes(_ key: TaskKey, from old: TaskRecord?, to new: TaskRecord?) {
-        let before = old.flatMap { $0.status.isOnNode ? $0.boot : nil }
-        let after = new.flatMap { $0.status.isOnNode ? $0.boot : nil }
+        let before = old.flatMap { $0.isOnNode ? $0.boot : nil }
+        let after = new.flatMap { $0.isOnNode ? $0.boot : nil }
         guard before != after else { return }
         if let before {
             assigned.remove(AssignedKey(boot: before, task: key))

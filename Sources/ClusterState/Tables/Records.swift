@@ -13,7 +13,19 @@ extension TaskRecord {
     /// It may be assigned to a node.
     var isRunnable: Bool { isReady && awaitedPermit.isEmpty }
     /// It waits for others at most.
-    var isReady: Bool { status == .pending && !held && unmet.isEmpty && resumeAt == 0 }
+    var isReady: Bool { status == .pending && !held && unmet.isEmpty && resumeAt == 0 && routeCode != .withWorkers }
+
+    /// It occupies a slot on a node. A task that only workers execute does not.
+    var isOnNode: Bool { status.isOnNode && routeCode != .withWorkers }
+
+    var hasValidNode: Bool {
+        switch routeCode {
+        case .node: status.isOnNode == (nodeID != 0)
+        case .toWorkers: status == .pending && nodeID == 0
+        case .withWorkers: (status == .pending || status == .executing) && nodeID == 0
+        case .UNRECOGNIZED: false
+        }
+    }
     var isProjected: Bool { persistedRevision >= revision }
     /// Terminal, and PostgreSQL has it: kept only for its grace.
     var isRetained: Bool { status.isTerminal && isProjected }

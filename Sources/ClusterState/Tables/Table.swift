@@ -34,6 +34,7 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case secrets = 30
     case documents = 31
     case deletions = 32
+    case checkpoints = 33
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the

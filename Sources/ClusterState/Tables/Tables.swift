@@ -32,6 +32,7 @@ struct Tables: Sendable {
     var secrets = Table<BytesKey, Row<SecretRecord>>(.secrets)
     var documents = Table<BytesKey, Row<DocumentRecord>>(.documents)
     var deletions = Table<TaskKey, Row<DeletionRecord>>(.deletions)
+    var checkpoints = Table<CheckpointKey, Row<CheckpointRecord>>(.checkpoints)
 }
 
 extension Tables {
@@ -47,7 +48,7 @@ extension Tables {
             "users": users.count, "credentials": credentials.count, "audit": audit.count,
             "audit_chain": auditChain.count, "examples": examples.count, "feedback": feedback.count,
             "models": models.count, "secrets": secrets.count, "documents": documents.count,
-            "deletions": deletions.count,
+            "deletions": deletions.count, "checkpoints": checkpoints.count,
         ]
     }
 

@@ -97,7 +97,7 @@ public struct ConfigurationSources {
         case .list:
             let parts = text.split(separator: ",").map { Node.scalar(.init(String($0))) }
             values[setting.key] = (.sequence(.init(parts)), origin)
-        case .members, .providers:
+        case .members, .providers, .objects:
             do {
                 values[setting.key] = try Yams.compose(yaml: text).map { ($0, origin) }
             } catch {

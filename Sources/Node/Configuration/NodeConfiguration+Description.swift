@@ -33,6 +33,7 @@ extension NodeConfiguration: CustomStringConvertible {
         lines += cache.description
         lines += ["workspace:", "  roots: [\(workspaceRoots.joined(separator: ", "))]"]
         lines += ["executor:", "  slots: \(executorSlots)", "  tool_threads: \(toolThreads)"]
+        lines += mcp.description
         lines += inputs.description + integrations.description + access.description + accessServers.description
         lines += ["admin:", "  password_file: \"\(adminPasswordFile ?? "")\""]
         lines += ["egress:", "  allow_private: [\(allowPrivateRanges.joined(separator: ", "))]"]

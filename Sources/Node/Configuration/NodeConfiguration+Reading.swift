@@ -54,6 +54,7 @@ extension NodeConfiguration {
         workspaceRoots = reader.list("workspace.roots")
         inputs = InputSettings(&reader, apiKeyFile: apiKeyFile, canRead: canRead)
         integrations = IntegrationSettings(&reader)
+        mcp = MCPSettings(&reader, read: read)
         executorSlots = reader.integer("executor.slots")
         toolThreads = reader.integer("executor.tool_threads")
         access = reader.access()

@@ -52,6 +52,7 @@ public struct NodeConfiguration: Sendable {
     public var workspaceRoots: [String]
     var inputs: InputSettings
     public internal(set) var integrations: IntegrationSettings
+    var mcp: MCPSettings
     public var executorSlots: Int
     public var toolThreads: Int
     public var access: AccessConfiguration

@@ -21,7 +21,7 @@ enum SettingOrigin: Equatable, Sendable, CustomStringConvertible {
 /// One setting: its name in the file, what it is, and how it may be set from outside.
 public struct Setting: Sendable {
     enum Kind: Equatable, Sendable {
-        case text, secretText, integer(ClosedRange<Int>), flag, address, list, members, providers
+        case text, secretText, integer(ClosedRange<Int>), flag, address, list, members, providers, objects
     }
 
     public var key: String
@@ -34,7 +34,7 @@ public struct Setting: Sendable {
     public var environmentName: String { "AMAS_" + key.uppercased().replacing(".", with: "_") }
 
     public static let all: [Setting] =
-        general + InputSettings.all + IntegrationSettings.all + CacheSettings.all + GraphSettings.all
+        general + InputSettings.all + IntegrationSettings.all + CacheSettings.all + GraphSettings.all + MCPSettings.all
 
     private static let general: [Setting] = [
         Setting(

@@ -171,6 +171,12 @@ struct SettingReader {
         return []
     }
 
+    mutating func objects(_ key: String) -> [Node] {
+        guard let value = sources.value(key), value.null == nil else { return [] }
+        if value.sequence == nil { report(key, "must be a list") }
+        return value.sequence.map(Array.init) ?? []
+    }
+
     mutating func members(_ key: String, isOptional: Bool) -> [NodeConfiguration.Member] {
         guard let items = sources.value(key)?.sequence else {
             if !isOptional { report(key, "is not set: expected a list of id, name and peer") }

@@ -100,7 +100,7 @@ struct DirectoryProjector: Sendable {
             [
                 "tenant": tenant, "agent_id": .string(id), "name": .stored(agent.spec.name),
                 "description": .stored(agent.spec.description_p), "is_builtin": .bool(false),
-                "task_types": .texts(agent.spec.taskTypes), "tools": .texts(agent.spec.tools),
+                "task_types": .texts(agent.spec.taskTypes), "tools": .texts(agent.spec.tools + agent.spec.mcpTools),
                 "version": .integer(Int64(agent.version)), "created_by": .stored(agent.createdBy),
                 "created_at": .time(agent.createdWall), "updated_at": .time(max(agent.createdWall, agent.updatedWall)),
             ]

@@ -1,7 +1,8 @@
 import AgentRuntime
 import BuiltinAgents
 import Inputs
-import Orchestration
+public import MCP
+public import Orchestration
 import Providers
 
 /// The agents of this build, and what they work with.
@@ -35,3 +36,5 @@ struct NodeAgents {
             }, redact: redact, inputs: inputs)
     }
 }
+
+extension MCPTools: RemoteToolSource {}

@@ -6,6 +6,7 @@ import ClusterState
 import Egress
 import Inputs
 import Logging
+import MCP
 import Orchestration
 import Providers
 import Raft
@@ -58,6 +59,10 @@ extension RunningNode {
             asking: providers.router, inputs: InputServices(fetcher: fetcher, files: files, vault: vault),
             redact: configuration.privacy.redactor(for: .storedOutput).redactDocument)
         runner.actions = automation.perform
+        let mcp = MCPServers(
+            configured: configuration.mcp.servers, client: egress, vault: vault, tenant: Cluster.defaultTenant,
+            version: Version.number, registry: registry)
+        runner.remoteTools = MCPTools(mcp, state: { cluster.state }, store: { _ = try? await cluster.propose(.documentsChanged($0)) })
         runner.allowsSecretFiles = configuration.integrations.allowsSecretFiles
         let executor = Executor(
             cluster: cluster, runner: runner,
@@ -82,6 +87,7 @@ extension RunningNode {
         (services.files, services.vault) = (files, vault)
         services.egress = { egress.policy }
         services.policy = accounts.policy
+        (services.mcp, services.redact) = (mcp, configuration.privacy.redactor(for: .storedOutput).redactDocument)
         services.graph = graph.service
         services.auditStore = stores?.audit
         (services.automation, services.allowsSecretFiles) = (automation, runner.allowsSecretFiles)

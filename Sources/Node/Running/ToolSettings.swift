@@ -13,7 +13,7 @@ import SecurityAgents
 extension NodeConfiguration {
     public var secretFiles: [String] {
         [apiKeyFile, keyringFile] + [peerTLS?.privateKey, http.tls?.privateKey, adminPasswordFile].compactMap(\.self)
-            + accessServers.secretFiles + providerKeyFiles
+            + accessServers.secretFiles + providerKeyFiles + mcp.secretFiles
             + [privacySaltFile, collector.headersFile, cache.urlFile, graph.passwordFile].filter { !$0.isEmpty }
     }
 

@@ -52,9 +52,11 @@ extension AgentCatalog {
     /// Nil where this build lacks one of its tools.
     public func agent(_ view: AgentView) -> AgentDeclaration? {
         let spec = view.record.spec
-        return agent(
+        var agent = agent(
             AgentID(rawValue: view.id), name: spec.name, description: spec.description_p,
             taskTypes: spec.taskTypes.map { TaskType(rawValue: $0) }, tools: spec.tools.map { ToolName(rawValue: $0) },
-            prompt: spec.prompt)
+            prompt: spec.prompt, queue: spec.queue, remoteTools: spec.mcpTools)
+        if spec.maxTurns > 0 { agent?.maxTurns = Int(spec.maxTurns) }
+        return agent
     }
 }

@@ -11,6 +11,8 @@ public enum EphemeralTopic: UInt8, Sendable {
     case providers = 6
     case admissions = 7
     case serviceLevels = 8
+    case heartbeats = 9
+    case workers = 10
 }
 
 /// Delivers ephemeral messages, of this node and of others, by topic. A message is its topic (1 byte) and its bytes.

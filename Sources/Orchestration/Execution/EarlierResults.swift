@@ -22,7 +22,7 @@ struct EarlierResults: Sendable {
             }
             results.append(Self.result(of: task))
         }
-        let needed = Self.needs(of: ordinal, in: view.spec)
+        let needed = view.spec.ancestors(of: ordinal)
         guard !needed.isEmpty, let task = await live(view) else { return results }
         for execution in task.currentExecutions where needed.contains(execution.step) {
             guard execution.status == .completed else { continue }
@@ -32,15 +32,6 @@ struct EarlierResults: Sendable {
                     json: execution.result))
         }
         return results
-    }
-
-    private static func needs(of ordinal: UInt32, in spec: TaskSpec) -> Set<UInt32> {
-        var needed: Set<UInt32> = []
-        var open = spec.steps[Int(ordinal)].needs
-        while let next = open.popLast() {
-            if needed.insert(next).inserted { open += spec.steps[Int(next)].needs }
-        }
-        return needed
     }
 
     func task(_ key: TaskKey) async throws(StorageError) -> StoredTask? {
@@ -82,3 +73,15 @@ struct EarlierResults: Sendable {
 
 /// Reads a task that has left the replicated state; nil where there is none.
 public typealias TaskArchiveReader = @Sendable (TaskKey) async throws(StorageError) -> StoredTask?
+
+extension TaskSpec {
+    /// The steps that a step needs, directly or through others.
+    package func ancestors(of ordinal: UInt32) -> Set<UInt32> {
+        var needed: Set<UInt32> = []
+        var open = steps[Int(ordinal)].needs
+        while let next = open.popLast() {
+            if needed.insert(next).inserted { open += steps[Int(next)].needs }
+        }
+        return needed
+    }
+}

@@ -19,9 +19,11 @@ extension ReasoningRequest {
             }
         }
         // Not strict: a vendor that does not take the schema as it is would reject the request.
-        var chat = ChatRequest(messages, format: .jsonSchema(name: "report", schema: answerSchema, isStrict: false))
+        var chat =
+            answerSchema.map { ChatRequest(messages, format: .jsonSchema(name: "report", schema: $0, isStrict: false)) }
+            ?? ChatRequest(messages)
         chat.answerTokens = maximumTokens
-        chat.toolsAreOptional = true
+        chat.toolsAreOptional = answerSchema != nil
         // Some vendors want the tools described as long as the conversation mentions them.
         if mayCall || hasCalls {
             chat.tools = tools.map { ToolDefinition(name: $0.name, description: $0.summary, parameters: $0.schema) }
@@ -36,7 +38,9 @@ extension ReasoningRequest {
         let room = (contextTokens - min(contextTokens / 4, 2 * maximumTokens)) * ChatRequest.bytesPerDenseToken
         var chat = chat
         guard chat.promptBytes > room else { return chat }
-        if chat.schemaBytes > room / 4, !chat.messages.contains(where: { $0.role == .tool }) { chat.tools = [] }
+        if chat.toolsAreOptional, chat.schemaBytes > room / 4, !chat.messages.contains(where: { $0.role == .tool }) {
+            chat.tools = []
+        }
         let later = chat.messages.indices.dropFirst(2)
         for index in later {
             let share = max(256, room / 4 / later.count)

@@ -22,6 +22,8 @@ struct StepReport: Sendable {
         case onceReadable
         /// A person has to decide about something that it does.
         case onceApproved
+        /// It has requested an approval itself: the attempt does not count.
+        case onceRequestDecided
     }
 
     /// Parts in a million of the quality score.

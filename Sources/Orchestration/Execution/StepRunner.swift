@@ -22,6 +22,8 @@ public struct StepRunner: Sendable {
     let inputs: InputServices?
     /// Nil: steps cannot perform actions of integrations.
     public var actions: StepAction.Performer?
+    /// Nil: agents cannot use MCP tools.
+    public var remoteTools: (any RemoteToolSource)?
     /// Whether a task may name a file in `parameters.secret_file`.
     public var allowsSecretFiles = true
 
@@ -50,6 +52,7 @@ public struct StepRunner: Sendable {
         var agents: KnownAgents
         var earlier: [EarlierResult]
         var effects: any EffectLog
+        var checkpoints: (any CheckpointLog)?
         /// Whatever the step asks a model goes through this.
         var meter: @Sendable (any Reasoner) -> any Reasoner
         /// What the cluster takes; the agent leaves out what is beyond it.
@@ -74,24 +77,39 @@ public struct StepRunner: Sendable {
             reasoner: reasoner?(spec, surroundings.agents.preferredModel(of: id)).map(surroundings.meter),
             limits: limits, deadline: surroundings.deadline, effects: surroundings.effects,
             redact: redact, progress: surroundings.progress)
+        context.checkpoints = surroundings.checkpoints
         do throws(AgentError) {
+            guard declaration.queue.isEmpty else {
+                throw .unavailable(reason: "agent \(id) was given a queue after this task was submitted", mayPass: false)
+            }
             var (narrowed, input) = declaration.narrowed(to: try Self.input(step, spec, of: declaration))
             guard allowsSecretFiles || input.parameters["secret_file"] == nil else {
                 throw .invalidInput([.secretFileDisabled])
             }
             input.earlier = surroundings.earlier
             // A model has nothing to add to the result of an action.
-            if narrowed.tools.map(\.name) == [ActionCall.tool] { context.reasoner = nil }
-            let agent = Agent(narrowed)
-            guard let inputs = surroundings.inputs else {
-                return Self.report(try await agent.run(input, in: context), after: elapsed())
-            }
-            return Self.report(try await inputs.run(agent, input, in: context), after: elapsed())
+            if narrowed.tools.map(\.name) == [ActionCall.tool], narrowed.remoteTools.isEmpty { context.reasoner = nil }
+            return Self.report(try await run(Agent(narrowed), input, in: context, surroundings.inputs), after: elapsed())
         } catch {
             if case .cancelled = error { return nil }
             if Task.isCancelled { return nil }
             return Self.failed(redact("\(error)"), after: elapsed(), retry: error.retry)
         }
+    }
+
+    private func run(
+        _ agent: Agent, _ input: AgentInput, in context: AgentContext, _ inputs: StepInputs?
+    ) async throws(AgentError) -> AgentResult {
+        func run(with tools: RemoteTools) async throws(AgentError) -> AgentResult {
+            var context = context
+            context.remoteTools = tools
+            guard let inputs else { return try await agent.run(input, in: context) }
+            return try await inputs.run(agent, input, in: context)
+        }
+        let names = agent.declaration.remoteTools
+        guard !names.isEmpty else { return try await run(with: RemoteTools()) }
+        guard let remoteTools else { throw .unavailable(reason: "this node has no MCP client", mayPass: false) }
+        return try await remoteTools.withTools(names, run)
     }
 
     private func toolHost(for step: PlanStep, of spec: TaskSpec, in surroundings: Surroundings) -> any ToolHost {
@@ -168,6 +186,7 @@ public struct StepRunner: Sendable {
 extension AgentError {
     fileprivate var retry: StepReport.Retry {
         if case .uncertain = self { return .onceApproved }
+        if case .needsApproval = self { return .onceRequestDecided }
         if case .storeUnavailable = self { return .onceReadable }
         if case .pending = self { return .onceReadable }
         return mayPass ? .afterPause : .never

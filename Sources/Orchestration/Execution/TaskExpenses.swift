@@ -1,5 +1,6 @@
 import AgentRuntime
 import ClusterState
+import SwiftProtobuf
 import Synchronization
 
 /// What the models cost that the steps of one run ask, until it stands in the log.
@@ -49,6 +50,18 @@ final class TaskExpenses: Sendable {
     }
 
     func spent(by step: UInt32) -> StepUsage? { state.withLock { $0.spent[step] } }
+
+    /// A checkpoint has taken this much to the log. The step keeps an entry, so that its result books only the rest.
+    func subtract(_ booked: StepUsage, from step: UInt32) {
+        state.withLock { state in
+            var usage = StepUsage()
+            if let spent = state.spent[step], spent != booked { usage = spent }
+            usage.inputTokens -= min(usage.inputTokens, booked.inputTokens)
+            usage.outputTokens -= min(usage.outputTokens, booked.outputTokens)
+            usage.costMicroUsd -= min(usage.costMicroUsd, booked.costMicroUsd)
+            state.spent[step] = usage
+        }
+    }
 
     /// It stands in the log.
     func book(_ step: UInt32) { state.withLock { $0.spent[step] = nil } }

@@ -21,6 +21,8 @@ extension TaskRun {
     /// Of what is said about an effect.
     static let effectWordsBytes = Limits.version1.effectOutcomeBytes
 
+    /// Results up to this size fit into one command.
+    static let inlineResultBytes = Limits.version1.chunkBytes
     private static let firstPause = Duration.milliseconds(50)
     private static let longestPause = Duration.seconds(1)
 
@@ -103,13 +105,14 @@ extension TaskRun {
             return .taken
         case .wrongState, .unknownTask, .evicted, .sessionEnded, .stale: return .taken
         case .outcomeForgotten, .windowExceeded, .overloaded, .idempotencyTableFull: return nil
+        case .tooMany(let limit): return .refused("the task has reached its limit of \(limit) checkpoints")
         case .tooLarge(let limit): return .refused("the result exceeds the limit of \(limit) bytes")
         case .invalid(let field): return .refused("\(field) is out of range")
         case .malformed, .noCluster, .clusterExists, .idempotencyConflict, .unknownNode, .unknownIncarnation,
             .unknownDependency, .unknownStep, .alreadyExists, .notAllNodesReady, .changeInFlight, .noVoterLeft,
             .tooManyVoters, .notApproved, .noAttemptsLeft, .unknownAgent, .tooManyAgents, .noDeadLetter, .unknownUser,
             .unknownCredential,
-            .lastAdministrator, .tooMany, .repeated:
+            .lastAdministrator, .repeated:
             return .refused("\(rejection)")
         }
     }

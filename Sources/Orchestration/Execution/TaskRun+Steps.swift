@@ -65,6 +65,7 @@ extension TaskRun {
             agents: KnownAgents(runner.catalog, in: state, tenant: key.tenant),
             earlier: try await EarlierResults(state: state, archive: archive).before(ordinal, of: key),
             effects: StepEffects(run: self, ordinal: ordinal),
+            checkpoints: state.machineVersion < ClusterState.workersSince ? nil : StepCheckpoints(run: self, ordinal: ordinal),
             meter: { MeteredReasoner(reasoner: $0, run: self, ordinal: ordinal) },
             resultLimitBytes: view.record.resultLimitBytes,
             deadline: deadline(of: view),
@@ -163,27 +164,18 @@ extension TaskRun {
                     if let failure = report.failure { $0.failure = failure }
                     if let whole { $0.finish = whole }
                     guard report.outcome == .retry else { return }
-                    if report.retry != .onceApproved { $0.retryMilliseconds = retryPause() }
+                    if report.retry == .afterPause || report.retry == .onceReadable { $0.retryMilliseconds = retryPause() }
                     $0.sparesAttempt = sparesAttempt(report)
                 }))
     }
 
     private func sparesAttempt(_ report: StepReport) -> Bool {
-        report.retry == .onceReadable && cluster.state.machineVersion >= ClusterState.promptStepsSince
+        report.retry == .onceRequestDecided || report.retry == .onceReadable && cluster.state.machineVersion >= ClusterState.promptStepsSince
     }
 
-    /// Three times as long with each attempt, so that three outlast the restart of what they need; half of it by
-    /// chance, so that tasks that failed together do not come back together.
     private func retryPause() -> UInt64 {
-        let attempts = cluster.state.task(key).map { $0.record.attempt - $0.record.runAttempt } ?? 0
-        let pause = (0..<min(attempts, 16)).reduce(Self.firstRetryMilliseconds) { pause, _ in
-            min(pause * 3, Self.longestRetryMilliseconds)
-        }
-        return pause / 2 + .random(in: 0...pause / 2)
+        RetryDelay.milliseconds(after: cluster.state.task(key).map { $0.record.attempt - $0.record.runAttempt } ?? 0)
     }
-
-    private static let firstRetryMilliseconds: UInt64 = 2_000
-    private static let longestRetryMilliseconds: UInt64 = 60_000
 
     /// Nothing runs and nothing can begin: either all has ended, or what is left waits for its next attempt or for approval.
     func park() async {
@@ -251,47 +243,8 @@ extension TaskRun {
         }?.ordinal
     }
 
-    /// The end of the task, if no step but this one is open.
-    /// - Parameter report: nil for a step that is skipped.
-    private func finishIfLast(
-        _ ordinal: UInt32?, _ report: StepReport?
-    ) async throws(PayloadError) -> Finish? {
-        let state = cluster.state
-        let steps = state.steps(of: key)
-        guard let task = state.task(key), steps.allSatisfy({ $0.ordinal == ordinal || $0.status?.isSettled == true })
-        else { return nil }
-        let results = await state.reading { state in
-            Result { () throws(PayloadError) in try Self.results(of: steps, besides: ordinal, in: state) }
-        }
-        let found = try results.get()
-        let parts = steps.map { step -> Aggregation.Part in
-            if step.ordinal == ordinal {
-                return .init(
-                    step: step.plan.id, agent: step.plan.agent, outcome: report?.outcome ?? .skipped,
-                    result: report?.result, failure: report?.failure)
-            }
-            guard step.status == .completed else {
-                return .init(
-                    step: step.plan.id, agent: step.plan.agent, outcome: step.status == .failed ? .failed : .skipped,
-                    failure: step.record?.failure)
-            }
-            return .init(
-                step: step.plan.id, agent: step.plan.agent, outcome: .completed,
-                result: found[step.ordinal].flatMap { try? AgentJSON.decode(AgentResult.self, from: $0) })
-        }
-        return Aggregation.finish(parts, resultLimitBytes: task.record.resultLimitBytes)
-    }
-
-    /// What completed steps have brought. Blocks on the disk.
-    private static func results(
-        of steps: [StepView], besides ordinal: UInt32?, in state: ClusterState
-    ) throws(PayloadError) -> [UInt32: [UInt8]] {
-        var results: [UInt32: [UInt8]] = [:]
-        for step in steps where step.ordinal != ordinal && step.status == .completed {
-            guard let result = step.record?.result else { continue }
-            results[step.ordinal] = try state.content(of: result)
-        }
-        return results
+    private func finishIfLast(_ ordinal: UInt32?, _ report: StepReport?) async throws(PayloadError) -> Finish? {
+        try await Aggregation.finishIfLast(ordinal, report, of: key, in: cluster.state)
     }
 
     /// Ends the task as failed, where the run can do nothing more for it: an error that is seen instead of a task that hangs.

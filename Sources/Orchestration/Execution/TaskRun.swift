@@ -37,7 +37,7 @@ struct TaskRun: Sendable {
         case cancelled
         /// This node may have been replaced: run again once it is known that it was not.
         case fenced
-        /// No step, but a person has decided about one.
+        /// No step of this node ended: a user has decided about a step, or a worker has ended one.
         case decided
     }
 
@@ -98,8 +98,13 @@ struct TaskRun: Sendable {
     private func runSteps(_ view: TaskView) async {
         await withTaskGroup(of: (UInt32, StepEnd).self) { group in
             var inFlight: Set<UInt32> = []
-            let awaitsDecisions = view.spec.steps.contains(where: \.requiresApproval)
-            if awaitsDecisions { group.addTask { (.max, await waitForDecision()) } }
+            let awaitsDecisions = view.spec.steps.contains { $0.requiresApproval || !$0.queue.isEmpty }
+            func watch() {
+                // Read before the state is searched for work, so that no change falls between the two.
+                let before = Self.outsideChanges(cluster.state.task(key))
+                group.addTask { (.max, await waitForChange(from: before)) }
+            }
+            if awaitsDecisions { watch() }
             while await mayGoOn() {
                 guard await skipDoomed(view.spec) else { break }
                 guard let steps = await begin(besides: inFlight) else { break }
@@ -112,7 +117,7 @@ struct TaskRun: Sendable {
                     break
                 }
                 inFlight.remove(ordinal)
-                if case .decided = end { group.addTask { (.max, await waitForDecision()) } }
+                if case .decided = end { watch() }
                 let goesOn =
                     switch end {
                     case .reported(let report): await complete(ordinal, report)
@@ -126,13 +131,17 @@ struct TaskRun: Sendable {
         await bookExpenses()
     }
 
-    /// What is approved while other steps run begins beside them.
-    private func waitForDecision() async -> StepEnd {
-        @Sendable func decisions(_ view: TaskView?) -> Int { view?.record.approvals.count { $0.code != .awaited } ?? 0 }
-        let before = decisions(cluster.state.task(key))
+    /// Changes when a user decides about a step, and when a worker's step ends.
+    private static func outsideChanges(_ view: TaskView?) -> [UInt32] {
+        guard let record = view?.record else { return [] }
+        return [UInt32(record.approvals.count { $0.code != .awaited })] + record.jobs.map(\.step)
+    }
+
+    /// A step that becomes ready while other steps run starts beside them.
+    private func waitForChange(from before: [UInt32]) async -> StepEnd {
         while !Task.isCancelled {
-            let state = await cluster.waitForTask(key, milliseconds: Self.decisionPause) { decisions($0) != before }
-            if decisions(state.task(key)) != before { return .decided }
+            let state = await cluster.waitForTask(key, milliseconds: Self.decisionPause) { Self.outsideChanges($0) != before }
+            if Self.outsideChanges(state.task(key)) != before { return .decided }
         }
         return .cancelled
     }

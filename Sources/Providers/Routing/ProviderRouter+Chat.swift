@@ -66,7 +66,8 @@ extension ProviderRouter {
         state.withLock { $0.board.received(won.pass, at: .now) }
         return RoutedStream(
             provider: won.provider.id, model: won.provider.model, attempts: won.attempts,
-            changes: won.changes, estimatedInput: call.estimate.input, stream: won.value
+            changes: won.changes, estimatedInput: call.estimate.input, stream: won.value,
+            price: won.provider.price(of: .stream).cost
         ) { [weak self] ending, usage in
             self?.finish(won, ending, usage, for: options.account)
             var outcome = ProviderAttempt.Outcome.completed

@@ -14,6 +14,7 @@ public final class RoutedStream: AsyncSequence, Sendable {
     public let attempts: [ProviderAttempt]
     public let changes: RequestChanges
     private let estimatedInput: Int
+    private let price: @Sendable (TokenUsage) -> MicroUSD
 
     private struct State: Sendable {
         var usage: TokenUsage?
@@ -28,7 +29,7 @@ public final class RoutedStream: AsyncSequence, Sendable {
 
     init(
         provider: ProviderID, model: String, attempts: [ProviderAttempt], changes: RequestChanges, estimatedInput: Int,
-        stream: OpenStream,
+        stream: OpenStream, price: @escaping @Sendable (TokenUsage) -> MicroUSD,
         end: @escaping @Sendable (ProviderGate.Ending, TokenUsage) -> Void
     ) {
         self.provider = provider
@@ -37,6 +38,7 @@ public final class RoutedStream: AsyncSequence, Sendable {
         self.changes = changes
         self.estimatedInput = estimatedInput
         self.stream = stream
+        self.price = price
         self.end = end
     }
 
@@ -48,6 +50,9 @@ public final class RoutedStream: AsyncSequence, Sendable {
             return state.hasFinished && reported.output > 1 ? reported : reported.raised(to: estimate)
         }
     }
+
+    /// Of the response so far, and of the attempts before it.
+    public var cost: MicroUSD { attempts.reduce(price(usage)) { $0 + $1.cost } }
 
     deinit { settle(.succeeded) }
 

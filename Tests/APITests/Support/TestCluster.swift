@@ -90,6 +90,7 @@ final class TestCluster: ClusterService {
     // MARK: ClusterService
 
     var state: ClusterState { behaviour.withLock { $0.seen } ?? machine.state }
+    var isFenced: Bool { !hasRecovered }
     var hasRecovered: Bool { behaviour.withLock { $0.hasRecovered } }
     var standings: AsyncStream<Standing> { watch.changes() }
 

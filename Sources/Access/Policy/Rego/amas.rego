@@ -38,7 +38,7 @@ viewer := {"task:read", "agent:read", "analytics:read", "provider:read", "accoun
 
 user := viewer | {"task:create", "task:execute", "task:cancel", "task:delete", "provider:use", "secret:use", "secret:write"}
 
-manager := user | {"agent:admin", "task:approve", "integration:read", "integration:use", "integration:admin"}
+manager := user | {"agent:admin", "queue:work", "task:approve", "integration:read", "integration:use", "integration:admin"}
 
 cluster_admin := {"cluster:read", "cluster:admin", "system:monitor", "account:use", "contract:read"}
 

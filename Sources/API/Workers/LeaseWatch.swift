@@ -1,0 +1,89 @@
+import ClusterState
+import FoundationEssentials
+import Logging
+import Orchestration
+import Raft
+import RaftServer
+import SwiftProtobuf
+import Synchronization
+import Telemetry
+
+/// When the leader last heard of each lease. A value, so that its rules can be tested without a clock.
+struct LeaseClock {
+    /// After a longer gap between two checks this process was paused, and may have missed heartbeats.
+    static let longestGap: Duration = .seconds(1)
+
+    private var heard: [StateHash: ContinuousClock.Instant] = [:]
+    private var lastCheck: (term: Term, time: ContinuousClock.Instant)?
+
+    mutating func hear(_ lease: StateHash, at now: ContinuousClock.Instant) {
+        if heard[lease] != nil { heard[lease] = now }
+    }
+
+    /// The leases whose timeout has passed. A new or resumed leader first gives each one its whole timeout.
+    mutating func expired(
+        among leases: [(id: StateHash, timeout: Duration)], term: Term, at now: ContinuousClock.Instant
+    ) -> [StateHash] {
+        let known = lastCheck.map { $0.term == term && now - $0.time <= Self.longestGap } == true ? heard : [:]
+        lastCheck = (term, now)
+        heard = Dictionary(leases.map { ($0.id, known[$0.id] ?? now) }) { first, _ in first }
+        return leases.filter { now - heard[$0.id, default: now] >= $0.timeout }.map(\.id)
+    }
+}
+
+/// Heartbeats travel beside the log. Only the expiry of a lease is logged, by the leader.
+final class LeaseWatch: Sendable {
+    private static let interval: Duration = .milliseconds(200)
+
+    private let cluster: any ClusterService
+    private let clock = Mutex(LeaseClock())
+    private let expiries: Counter
+    private let logger: Logger
+
+    init(cluster: any ClusterService, registry: MetricsRegistry, logger: Logger) {
+        (self.cluster, self.logger) = (cluster, logger)
+        expiries = registry.counter(
+            "amas_worker_leases_expired_total",
+            help: "Leases that this node, as the leader, ended for lack of a heartbeat.")
+    }
+
+    func renew(_ leases: [StateHash]) { if !leases.isEmpty { cluster.broadcast(.heartbeats, leases.flatMap(\.bytes)) } }
+
+    func run() async {
+        cluster.subscribe(.heartbeats) { [weak self] _, bytes in
+            let now = ContinuousClock.now
+            self?.clock.withLock { clock in
+                for start in stride(from: 0, to: bytes.count, by: StateHash.byteCount) {
+                    if let lease = StateHash(bytes: bytes[start...].prefix(StateHash.byteCount)) {
+                        clock.hear(lease, at: now)
+                    }
+                }
+            }
+        }
+        while (try? await Task.sleep(for: Self.interval)) != nil { await check() }
+    }
+
+    private func check() async {
+        let jobs = Array(cluster.state.leasedJobs.map(\.record))
+        // A leader without a quorum misses the heartbeats that other nodes receive.
+        guard !jobs.isEmpty, let status = cluster.status, status.isLeader, !cluster.isFenced else {
+            return clock.withLock { $0 = LeaseClock() }
+        }
+        let leases = jobs.compactMap { job in
+            job.leaseID.map { (id: $0, timeout: Duration.milliseconds(job.lease.timeoutMilliseconds)) }
+        }
+        var expired = clock.withLock { $0.expired(among: leases, term: status.standing.term, at: .now) }[...]
+        while !expired.isEmpty {
+            var command = LeasesExpired()
+            command.proposerTerm = status.standing.term.rawValue
+            command.leaseSha256 = expired.prefix(Limits.version1.movesPerEntry).map { Data($0.bytes) }
+            expired = expired.dropFirst(command.leaseSha256.count)
+            guard
+                case .done(let count)? = try? await cluster.propose(
+                    .leasesExpired(command), tenant: Cluster.defaultTenant, act: nil)
+            else { return }
+            expiries.increment(by: Int(count))
+            if count > 0 { logger.notice("worker leases expired", metadata: ["count": "\(count)"]) }
+        }
+    }
+}

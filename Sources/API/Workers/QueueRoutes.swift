@@ -1,0 +1,122 @@
+import Access
+import ClusterState
+import HTTPTypes
+import JSON
+import Orchestration
+import Telemetry
+
+/// Shows the worker queues and their workers.
+struct QueueRoutes: Sendable {
+    /// A worker that is asking for jobs, or holds a lease.
+    private struct Worker {
+        var name: String
+        var queues: Set<String> = []
+        var isPolling: Bool = false
+        var jobs: [JobView] = []
+    }
+
+    private static let shownJobs: Int = 20
+
+    let cluster: any ClusterService
+    let presence: WorkerPresence
+    let limits: APILimits
+
+    var routes: [Route] {
+        [
+            Route(
+                method: .get, path: "/api/v1/queues", access: .needs(.readAgents), operation: "list_queues",
+                summary: "List the worker queues with their agents, steps and workers.", query: PageRequest.parameters,
+                responses: [.init(200, "A page of queues.", schema: "QueueList")], handler: listQueues),
+            Route(
+                method: .get, path: "/api/v1/workers", access: .needs(.readAgents), operation: "list_workers",
+                summary: "List the workers that are asking for steps or running them.", query: PageRequest.parameters,
+                responses: [.init(200, "A page of workers.", schema: "WorkerList")], handler: listWorkers),
+        ]
+    }
+
+    func register(in registry: MetricsRegistry) {
+        let tenant = Cluster.defaultTenant
+        registry.gauges(
+            "amas_queue_steps", help: "Steps in each worker queue: waiting, delayed after a failure, or running.",
+            labels: ["queue", .known("state", ["waiting", "delayed", "running"])], maximumSeries: 1_500,
+            sampledBy: {
+                let state = cluster.state
+                return state.workerQueues(tenant: tenant).flatMap { queue in
+                    let counts = state.jobCounts(tenant: tenant, queue: queue)
+                    return [("waiting", counts.waiting), ("delayed", counts.delayed), ("running", counts.running)]
+                        .map { MetricSample([queue, $0], Double($1)) }
+                }
+            })
+        registry.gauges(
+            "amas_queue_workers", help: "Workers that are asking for steps of each queue or running them.",
+            labels: ["queue"],
+            maximumSeries: 500,
+            sampledBy: {
+                let state = cluster.state
+                let workers = workers(of: tenant, in: state)
+                return state.workerQueues(tenant: tenant).map { queue in
+                    MetricSample([queue], Double(workers.count { $0.queues.contains(queue) }))
+                }
+            })
+    }
+
+    private func workers(of tenant: String, in state: ClusterState) -> [Worker] {
+        var workers: [String: Worker] = [:]
+        for seen in presence.workers(tenant: tenant) {
+            workers[seen.name, default: Worker(name: seen.name)].queues.formUnion(seen.queues)
+            workers[seen.name]?.isPolling = true
+        }
+        for job in state.leasedJobs where job.task.key.tenant == tenant {
+            let name = job.record.lease.worker
+            workers[name, default: Worker(name: name)].queues.insert(job.record.queue)
+            workers[name]?.jobs.append(job)
+        }
+        return workers.values.sorted { $0.name < $1.name }
+    }
+
+    private func listQueues(_ call: Call) async throws(Problem) -> Answer {
+        let (request, state) = (try PageRequest(call, limits), try await cluster.newest())
+        let (workers, agents) = (workers(of: call.tenant, in: state), state.agents(tenant: call.tenant))
+        let names = Set(state.workerQueues(tenant: call.tenant) + workers.flatMap(\.queues)).sorted()
+        return request.page(of: names, id: \.self).answer("queues", from: state, to: call) { json, queue in
+            let counts = state.jobCounts(tenant: call.tenant, queue: queue)
+            json.object { json in
+                json.field("name", queue)
+                json.field("agents", strings: agents.filter { $0.record.spec.queue == queue }.map(\.id))
+                json.field("waiting", counts.waiting)
+                json.field("delayed", counts.delayed)
+                json.field("running", counts.running)
+                json.field("workers", workers.count { $0.queues.contains(queue) })
+                let next = state.firstJob(tenant: call.tenant, queue: queue)
+                json.field("next_waiting_since", next.map { WallTime(unsigned: $0.record.offeredWall).rfc3339 })
+            }
+        }
+    }
+
+    private func listWorkers(_ call: Call) async throws(Problem) -> Answer {
+        let (request, state) = (try PageRequest(call, limits), try await cluster.newest())
+        let page = request.page(of: workers(of: call.tenant, in: state), id: \.name)
+        return page.answer("workers", from: state, to: call) { json, worker in
+            let oldest = worker.jobs.sorted { $0.record.lease.claimedWall < $1.record.lease.claimedWall }.prefix(
+                Self.shownJobs)
+            json.object { json in
+                json.field("name", worker.name)
+                json.field("queues", strings: worker.queues.sorted())
+                json.field("polling", worker.isPolling)
+                json.field("running", worker.jobs.count)
+                json.name("steps")
+                json.array(of: call.caller.may(.readTasks) ? oldest : []) { json, job in
+                    json.object { json in
+                        json.field("task_id", job.task.key.id)
+                        json.field("step", job.plan.id)
+                        json.field("claimed_at", WallTime(unsigned: job.record.lease.claimedWall).rfc3339)
+                    }
+                }
+            }
+        }
+    }
+}
+
+extension JobView {
+    var plan: PlanStep { task.spec.steps[Int(record.step)] }
+}

@@ -1,0 +1,245 @@
+import Access
+import ClusterState
+import FoundationEssentials
+import HTTPTypes
+import JSON
+import Orchestration
+import RaftServer
+import SwiftProtobuf
+import Telemetry
+
+/// The four calls of a worker. Leases are in the replicated state, so any node serves any call.
+struct WorkRoutes: Sendable {
+    static let prefix: String = "/api/v1/work/"
+    static let leaseBytes: ClosedRange<Int> = 1...256
+    static let leasesPerHeartbeat: Int = 1_024
+
+    let handlers: Handlers
+    let waiters: ClaimWaiters
+    let leases: LeaseWatch
+    let access: any AccessPolicy
+    /// Removes from a result what the privacy policy does not let the cluster store.
+    let redact: @Sendable (String) -> String
+    let reports: CounterFamily
+    private let checkpoints: Counter
+
+    init(_ services: APIServices, handlers: Handlers) {
+        (self.handlers, access, redact) = (handlers, services.access, services.redact)
+        waiters = ClaimWaiters(cluster: services.cluster)
+        leases = LeaseWatch(cluster: services.cluster, registry: services.registry, logger: handlers.logger)
+        reports = services.registry.counters(
+            "amas_worker_reports_total", help: "Leases that workers ended through this node, by outcome.",
+            labels: ["queue", .known("outcome", ["completed", "failed", "retry", "released", "approval"])])
+        checkpoints = services.registry.counter(
+            "amas_worker_checkpoints_total", help: "Checkpoints that workers stored through this node.")
+    }
+
+    var cluster: any ClusterService { handlers.cluster }
+
+    var routes: [Route] {
+        let stale = Route.Response(409, "The lease has ended: stop working on the step.", schema: "Problem")
+        func route(
+            _ name: String, _ operation: String, _ summary: String, headers: [String] = [], body: String,
+            _ responses: [Route.Response], _ handler: @escaping Route.Handler
+        ) -> Route {
+            Route(
+                method: .post, path: Self.prefix + name, access: .needs(.workQueues), isOfWorker: true,
+                operation: operation,
+                summary: summary, headers: headers, body: .json(schema: body, isOptional: false), responses: responses,
+                handler: handler)
+        }
+        return [
+            route(
+                "claim", "claim_work", "Lease the next steps of some queues.", headers: ["Prefer"], body: "WorkClaim",
+                [.init(200, "The leased steps.", schema: "Jobs"), .init(204, "No step is waiting.")], claim),
+            route(
+                "heartbeat", "renew_work", "Renew leases and report progress.", body: "WorkHeartbeat",
+                [
+                    .init(204, "All leases are renewed."),
+                    .init(409, "The leases in `errors` have ended; the others are renewed.", schema: "Problem"),
+                ], heartbeat),
+            route(
+                "checkpoint", "checkpoint_work", "Store a value under a name. The first value of a name is kept.",
+                body: "WorkCheckpoint", [.init(200, "The value that the name has.", schema: "Checkpoint"), stale],
+                checkpoint),
+            route(
+                "complete", "complete_work",
+                "End a lease with a result, an error, an approval request or a release. Safe to repeat.",
+                body: "WorkCompletion", [.init(204, "Committed."), stale], complete),
+        ]
+    }
+
+    /// Runs until it is cancelled.
+    func run() async {
+        let token = cluster.observe { [waiters] _ in waiters.wake() }
+        defer { cluster.remove(token) }
+        async let presence: Void = handlers.workers.run()
+        await leases.run()
+        await presence
+    }
+
+    // MARK: Heartbeats
+
+    private func heartbeat(_ call: Call) async throws(Problem) -> Answer {
+        let body = try JSONNode.object(call.body, fields: ["leases"], handlers.limits)
+        guard case .array(let entries)? = body["leases"]?.value, (1...Self.leasesPerHeartbeat).contains(entries.count)
+        else {
+            throw .invalid("leases", "must be an array of 1 to \(Self.leasesPerHeartbeat) objects with a lease")
+        }
+        var (renewed, ended): ([StateHash], [FieldProblem]) = ([], [])
+        defer { leases.renew(renewed) }
+        for (place, entry) in entries.enumerated() {
+            var fields = try entry.fields(["lease", "percent", "message"], at: "leases[\(place)]")
+            let text = fields.requiredText("lease", Self.leaseBytes)
+            let (percent, message) = (fields.integer("percent", 0...100), fields.text("message", 0...1_000))
+            try fields.check(within: "leases[\(place)]")
+            do throws(Problem) {
+                let (token, job) = try await lease(text, call)
+                renewed.append(token.id)
+                if percent != nil || message != nil { tell(percent: Int(percent ?? 0), message, of: job) }
+            } catch {
+                guard error.code == .staleLease else { throw error }
+                ended.append(FieldProblem("leases[\(place)]", error.detail ?? ""))
+            }
+        }
+        try requireLeader()
+        guard ended.isEmpty else { throw Problem(.staleLease, fields: ended) }
+        return Answer(status: 204)
+    }
+
+    /// Sends a progress tick, as executors do.
+    private func tell(percent: Int, _ message: String?, of job: JobView) {
+        let tick = JSONWriter.document { json in
+            json.object { json in
+                json.field("task_id", job.task.key.id)
+                json.field("tenant", job.task.key.tenant)
+                json.field("percent", min(99, job.task.progressPercent + percent / job.task.spec.steps.count))
+                json.field("agent", job.plan.agent)
+                json.field("step", message.map(redact) ?? job.plan.id)
+                json.field("attempt", job.task.record.attempt)
+                json.field("node", cluster.name(of: cluster.identity.node))
+            }
+        }
+        cluster.broadcast(.taskProgress, tick)
+    }
+
+    /// A node that is cut off would swallow heartbeats and see no new steps, so it sends the worker elsewhere.
+    func requireLeader() throws(Problem) {
+        if cluster.isFenced { throw Problem(.noQuorum, "this node has no contact with a leader; try another node") }
+    }
+
+    // MARK: Checkpoints
+
+    private func checkpoint(_ call: Call) async throws(Problem) -> Answer {
+        var limits = handlers.limits
+        limits.jsonValues = limits.bodyBytes
+        let body = try JSONNode.object(call.body, fields: ["lease", "name", "value"], limits, takesNUL: true)
+        var fields = BodyFields(body)
+        let text = fields.requiredText("lease", Self.leaseBytes)
+        let name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
+        fields.require("value")
+        try fields.check()
+        let (token, job) = try await lease(text, call)
+        var value = Array(call.body[body["value"]?.range ?? 0..<0])
+        let command = CheckpointSaved.with {
+            ($0.holder, $0.name, $0.value) = (token.holder, name, Payload(bytes: value))
+        }
+        if try await propose(.checkpointSaved(command), under: token, call) == .done(count: 1) {
+            checkpoints.increment()
+        } else {
+            let state = cluster.state
+            guard let first = state.checkpoint(name, of: job.task.key, step: token.step)?.value else {
+                throw stale(token, call)
+            }
+            value = try await state.bytes(of: first)
+        }
+        return .json { json in
+            json.field("name", name)
+            json.field("value", raw: value)
+        }
+    }
+
+    // MARK: Leases
+
+    /// The job that a lease holds.
+    func lease(_ text: String, _ call: Call) async throws(Problem) -> (token: LeaseToken, job: JobView) {
+        guard let token = LeaseToken(text[...]) else {
+            throw Problem(.staleLease, "this is not a lease; send it as the claim returned it")
+        }
+        var job = token.job(in: cluster.state)
+        if job == nil {
+            do throws(RequestError) {
+                job = token.job(in: try await cluster.read(.session(token.revision)))
+            } catch {
+                throw Problem(read: error)
+            }
+        }
+        guard let job, job.task.key.tenant == call.tenant else { throw stale(token, call) }
+        try require(job.record.queue, call.caller)
+        return (token, job)
+    }
+
+    func require(_ queue: String, _ caller: Principal) throws(Problem) {
+        guard !caller.mayWork(on: queue) else { return }
+        throw Problem(
+            .forbidden,
+            "this key is not for the queue \(queue); create one with amas keys create TITLE --queue \(queue)")
+    }
+
+    private func stale(_ token: LeaseToken, _ call: Call) -> Problem {
+        let status = TaskKey(tenant: call.tenant, id: token.taskID).flatMap { cluster.state.task($0)?.status }
+        let reason =
+            switch status {
+            case .cancelling, .cancelled: "the task was cancelled"
+            case .completed, .failed, nil: "the task has finished"
+            case .pending, .assigned, .executing, .waitingApproval:
+                "the lease has expired or was ended; another worker may have the step"
+            }
+        return Problem(.staleLease, reason)
+    }
+
+    /// Workers' commands are not audit events: there is one for every step.
+    func propose(_ body: Command.OneOf_Body, _ call: Call) async throws(Problem) -> Outcome {
+        do throws(RequestError) {
+            return try await cluster.propose(body, tenant: call.tenant, act: nil)
+        } catch {
+            throw Problem(write: error)
+        }
+    }
+
+    func propose(_ body: Command.OneOf_Body, under token: LeaseToken, _ call: Call) async throws(Problem) -> Outcome {
+        let outcome = try await propose(body, call)
+        guard case .rejected(let rejection) = outcome else { return outcome }
+        switch rejection {
+        case .fenced: throw stale(token, call)
+        case .tooMany(let limit): throw Problem(.tooLarge, "a task can have \(limit) checkpoints")
+        case .tooLarge(let limit):
+            let subject =
+                if case .jobReported = body {
+                    "a result (cluster setting result_limit_bytes)"
+                } else {
+                    limit == Limits.version1.checkpointBytes ? "one checkpoint" : "all checkpoints of a task"
+                }
+            throw Problem(
+                .tooLarge, "the limit for \(subject) is \(limit) bytes; store large data elsewhere and pass a reference"
+            )
+        default: throw Problem(rejection)
+        }
+    }
+}
+
+extension LeaseToken {
+    var holder: StepHolder { .with { ($0.taskID, $0.step, $0.leaseSha256) = (taskID, step, Data(id.bytes)) } }
+}
+
+extension ClusterState {
+    func bytes(of payload: Payload) async throws(Problem) -> [UInt8] {
+        do throws(PayloadError) {
+            if let bytes = try? content(of: payload, within: .memory) { return bytes }
+            return try await reading { state in Result { () throws(PayloadError) in try state.content(of: payload) } }
+                .get()
+        } catch {
+            throw Problem(error)
+        }
+    }
+}

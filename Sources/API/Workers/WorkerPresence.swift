@@ -1,0 +1,71 @@
+import AgentRuntime
+import ClusterState
+import Orchestration
+import Raft
+import Synchronization
+
+/// The workers that are asking any node for jobs. For display only: nothing is decided by it.
+final class WorkerPresence: Sendable {
+    struct Worker: Codable, Hashable, Sendable {
+        var tenant: String
+        var name: String
+        var queues: [String]
+    }
+
+    private struct State {
+        /// The open claims of each worker on this node, or 0 if it has made one since the last report.
+        var claims: [Worker: Int] = [:]
+        var seen: [Worker: ContinuousClock.Instant] = [:]
+    }
+
+    private static let interval: Duration = .seconds(1)
+    private static let lifetime: Duration = .seconds(3)
+    private static let workersPerReport: Int = 64
+    private static let limit: Int = 20_000
+
+    private let state = Mutex(State())
+    private let cluster: any ClusterService
+
+    init(cluster: any ClusterService) { self.cluster = cluster }
+
+    func claimBegins(_ worker: Worker) {
+        let isNew = state.withLock { state in
+            state.claims[worker, default: 0] += 1
+            return state.seen[worker] == nil
+        }
+        if isNew { report([worker]) }
+    }
+
+    func claimEnds(_ worker: Worker) { state.withLock { $0.claims[worker, default: 0] -= 1 } }
+
+    func workers(tenant: String) -> [Worker] { state.withLock { $0.seen.keys.filter { $0.tenant == tenant } } }
+
+    func serves(_ queue: String, tenant: String) -> Bool {
+        state.withLock { $0.seen.keys.contains { $0.tenant == tenant && $0.queues.contains(queue) } }
+    }
+
+    func run() async {
+        cluster.subscribe(.workers) { [weak self] _, bytes in
+            let workers = (try? AgentJSON.decode([Worker].self, from: bytes)) ?? []
+            self?.state.withLock { state in
+                for worker in workers where state.seen.count < Self.limit || state.seen[worker] != nil {
+                    state.seen[worker] = .now
+                }
+            }
+        }
+        while (try? await Task.sleep(for: Self.interval)) != nil {
+            let present = state.withLock { state in
+                defer { state.claims = state.claims.filter { $0.value > 0 } }
+                state.seen = state.seen.filter { .now - $0.value < Self.lifetime }
+                return Array(state.claims.keys)
+            }
+            for start in stride(from: 0, to: present.count, by: Self.workersPerReport) {
+                report(Array(present[start...].prefix(Self.workersPerReport)))
+            }
+        }
+    }
+
+    private func report(_ workers: [Worker]) {
+        if let bytes = try? AgentJSON.encode(workers) { cluster.broadcast(.workers, bytes) }
+    }
+}

@@ -1,0 +1,73 @@
+public import ClusterState
+import TextEncoding
+
+/// `amas_lease_SECRET_REVISION_STEP_TASK`: a worker's hold on one step. The state has only the digest of the secret.
+public struct LeaseToken: Sendable, CustomReflectable {
+    /// Random, and made before the claim that finds its step.
+    public struct Secret: Sendable {
+        fileprivate let text: String
+        public let id: StateHash
+
+        public init() { self.init(Hexadecimal.text([UInt8].random(count: 16))) }
+
+        fileprivate init(_ text: String) {
+            guard let id = StateHash(bytes: Digest.sha256(Array(text.utf8))) else {
+                preconditionFailure("both are SHA-256")
+            }
+            (self.text, self.id) = (text, id)
+        }
+    }
+
+    private static let prefix: String = "amas_lease_"
+
+    private let secret: Secret
+    /// A node whose state has this revision knows the lease, unless the lease has ended.
+    public let revision: Revision
+    public let step: UInt32
+    public let taskID: String
+
+    public init(_ secret: Secret, for job: JobView, at revision: Revision) {
+        (self.secret, self.revision, step, taskID) = (secret, revision, job.record.step, job.task.key.id)
+    }
+
+    public init?(_ text: Substring) {
+        guard text.hasPrefix(Self.prefix) else { return nil }
+        let parts = text.dropFirst(Self.prefix.count).split(
+            separator: "_", maxSplits: 3, omittingEmptySubsequences: false)
+        guard parts.count == 4, let revision = UInt64(parts[1], radix: 16), let step = UInt32(parts[2]) else {
+            return nil
+        }
+        (secret, self.revision) = (Secret(String(parts[0])), Revision(rawValue: revision))
+        (self.step, taskID) = (step, String(parts[3]))
+    }
+
+    /// The lease in the value of an `Authorization` header.
+    public init?(authorization: String?) {
+        guard let token = authorization.flatMap(BearerToken.init) else { return nil }
+        self.init(token.text)
+    }
+
+    public var id: StateHash { secret.id }
+    public var text: String { "\(Self.prefix)\(secret.text)_\(String(revision.rawValue, radix: 16))_\(step)_\(taskID)" }
+    public var customMirror: Mirror { Mirror(self, children: []) }
+
+    /// Nil once the lease has ended, and before the state has its revision.
+    public func job(in state: ClusterState) -> JobView? {
+        state.job(leased: id).flatMap { $0.task.key.id == taskID && $0.record.step == step ? $0 : nil }
+    }
+}
+
+extension AccessControl {
+    /// A lease calls models in the name of the task's creator, as the task's other steps do, and can do nothing else.
+    func principal(withLease lease: LeaseToken) -> Result<Principal, AccessRefusal> {
+        let state = log.state
+        guard let job = lease.job(in: state) else {
+            return .failure(state.revision < lease.revision ? .unavailable : .expired)
+        }
+        let creator = job.task.spec.createdBy
+        return .success(
+            Principal(
+                name: creator, tenant: job.task.key.tenant, credential: .lease(taskID: lease.taskID, step: lease.step),
+                roles: principal(named: creator)?.roles ?? [], permissions: [.useProviders], reachesAllTasks: false))
+    }
+}

@@ -1,0 +1,133 @@
+import ArgumentParser
+import Egress
+import JSON
+import Node
+import TextEncoding
+
+struct MCPCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "mcp", abstract: "Manage the MCP servers whose tools agents may use.",
+        subcommands: [List.self, Add.self, Show.self, Refresh.self, Policy.self, Accept.self, Remove.self])
+    private static let path: String = "/api/v1/mcp/servers"
+
+    struct Server: ParsableArguments {
+        @Argument(help: "The server's name.") var name: String
+        @OptionGroup var options: ClientOptions
+
+        var path: String { "\(MCPCommand.path)/\(name.percentEncoded)" }
+
+        func print(_ server: JSONValue) {
+            guard options.output == .table else { return TaskPrinting.printJSON(server) }
+            let rows = (server["tools"]?.arrayValue ?? []).map { tool in
+                let summary = TaskPrinting.plain(tool["description"]).trimmed.prefix { !$0.isNewline }
+                return [
+                    "\(name)/\(TaskPrinting.plain(tool["name"]))", TaskPrinting.plain(tool["status"]),
+                    TaskPrinting.plain(tool["policy"]), String(summary.prefix(80)),
+                ]
+            }
+            Terminal.output(Terminal.table([["TOOL", "STATUS", "POLICY", "DESCRIPTION"]] + rows))
+        }
+
+        func change(tool: String, _ body: JSONValue) async throws -> JSONValue {
+            try await options.client().request(.patch, "\(path)/tools/\(tool.percentEncoded)", body: body).body
+        }
+    }
+
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "List the servers.")
+        @OptionGroup var options: ClientOptions
+
+        func run() async throws {
+            let body = try await options.client().list(MCPCommand.path, "servers")
+            guard options.output == .table else { return TaskPrinting.printJSON(body) }
+            let rows = (body["servers"]?.arrayValue ?? []).map { server in
+                let tools = server["tools"]?.arrayValue ?? []
+                let open = tools.count { $0["status"] == "new" || $0["status"] == "changed" }
+                return ["name", "transport", "url", "protocol_version"].map { TaskPrinting.plain(server[$0]) } + [
+                    "\(tools.count)", "\(open)",
+                ]
+            }
+            Terminal.output(Terminal.table([["SERVER", "TRANSPORT", "URL", "PROTOCOL", "TOOLS", "TO REVIEW"]] + rows))
+        }
+    }
+
+    struct Add: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Register a Streamable HTTP server and accept its tools.",
+            discussion: "Every call needs an approval until amas mcp policy says otherwise.")
+        @OptionGroup var server: Server
+        @Argument(help: "The server's MCP URL.") var address: String
+        @Option(help: "File with a bearer token for the server; - for standard input.") var bearerFile: String?
+        @Option(help: "File with headers for the server, one NAME: VALUE per line.") var headersFile: String?
+        @Option(help: "Timeout of one tool call, in seconds (default: 60).") var callTimeout: Int64?
+
+        func run() async throws {
+            var headers: [String: JSONValue] = [:]
+            for line in try headersFile.map(InputFile.text)?.split(whereSeparator: \.isNewline) ?? [] {
+                let parts = line.split(separator: ":", maxSplits: 1)
+                guard parts.count == 2 else { throw ValidationError("each line of --headers-file must be NAME: VALUE") }
+                headers[parts[0].trimmed] = .string(parts[1].trimmed)
+            }
+            if let bearerFile { headers["Authorization"] = .string("Bearer \(try InputFile.text(bearerFile).trimmed)") }
+            var body: [String: JSONValue] = [
+                "name": .string(server.name), "url": .string(address), "headers": JSONValue(members: headers),
+            ]
+            body["timeout_seconds"] = callTimeout.map(JSONValue.integer)
+            server.print(
+                try await server.options.client().request(.post, MCPCommand.path, body: JSONValue(members: body)).body)
+        }
+    }
+
+    struct Show: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List a server's tools, or print one tool's definition and digest.")
+        @OptionGroup var server: Server
+        @Argument(help: "A tool's name.") var tool: String?
+
+        func run() async throws {
+            let body = try await server.options.client().request(.get, server.path).body
+            guard let tool else { return server.print(body) }
+            guard let found = body["tools"]?.arrayValue?.first(where: { $0["name"] == .string(tool) }) else {
+                throw CommandFailure(code: .failed, message: "\(server.name) has no tool \(tool)")
+            }
+            TaskPrinting.printJSON(found)
+        }
+    }
+
+    struct Refresh: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List a server's tools again.",
+            discussion: "The first refresh of a server from the configuration file accepts its tools.")
+        @OptionGroup var server: Server
+
+        func run() async throws {
+            server.print(try await server.options.client().request(.post, "\(server.path)/refresh").body)
+        }
+    }
+
+    struct Policy: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Decide how a tool may be called.")
+        @OptionGroup var server: Server
+        @Argument(help: "The tool's name.") var tool: String
+        @Argument(help: "approval, allowed (no approval), read_only (no approval, may be repeated) or disabled.")
+        var policy: String
+
+        func run() async throws { server.print(try await server.change(tool: tool, ["policy": .string(policy)])) }
+    }
+
+    struct Accept: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Accept a new or changed tool.")
+        @OptionGroup var server: Server
+        @Argument(help: "The tool's name.") var tool: String
+        @Argument(help: "The digest that amas mcp show SERVER TOOL prints with the definition.") var digest: String
+
+        func run() async throws { server.print(try await server.change(tool: tool, ["accept": .string(digest)])) }
+    }
+
+    struct Remove: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(abstract: "Delete a server and its credentials.")
+        @OptionGroup var server: Server
+
+        func run() async throws { _ = try await server.options.client().request(.delete, server.path) }
+    }
+}

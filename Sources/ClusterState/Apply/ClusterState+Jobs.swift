@@ -1,0 +1,161 @@
+import FoundationEssentials
+import Raft
+import SwiftProtobuf
+
+/// Claims and reports of workers. A lease belongs to no node, so the death of a node does not end it.
+extension ClusterState {
+    mutating func apply(_ command: JobsClaimed) -> Outcome {
+        if let field = problem(with: command) { return .rejected(.invalid(field: field)) }
+        let queues = command.queues.map { BytesKey([entry.tenant.utf8, $0.utf8]) }
+        var claimed: UInt64 = 0
+        for digest in command.leaseSha256 {
+            guard let id = StateHash(bytes: digest), indexes.jobs.leases[id] == nil else { continue }
+            guard let next = queues.compactMap(indexes.jobs.first).min(by: { $0.dueAt < $1.dueAt }) else { break }
+            var lease = Lease()
+            (lease.sha256, lease.worker) = (digest, command.worker)
+            (lease.timeoutMilliseconds, lease.claimedWall) = (command.timeoutMilliseconds, entry.wallTime)
+            start(next, under: lease)
+            claimed += 1
+        }
+        return .done(count: claimed)
+    }
+
+    private func problem(with command: JobsClaimed) -> String? {
+        if command.queues.count > limits.queues
+            || command.queues.contains(where: { $0.utf8.count > limits.identifierBytes })
+        {
+            return "queues"
+        }
+        if !(1...limits.nameBytes).contains(command.worker.utf8.count) { return "worker" }
+        if !(1...limits.leaseMilliseconds).contains(command.timeoutMilliseconds) { return "timeout_milliseconds" }
+        return command.leaseSha256.count > limits.jobsPerClaim ? "lease_sha256" : nil
+    }
+
+    private mutating func start(_ place: JobIndex.Place, under lease: Lease) {
+        var (record, job) = job(at: place)
+        let (key, spec) = (place.task, spec(of: place.task))
+        record.jobs[job].lease = lease
+        record.jobs[job].claims &+= 1
+        if record.routeCode == .withWorkers { record.status = .executing }
+        touch(&record)
+        if record.startedWall == 0 {
+            record.startedWall = entry.wallTime
+            emit(.taskExecutionStarted, key, record, spec)
+        }
+        let stepKey = rowKey(ofStep: place.step, key, record, spec)
+        var step = StepRecord()
+        (step.status, step.startedWall) = (.running, entry.wallTime)
+        if tables.steps[stepKey] == nil { putStep(step, at: stepKey, of: &record) }
+        emitStep(.agentStarted, key, record, spec, ordinal: place.step, step)
+        putTask(record, at: key)
+    }
+
+    /// The record of a job's task, and the job's position in it.
+    func job(at place: JobIndex.Place) -> (record: TaskRecord, job: Int) {
+        guard let record = tables.tasks[place.task], let job = record.jobs.firstIndex(where: { $0.step == place.step })
+        else { preconditionFailure("the index names live jobs") }
+        return (record, job)
+    }
+
+    /// The job that this lease is for, if it is the task's step and the lease has not ended.
+    func leasedJob(_ digest: Data, task id: String, step: UInt32) -> JobIndex.Place? {
+        guard let place = StateHash(bytes: digest).flatMap({ indexes.jobs.leases[$0] }),
+            place.task == TaskKey(tenant: entry.tenant, id: id), place.step == step
+        else { return nil }
+        return place
+    }
+
+    mutating func apply(_ command: JobReported) -> Outcome {
+        var report = command.report
+        guard let place = leasedJob(command.leaseSha256, task: report.taskID, step: report.step) else {
+            return .rejected(.fenced(current: Epoch(0)))
+        }
+        var (record, job) = job(at: place)
+        let (key, spec) = (place.task, spec(of: place.task))
+        guard [.completed, .failed, .retry].contains(report.outcomeCode) else {
+            return .rejected(.invalid(field: "outcome_code"))
+        }
+        if report.outcomeCode == .retry
+            || steps(of: key).contains(where: { $0.ordinal != place.step && $0.status?.isSettled != true })
+        {
+            report.clearFinish()
+        }
+        if case .uploaded? = report.result.content { return .rejected(.invalid(field: "result")) }
+        if let rejection = rejection(ofContent: report, key, record, spec) { return .rejected(rejection) }
+        if report.outcomeCode == .retry, !report.sparesAttempt {
+            guard hasAttemptsLeft(record.jobs[job], spec) else { return .rejected(.noAttemptsLeft) }
+            record.jobs[job].failures += 1
+            emitStep(.agentFailed, key, record, spec, ordinal: place.step, .with { $0.failure = report.failure })
+        }
+        endLease(ofJob: job, key, &record, spec, isByWorker: true)
+        if report.outcomeCode != .retry {
+            record.jobs.remove(at: job)
+            complete(report, key, &record, spec)
+        } else if report.retryMilliseconds > 0 {
+            let delay = min(report.retryMilliseconds, limits.retryMilliseconds)
+            record.jobs[job].resumeAt = position.now.adding(milliseconds: delay).microseconds
+        }
+        if report.hasFinish {
+            if record.isOnNode { announceRelease(of: key, record) }
+            finish(key, &record, spec, report.finish)
+        } else {
+            continuePlan(key, &record, spec)
+            putTask(record, at: key)
+        }
+        return .task(key, currentRevision)
+    }
+
+    /// Whether the job may go back to its queue after one more failure.
+    public func hasAttemptsLeft(_ job: JobRecord, _ spec: TaskSpec) -> Bool {
+        job.failures < (spec.maxAttempts == 0 ? settings.defaultMaxAttempts : spec.maxAttempts) - 1
+    }
+
+    mutating func apply(_ command: LeasesExpired) -> Outcome {
+        // A deposed leader has missed heartbeats that its successor received.
+        guard command.proposerTerm == position.term.rawValue else { return .rejected(.stale) }
+        guard command.leaseSha256.count <= limits.movesPerEntry else {
+            return .rejected(.invalid(field: "lease_sha256"))
+        }
+        var expired: UInt64 = 0
+        for digest in command.leaseSha256 {
+            guard let place = StateHash(bytes: digest).flatMap({ indexes.jobs.leases[$0] }) else { continue }
+            expire(place)
+            expired += 1
+        }
+        return .done(count: expired)
+    }
+
+    private mutating func expire(_ place: JobIndex.Place) {
+        var (record, job) = job(at: place)
+        let (key, spec) = (place.task, spec(of: place.task))
+        endLease(ofJob: job, key, &record, spec, isByWorker: false)
+        record.jobs[job].losses &+= 1
+        if record.jobs[job].losses > limits.interruptionsPerStep {
+            var report = StepCompleted()
+            (report.step, report.outcomeCode) = (place.step, .failed)
+            report.summary =
+                "\(record.jobs[job].losses) workers in a row stopped sending heartbeats before the next checkpoint"
+            report.failure = Failure(.maxAttempts, message: report.summary)
+            record.jobs.remove(at: job)
+            complete(report, key, &record, spec)
+        }
+        continuePlan(key, &record, spec)
+        putTask(record, at: key)
+    }
+
+    /// Takes a job from its worker, and adds the time of the lease to the step's duration.
+    mutating func endLease(
+        ofJob job: Int, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec, isByWorker: Bool
+    ) {
+        let (lease, stepKey) = (record.jobs[job].lease, rowKey(ofStep: record.jobs[job].step, key, record, spec))
+        if var step = tables.steps[stepKey] {
+            let elapsed = max(entry.wallTime, lease.claimedWall) - lease.claimedWall
+            step.durationMilliseconds = step.durationMilliseconds.addingSaturated(elapsed / 1_000)
+            if isByWorker { step.endedLease = lease.sha256 }
+            putStep(step, at: stepKey, of: &record)
+        }
+        record.jobs[job].clearLease()
+        record.jobs[job].offeredWall = entry.wallTime
+        touch(&record)
+    }
+}

@@ -1,0 +1,78 @@
+import Raft
+import SwiftProtobuf
+
+/// Moves a task between nodes and worker queues (`design/state.md` 30). A step for workers becomes a job when its turn
+/// comes, wherever the task is. The task needs a node only for other steps, to skip steps, and to combine results.
+extension ClusterState {
+    public static var workersSince: UInt32 { 11 }
+
+    /// Starts the runnable tasks that need no slot.
+    mutating func sendToWorkers() {
+        while entry.movesLeft > 0, let key = indexes.toWorkers.first?.task {
+            guard var record = tables.tasks[key] else { preconditionFailure("the index names live tasks") }
+            entry.movesLeft -= 1
+            if takePermits(&record, at: key) {
+                route(key, &record, spec(of: key))
+                touch(&record)
+            }
+            putTask(record, at: key)
+        }
+    }
+
+    /// Continues a task after a job or an approval has changed. The caller writes the record.
+    mutating func continuePlan(_ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec) {
+        guard spec.hasWorkerSteps else { return }
+        if record.routeCode == .withWorkers { return route(key, &record, spec) }
+        // Its executor starts the other steps: it may be parking the task at this moment.
+        askForApprovals(key, &record, spec)
+        if record.routeCode == .node { offerJobs(key, &record, spec) }
+    }
+
+    /// Decides where a task goes that no node has.
+    mutating func route(_ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec) {
+        askForApprovals(key, &record, spec)
+        offerJobs(key, &record, spec)
+        if needsNode(key, record, spec) {
+            (record.status, record.routeCode) = (.pending, .node)
+        } else if record.jobs.isEmpty {
+            (record.status, record.routeCode) = (.waitingApproval, .node)
+        } else {
+            (record.status, record.routeCode) = (
+                record.jobs.contains(where: \.hasLease) ? .executing : .pending, .withWorkers
+            )
+        }
+    }
+
+    private func needsNode(_ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> Bool {
+        let steps = steps(of: key)
+        let open = steps.filter { $0.status?.isSettled != true }
+        func isDoomed(_ step: StepView) -> Bool {
+            step.plan.needs.contains { steps[Int($0)].status == .failed || steps[Int($0)].status == .skipped }
+        }
+        if open.isEmpty || !takesTurns(spec) && open.contains(where: isDoomed) { return true }
+        return open.contains { $0.plan.queue.isEmpty }
+            && stepsWhoseTurnItIs(key, record).contains {
+                spec.steps[Int($0)].queue.isEmpty && isAllowed($0, spec, record)
+            }
+    }
+
+    /// Puts each worker step whose turn has come into its queue.
+    mutating func offerJobs(_ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec) {
+        guard spec.hasWorkerSteps, record.status != .cancelling else { return }
+        for step in stepsWhoseTurnItIs(key, record)
+        where !spec.steps[Int(step)].queue.isEmpty && isAllowed(step, spec, record) {
+            var job = JobRecord()
+            (job.step, job.queue, job.offeredWall) = (step, spec.steps[Int(step)].queue, entry.wallTime)
+            job.dueAt =
+                ClusterTime(microseconds: record.queuedAt)
+                .adding(milliseconds: UInt64(record.priority) * limits.priorityStepMilliseconds).microseconds
+            record.jobs.append(job)
+        }
+    }
+
+    /// The row that a report on a step goes to. A worker's step keeps one row, however often its task changes nodes.
+    func rowKey(ofStep step: UInt32, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> StepKey {
+        if !spec.steps[Int(step)].queue.isEmpty, let current = currentStep(step, of: key, record) { return current.key }
+        return StepKey(task: key, step: step, attempt: record.attempt)
+    }
+}

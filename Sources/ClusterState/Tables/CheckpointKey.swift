@@ -1,0 +1,36 @@
+import Raft
+
+/// A checkpoint or an approval request of a step. The two have separate names, so no worker can write an approval.
+struct CheckpointKey: TableKey {
+    let task: TaskKey
+    /// The step's ordinal, the kind and the name.
+    private let rest: [UInt8]
+
+    init(_ task: TaskKey, step: UInt32, isApproval: Bool = false, name: String = "") {
+        var rest: [UInt8] = []
+        rest.appendBigEndian(step)
+        rest.append(isApproval ? 1 : 0)
+        (self.task, self.rest) = (task, rest + name.utf8)
+    }
+
+    init?(bytes: ArraySlice<UInt8>) {
+        guard let length = bytes.first.map(Int.init), bytes.count >= 1 + length + 5,
+            let task = TaskKey(bytes: bytes.dropFirst().prefix(length))
+        else { return nil }
+        (self.task, rest) = (task, Array(bytes.dropFirst(1 + length)))
+    }
+
+    var step: UInt32 { rest.prefix(4).reduce(0) { $0 << 8 | UInt32($1) } }
+    var isApproval: Bool { rest[4] != 0 }
+    var name: String { String(decoding: rest.dropFirst(5), as: UTF8.self) }
+
+    func append(to bytes: inout [UInt8]) {
+        bytes.append(UInt8(task.bytes.count))
+        task.append(to: &bytes)
+        bytes.append(contentsOf: rest)
+    }
+
+    static func < (left: CheckpointKey, right: CheckpointKey) -> Bool {
+        left.task == right.task ? Bytes.precedes(left.rest, right.rest) : left.task < right.task
+    }
+}

@@ -1,0 +1,68 @@
+import AgentRuntime
+import AnalysisKit
+package import ClusterState
+import SwiftProtobuf
+import TextEncoding
+
+/// How a worker ends its lease.
+package enum WorkerOutcome: Sendable {
+    /// - Parameter data: JSON.
+    case result(data: [UInt8], summary: String, output: String, quality: Double)
+    /// - Parameter retryMilliseconds: nil for the default backoff.
+    case error(message: String, mayRetry: Bool, retryMilliseconds: UInt64?)
+    /// The worker stops; another one continues at once.
+    case release
+
+    /// The report for the log. It ends the task too if this is its last step, so that the task needs no node.
+    package func report(on job: JobView, in state: ClusterState, wallTime: UInt64) async -> StepCompleted {
+        var command = StepCompleted()
+        (command.taskID, command.step) = (job.task.key.id, job.record.step)
+        var report: StepReport
+        switch self {
+        case .release:
+            (command.outcomeCode, command.sparesAttempt) = (.retry, true)
+            return command
+        case .error(let message, let mayRetry, let delay):
+            report = StepRunner.failed(message, after: 0)
+            if mayRetry, state.hasAttemptsLeft(job.record, job.task.spec) {
+                report.outcome = .retry
+                command.retryMilliseconds = delay ?? RetryDelay.milliseconds(after: job.record.failures)
+            } else if mayRetry {
+                report.failure?.reasonCode = .maxAttempts
+            }
+        case .result(let data, let summary, let output, let quality):
+            var result = AgentResult(summary: summary, output: output, provider: "worker")
+            (result.data, result.qualityScore) = (data, quality)
+            result.summary = result.summary.cut(toBytes: AgentLimits().summaryBytes)
+            result.account(for: job, in: state, wallTime: wallTime)
+            report = StepRunner.report(result, after: 0)
+        }
+        (command.outcomeCode, command.summary) = (report.outcome, report.summary)
+        if let payload = report.payload { command.result = payload }
+        if let quality = report.qualityPpm { command.qualityPpm = quality }
+        if let failure = report.failure { command.failure = failure }
+        // Without a finish, a node combines the results.
+        if report.outcome != .retry,
+            let finish = try? await Aggregation.finishIfLast(command.step, report, of: job.task.key, in: state),
+            finish.result.length + command.result.length <= UInt64(TaskRun.inlineResultBytes)
+        {
+            command.finish = finish
+        }
+        return command
+    }
+}
+
+extension AgentResult {
+    /// Fills in the time and the model calls that the log has of the step.
+    fileprivate mutating func account(for job: JobView, in state: ClusterState, wallTime: UInt64) {
+        let step = state.steps(of: job.task.key)[Int(job.record.step)].record ?? StepRecord()
+        let leased = max(wallTime, job.record.lease.claimedWall) - job.record.lease.claimedWall
+        durationSeconds = Double(step.durationMilliseconds + leased / 1_000) / 1_000
+        guard !step.usage.provider.isEmpty else { return }
+        (provider, model, costMicroUSD) = (
+            step.usage.provider, step.usage.model, Int64(clamping: step.usage.costMicroUsd)
+        )
+        tokens = TokenCount(
+            input: Int(clamping: step.usage.inputTokens), output: Int(clamping: step.usage.outputTokens))
+    }
+}
