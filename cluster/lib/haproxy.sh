@@ -83,7 +83,14 @@ backend nodes
   http-request set-timeout server 2s if { path_beg /api/v1/integrations/webhooks/ } { req.hdr(Content-Length) -m int le 90000 }
   http-request set-timeout server 130s if { path_beg /v1/ } or { path_reg ^/api/v1/integrations/[^/]+/test$ }
   http-request set-timeout server req.hdr(X-Amas-Timeout),mul(1000),add(10000) if { path_beg /v1/ } { req.hdr(X-Amas-Timeout) -m int 121:600 }
-  http-request disable-l7-retry unless { method GET HEAD OPTIONS } or { req.hdr(Idempotency-Key) -m found } or { path_beg /api/v1/integrations/webhooks/ }$servers
+  # Workers' calls are safe to repeat. A heartbeat must get past a paused node before its lease expires.
+  http-request set-timeout server 3s if { path_beg /api/v1/work/ }
+  http-request set-timeout server 1s if { path /api/v1/work/heartbeat }
+  http-request set-timeout server 35s if { path /api/v1/work/claim } waits
+  http-request set-timeout server req.hdr(Prefer),field(2,=),mul(1000),add(2000) if { path /api/v1/work/claim } { req.hdr(Prefer),field(2,=) -m int 0:30 }
+  # An MCP call may wait 30 s for its task, and registering an MCP server 45 s for that server.
+  http-request set-timeout server 55s if { path /mcp } or !METH_GET { path_beg /api/v1/mcp/servers }
+  http-request disable-l7-retry unless { method GET HEAD OPTIONS } or { req.hdr(Idempotency-Key) -m found } or { path_beg /api/v1/integrations/webhooks/ /api/v1/work/ }$servers
 CONFIG
 }
 
