@@ -60,3 +60,27 @@ spec:
               service:
                 name: amas
                 port: {name: http}
+---
+# Workers' calls are safe to repeat. A claim may wait 30 s; workers set shorter timeouts for the other calls themselves.
+apiVersion: networking.k8s.io/v1
+kind: Ingress
+metadata:
+  name: amas-work
+  annotations:
+    nginx.ingress.kubernetes.io/proxy-read-timeout: "35"
+    nginx.ingress.kubernetes.io/proxy-body-size: 4m
+    nginx.ingress.kubernetes.io/proxy-next-upstream: error timeout http_503 non_idempotent
+spec:
+  tls:
+    - hosts: [amas.example.org]
+      secretName: amas-ingress-tls
+  rules:
+    - host: amas.example.org
+      http:
+        paths:
+          - path: /api/v1/work/
+            pathType: Prefix
+            backend:
+              service:
+                name: amas
+                port: {name: http}
