@@ -155,7 +155,7 @@ let package = Package(
             imports: ["Postgres", "ClusterState", "Raft", "Telemetry", "TextEncoding", "Threads", logging, protobuf]),
         // One thread, millions of events: the tests check exclusive access, the long runs need not.
         room(
-            "RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState"],
+            "RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState", protobuf],
             also: [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
         // Features
         room("Learning"),
@@ -283,6 +283,7 @@ let package = Package(
         tests(of: "WriteAheadLog", with: ["TestSupport"]),
         tests(of: "Postgres", with: ["TestSupport", logging]),
         tests(of: "Redis", with: ["LoopbackServer", "TestSupport", logging] + nio),
+        tests(of: "MCP", with: ["JSON"]),
         tests(of: "Cache", with: ["LoopbackServer", "Redis", "Telemetry", "TestSupport", logging]),
         tests(
             of: "Telemetry",

@@ -26,6 +26,7 @@ struct FuzzTests {
         limits.spendingPerCommand = 3
         limits.spendingRows = 4
         limits.agents = 2
+        limits.checkpointsPerTask = 3
         return limits
     }
 

@@ -56,8 +56,8 @@ extension Schemas {
         (
             "MCPResponse",
             record(
-                ["jsonrpc": ["const": "2.0"], "id": anything],
-                optional: ["result": ["type": "object"], "error": ["type": "object"]])
+                ["jsonrpc": ["const": "2.0"]],
+                optional: ["id": anything, "result": ["type": "object"], "error": ["type": "object"]])
         ),
     ]
 

@@ -272,6 +272,8 @@ enum Schemas {
         "current_step": nullable(string), "steps": list(of: reference("Step")), "elapsed_seconds": nullable(number),
         "estimated_remaining_seconds": nullable(number), "node": nullable(string), "attempt": integer,
         "depends_on": strings, "waiting": waiting,
+        "concurrency_key": ["type": ["string", "null"], "description": "Returned while the task is in the live state."],
+        "concurrency_limit": nullable(integer),
         "first_attempt": [
             "type": "integer",
             "description": "The first attempt of the current run; lower ones belong to earlier runs.",

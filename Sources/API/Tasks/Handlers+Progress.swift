@@ -32,6 +32,9 @@ extension Handlers {
                     job: record?.job(ofStep: ordinal), checkpoints: state.checkpoints(of: key, step: ordinal))
             }
             json.field("depends_on", strings: document.dependsOn)
+            let keyed = state.task(key).map(\.spec).flatMap { $0.concurrencyKey.isEmpty ? nil : $0 }
+            json.field("concurrency_key", keyed?.concurrencyKey)
+            json.field("concurrency_limit", keyed?.concurrencyLimit)
             json.waiting(state.task(key).flatMap { WaitingReason($0, in: state, now: moment(in: state), workers: workers) })
             json.field("elapsed_seconds", decimal: elapsed, digits: 3)
             json.field("estimated_remaining_seconds", decimal: remaining(document, percent, elapsed), digits: 3)

@@ -62,8 +62,18 @@ final class MCPSession: Sendable {
         let headers =
             [HTTPHeader("Mcp-Name", MCPWire.headerValue(tool.name))]
             + Self.headers(from: arguments, by: tool.inputSchema)
-        return try await request(
-            "tools/call", ["name": .string(tool.name), "arguments": arguments], headers: headers, timeout: timeout)
+        let id = lastID.add(1, ordering: .relaxed).newValue
+        do throws(MCPError) {
+            return try await request(
+                "tools/call", ["name": .string(tool.name), "arguments": arguments], id: id, headers: headers,
+                timeout: timeout)
+        } catch .noResponse(let reason) where version != MCPWire.stateless || transport is StdioTransport {
+            // Only stateless HTTP takes a closed connection for a cancellation.
+            _ = try? await transport.send(
+                ["jsonrpc": "2.0", "method": "notifications/cancelled", "params": ["requestId": .integer(id)]],
+                headers: [HTTPHeader("MCP-Protocol-Version", version)], timeout: .seconds(2))
+            throw .noResponse(reason)
+        }
     }
 
     /// The arguments that the schema marks with `x-mcp-header`.

@@ -27,7 +27,9 @@ public enum MCPWire {
     {
         var error: [String: JSONValue] = ["code": .integer(code.rawValue), "message": .string(message)]
         error["data"] = data
-        return ["jsonrpc": "2.0", "id": id ?? .null, "error": JSONValue(members: error)]
+        var response: [String: JSONValue] = ["jsonrpc": "2.0", "error": JSONValue(members: error)]
+        response["id"] = id
+        return JSONValue(members: response)
     }
 
     public static func result(_ result: JSONValue, id: JSONValue) -> JSONValue {

@@ -15,6 +15,7 @@ struct Marks {
         case versionRaised, upgradeRequired
         case entriesTruncated, priorTermCommitted
         case writeAcknowledged, readAnswered, outcomeUnknown, taskCompleted
+        case jobCompleted, leaseExpired, staleLeaseRefused
     }
 
     /// Of the world's marks, then of Raft's.

@@ -19,6 +19,8 @@ extension Process {
         endRefusedLinks()
         if now >= nextRegistration { announce(now) }
         guard isAlive else { return }
+        if world.options.workload.hasWorkers, hasSession { actForWorkers() }
+        guard isAlive else { return }
         if raft.standing.role == .leader { lead(now) }
         guard isAlive else { return }
         world.queue.schedule(.housekeeping(self), at: world.now + 100_000)

@@ -6,6 +6,8 @@ import WriteAheadLog
 /// threads, done here with events. `Process+…` mirror `RaftLoop`, `LogWriter`, `Applier`, `SnapshotSender` and
 /// `SnapshotReceiver`, each under the same name for the same thing.
 final class Process {
+    /// The leases that this process saw at its last housekeeping. Some have ended since.
+    var seenLeases: [StepHolder] = []
     // Unsafe, because it is read millions of times: the world owns this, and outlives it.
     unowned(unsafe) let world: World
     unowned(unsafe) let node: Node

@@ -34,6 +34,7 @@ final class Workload {
 
     /// Of tasks that executors take.
     static let executedPrefix = "work-"
+    static let queue = "q"
 
     /// More than a row holds, and the same for several tasks. It compresses well, so that it fits into small logs.
     static func parameters(of taskID: String) -> Payload {
@@ -131,7 +132,7 @@ final class Workload {
         case .create, .add, .cancel, .submit:
             guard process.hasSession else { return finished(id, .refused) }
             names[ProposalName(session: process.session, sequence: process.proposals.next)] = id
-            process.propose(command(operation.kind, operation.key), for: id)
+            process.propose(command(operation.kind, operation.key, version: process.machine.machineVersion), for: id)
         }
     }
 
@@ -141,13 +142,16 @@ final class Workload {
         operations[id].appliedAt = index
     }
 
-    private func command(_ kind: Operation.Kind, _ key: Int) -> Command.OneOf_Body {
+    private func command(_ kind: Operation.Kind, _ key: Int, version: UInt32) -> Command.OneOf_Body {
         switch kind {
         case .create: return .submitTask(task(Self.taskID(key), isExecuted: false))
         case .submit:
             submissions += 1
             var submit = task(Self.executedPrefix + "\(submissions)", isExecuted: true)
             if submissions % 3 == 0 { submit.spec.parameters = Self.parameters(of: submit.taskID) }
+            if world.options.workload.hasWorkers, version >= ClusterState.workersSince, submissions % 2 == 0 {
+                submit.spec.steps[0].queue = Self.queue
+            }
             return .submitTask(submit)
         case .add(let amount):
             var report = UsageReported()

@@ -22,6 +22,7 @@ extension SimulationOptions {
         options.faults.pauseAtHeartbeat = random.pick([0, 0, 5])
         let newest = ClusterState.supportedMachineVersion
         options.node.oldestVersion = random.pick([newest, newest, UInt32(random.number(1...Int(newest)))])
+        options.workload.hasWorkers = random.chance(perMille: 250)
         return options
     }
 

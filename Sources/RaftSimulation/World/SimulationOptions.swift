@@ -101,6 +101,8 @@ struct WorkloadOptions {
     var operationsPerKey = 30
     /// Large ones make writes of several sectors, which a crash can tear.
     var titleBytes = 1
+    /// Whether half of the submitted tasks are for workers.
+    var hasWorkers = false
     // Weights of what clients do.
     var creations = 2
     var additions = 6

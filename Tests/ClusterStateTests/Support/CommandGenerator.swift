@@ -48,6 +48,9 @@ struct CommandGenerator {
         if state.machineVersion >= ClusterState.deletionSince, random.chance(2) {
             return encode(deletionCommand(state), inSession: true, state)
         }
+        if state.machineVersion >= ClusterState.workersSince, random.chance(8) {
+            return encode(workerCommand(state), inSession: true, state)
+        }
         let (body, inSession) = command(for: state)
         return encode(body, inSession: inSession, state)
     }
@@ -254,6 +257,7 @@ struct CommandGenerator {
                 submission.spec.steps[ordinal].requiresApproval = true
             }
         }
+        if state.machineVersion >= ClusterState.workersSince, random.chance(20) { addWorkerFields(to: &submission.spec) }
         if random.chance(35) {
             var others: [String] = []
             for _ in 0...random.below(3) {

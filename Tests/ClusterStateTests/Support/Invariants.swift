@@ -24,6 +24,7 @@ enum Invariants {
         for (_, row) in tables.steps.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
         for (_, row) in tables.results.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
         for (_, row) in tables.uploads.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
+        for (_, row) in tables.checkpoints.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
         for (_, row) in tables.events.rows { indexes.eventAdded(byteCount: row.byteCount) }
         for (key, row) in tables.providers.rows { indexes.providerChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.spending.rows { indexes.spendingChanged(key, from: nil, to: row.record) }
@@ -47,6 +48,11 @@ enum Invariants {
         compare("created", kept.created.elementsEqual(right.created))
         compare("outbox", kept.outbox.elementsEqual(right.outbox))
         compare("queue", kept.queue.elementsEqual(right.queue))
+        compare("to workers", kept.toWorkers.elementsEqual(right.toWorkers))
+        compare("waiting jobs", kept.jobs.waiting.elementsEqual(right.jobs.waiting))
+        compare("leases", kept.jobs.leases.elementsEqual(right.jobs.leases) { $0.key == $1.key && $0.value == $1.value })
+        compare("job counts", kept.jobs.counts.elementsEqual(right.jobs.counts) { $0.key == $1.key && $0.value == $1.value })
+        compare("job resumptions", kept.timers.jobResumptions.elementsEqual(right.timers.jobResumptions))
         compare("dependents", kept.dependents.elementsEqual(right.dependents))
         compare("assigned", kept.assigned.elementsEqual(right.assigned))
         compare("permit waits", kept.permitWaits.elementsEqual(right.permitWaits))
@@ -91,7 +97,7 @@ enum Invariants {
     /// Each task is in exactly one place, and its rows belong together.
     private static func taskProblems(_ state: ClusterState) -> [String] {
         var problems: [String] = []
-        let queued = Set(state.indexes.queue.map(\.task))
+        let queued = Set(state.indexes.queue.map(\.task) + state.indexes.toWorkers.map(\.task))
         let assigned = state.indexes.assigned.compactMap(\.task)
         let onNode = Set(assigned)
         let waiting = Set(state.indexes.dependents.compactMap(\.dependent))
@@ -99,22 +105,35 @@ enum Invariants {
         for (key, row) in state.tables.tasks.rows {
             let record = row.record
             let isWaiting =
-                record.status == .pending
+                record.status == .pending && record.routeCode != .withWorkers
                 && (record.held || !record.unmet.isEmpty || record.resumeAt != 0 || !record.awaitedPermit.isEmpty)
             let places = [
                 queued.contains(key), onNode.contains(key), isWaiting, record.status == .waitingApproval,
-                record.status.isTerminal,
+                record.status.isTerminal, record.routeCode == .withWorkers && !record.jobs.isEmpty,
             ]
             if places.count(where: { $0 }) != 1 { problems.append("\(key) is in \(places)") }
             if waiting.contains(key) != !record.unmet.isEmpty { problems.append("\(key) waits for nothing") }
             if !record.isSound { problems.append("\(key) is unsound") }
             var bytes = Int(
                 (state.tables.specs.rows[key]?.footprint ?? 0) + (state.tables.results.rows[key]?.footprint ?? 0))
+            for (place, checkpoint) in state.checkpointRows(of: key, step: nil) {
+                bytes += Int(checkpoint.footprint)
+                if record.status.isTerminal || state.currentStep(place.step, of: key, record)?.step.status.isSettled == true {
+                    problems.append("\(key) keeps a checkpoint of a step that has ended")
+                }
+            }
+            if Set(record.jobs.map(\.step)).count != record.jobs.count { problems.append("\(key) offers a step twice") }
+            for job in record.jobs {
+                let status = state.currentStep(job.step, of: key, record)?.step.status
+                if job.claims > 0 ? status != .running : status?.isSettled == true {
+                    problems.append("\(key) offers a step that is \(status?.name ?? "pending")")
+                }
+            }
             var completed: Set<UInt32> = []
             for (stepKey, step) in state.stepRows(of: key) {
                 bytes += Int(step.footprint)
                 if stepKey.attempt > record.attempt { problems.append("\(key) has a step of a later attempt") }
-                if step.record.status == .running && !record.status.isOnNode {
+                if step.record.status == .running && (step.record.nodeID == 0 ? record.status.isTerminal : !record.isOnNode) {
                     problems.append("\(key) runs a step on no node")
                 }
                 if step.record.status == .completed && stepKey.attempt >= record.runAttempt {

@@ -1,0 +1,41 @@
+import ClusterState
+import FoundationEssentials
+import Raft
+import SwiftProtobuf
+
+/// Only a lease that has not ended can report, a checkpoint is stored once, and a worker's step completes once.
+struct LeaseFencing {
+    private var live: Set<Data> = []
+    private var checkpointed: Set<String> = []
+    private var completed: Set<String> = []
+
+    /// - Returns: what the entry has shown, if anything.
+    mutating func check(_ entry: Entry, _ applied: Applied) throws(Violation) -> Marks.Mark? {
+        guard entry.kind == .command, !applied.isDuplicate,
+            let command = try? Command(decoding: Envelope(decoding: entry.data))
+        else { return nil }
+        func require(_ holds: Bool, _ text: String) throws(Violation) {
+            if !holds { throw Violation("LeaseFencing", "\(text) at \(applied.index)") }
+        }
+        switch (command.body, applied.outcome) {
+        case (.jobsClaimed(let claim), .done(1)): live.formUnion(claim.leaseSha256)
+        case (.leasesExpired(let expiry), .done(1)):
+            live.subtract(expiry.leaseSha256)
+            return .leaseExpired
+        case (.checkpointSaved(let checkpoint), .done(let count)):
+            try require(live.contains(checkpoint.holder.leaseSha256), "an ended lease stores a checkpoint")
+            try require(
+                checkpointed.insert(checkpoint.holder.taskID).inserted == (count == 1),
+                "a checkpoint is lost or replaced")
+        case (.jobReported(let job), .task):
+            try require(live.remove(job.leaseSha256) != nil, "an ended lease reports")
+            try require(completed.insert(job.report.taskID).inserted, "a step completes twice")
+            return .jobCompleted
+        case (.jobReported(let job), .rejected(.fenced)):
+            try require(!live.contains(job.leaseSha256), "a live lease is refused")
+            return .staleLeaseRefused
+        default: break
+        }
+        return nil
+    }
+}

@@ -1,0 +1,45 @@
+import ClusterState
+import FoundationEssentials
+import Raft
+import SwiftProtobuf
+
+// Workers reach any node, repeat their calls and come late. So each process reports on the leases that it saw a moment ago,
+// whichever node claimed them, while the leader expires some of them.
+extension Process {
+    func actForWorkers() {
+        guard machine.machineVersion >= ClusterState.workersSince else { return }
+        var commands: [Command.OneOf_Body] = seenLeases.map(nextReport)
+        seenLeases = machine.leasedJobs.prefix(2).map { job in
+            .with { ($0.taskID, $0.leaseSha256) = (job.task.key.id, job.record.lease.sha256) }
+        }
+        if machine.jobCounts(tenant: "default", queue: Workload.queue).waiting > 0 {
+            commands.append(.jobsClaimed(claim))
+        }
+        for command in commands where isAlive { propose(command, for: nil) }
+        guard isAlive, raft.standing.role == .leader, let lease = seenLeases.first,
+            world.random.workload.chance(perMille: 200)
+        else { return }
+        let term = raft.standing.term.rawValue
+        proposeOutsideSession(.leasesExpired(.with { ($0.proposerTerm, $0.leaseSha256) = (term, [lease.leaseSha256]) }))
+    }
+
+    private var claim: JobsClaimed {
+        let unique: [UInt64] = [id.rawValue, boot.rawValue, proposals.next, world.now]
+        return .with {
+            ($0.queues, $0.worker, $0.timeoutMilliseconds) = ([Workload.queue], "worker", 3_000)
+            $0.leaseSha256 = [unique.withUnsafeBytes { Data($0) }]
+        }
+    }
+
+    /// First a checkpoint, whose value differs between nodes, and then the result.
+    private func nextReport(_ holder: StepHolder) -> Command.OneOf_Body {
+        guard let key = TaskKey(tenant: "default", id: holder.taskID), machine.checkpoint("c", of: key, step: 0) != nil
+        else {
+            return .checkpointSaved(
+                .with { ($0.holder, $0.name, $0.value) = (holder, "c", Payload(bytes: "\(id)".utf8)) })
+        }
+        var report = StepCompleted()
+        (report.taskID, report.outcomeCode, report.finish.outcomeCode) = (holder.taskID, .completed, .completed)
+        return .jobReported(.with { ($0.leaseSha256, $0.report) = (holder.leaseSha256, report) })
+    }
+}
