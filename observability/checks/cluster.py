@@ -58,10 +58,11 @@ class Cluster(contextlib.ExitStack):
         built = [PROJECT / ".build" / kind / "provider-sim" for kind in ["release", "debug"]]
         stand_in = subprocess.Popen([next(filter(Path.exists, built)), "--port", "0"], stdout=subprocess.PIPE, text=True)
         self.callback(stand_in.terminate)
-        base = stand_in.stdout.readline().split()[2]
+        base = self.simulator_url = stand_in.stdout.readline().split()[2]
         providers = [{"id": name, "base_url": f"{base}/{name}/v1", "api_key_env": "STAND_IN_KEY"} for name in ["openai", "mistral"]]
         settings = {"AMAS_PROVIDERS": json.dumps(providers), "STAND_IN_KEY": "sk-stand-in", "SCRAPE_INTERVAL": "2s",
-                    "AMAS_TRACES_COLLECTOR": f"http://127.0.0.1:{receiver_port}"}
+                    "AMAS_TRACES_COLLECTOR": f"http://127.0.0.1:{receiver_port}",
+                    "AMAS_EGRESS_ALLOW_HTTP": "true", "AMAS_EGRESS_ALLOW_PRIVATE": "127.0.0.1/32"}
         print(f"▸ starting a cluster ({build} build, compiled first if needed) with Prometheus and Alertmanager", file=sys.stderr)
         self.callback(self.script, "down", "--purge")
         flags = ["--debug"] if build == "debug" else []
@@ -73,10 +74,10 @@ class Cluster(contextlib.ExitStack):
     def script(self, name, *arguments, **options):
         return run(PROJECT / "cluster" / name, *arguments, "--data", self.data, **options)
 
-    def request(self, path, body=None, headers=None):
+    def request(self, path, body=None, headers=None, method=None):
         """The answer's text, through the balancer. Raises OSError unless it is a success."""
         headers = {"Content-Type": "application/json", **self.authorization, **(headers or {})}
-        request = urllib.request.Request(self.url + path, body and json.dumps(body).encode(), headers)
+        request = urllib.request.Request(self.url + path, body and json.dumps(body).encode(), headers, method=method)
         with urllib.request.urlopen(request, timeout=PATIENCE_SECONDS) as answer:
             return answer.read().decode()
 

@@ -10,6 +10,7 @@ from google.protobuf import json_format
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 
 from cluster import Cluster, settled
+from extensions import call_mcp_tool, run_worker_step
 from load import TASK, Load
 from shipped import FOLDER, alerts, dashboards, read, run, verify
 
@@ -105,6 +106,8 @@ def check_alert(cluster):
 
 with Cluster() as cluster:
     cluster.start(sys.argv[1], int(sys.argv[2]))
+    run_worker_step(cluster.request)
+    call_mcp_tool(cluster.request, cluster.url, cluster.authorization, cluster.simulator_url)
     with Load(cluster, clients=1):
         check_expressions(cluster)
         check_trace(cluster)

@@ -70,6 +70,12 @@ AmasTaskFailureRateHigh:
   amas_task_executions_total{status="failed"}: ["0+4", "0+7"]
 AmasDeadLetters:
   amas_task_dead_letters_total: ["3+0", "0 0 1+0"]
+AmasQueueWithoutWorker:
+  amas_queue_steps{queue="billing", state="waiting"}: "3+0"
+  amas_queue_workers{queue="billing"}: ["1 0 0 0 1+0", "0+0"]
+  amas_queue_steps{queue="idle", state="waiting"}: "0+0"
+  amas_queue_workers{queue="idle"}: "0+0"
+  amas_queue_workers{queue="other"}: "2+0"
 AmasPredictionModelsUnhealthy:
   amas_model_health{health="healthy"}: ["1 0 0 0 1+0", "0+0"]
   amas_model_health{health="worse_than_base_rate"}: ["0 1 1 1 0+0", "1+0"]

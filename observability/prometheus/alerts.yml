@@ -221,6 +221,16 @@ groups:
           summary: "Tasks were moved to the dead-letter queue in the last hour."
           runbook: observability/runbooks.md#amasdeadletters
           dashboard: /d/amas-tasks
+      - alert: AmasQueueWithoutWorker
+        expr: |
+          max by (job, queue) (amas_queue_steps{state="waiting"}) > 0
+          and max by (job, queue) (amas_queue_workers) == 0
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $value }} steps wait in the queue {{ $labels.queue }}, which has no worker."
+          runbook: observability/runbooks.md#amasqueuewithoutworker
+          dashboard: /d/amas-tasks
       - alert: AmasPredictionModelsUnhealthy
         expr: max by (job, health) (amas_model_health{health=~"damaged|worse_than_base_rate"}) > 0
         for: 10m
