@@ -1,0 +1,218 @@
+"""HTTP calls over pooled connections, with failover between endpoints. Every call must be safe to repeat."""
+
+import contextlib
+import http.client
+import json
+import logging
+import os
+import random
+import socket
+import ssl
+import time
+from collections import deque
+from collections.abc import Callable, Mapping, Sequence
+from pathlib import Path
+from typing import Any, TypeVar
+from urllib.parse import urlsplit
+
+from .errors import AccessDenied, APIError, Unavailable
+
+log: logging.Logger = logging.getLogger("amas")
+Value = TypeVar("Value")
+Body = bytes | Path
+CONNECTION_ERRORS: tuple[type[Exception], ...] = (OSError, http.client.HTTPException)
+RETRIED_STATUSES: frozenset[int] = frozenset({408, 429, 502, 503, 504})
+FIRST_BACKOFF_SECONDS: float = 0.05
+LONGEST_BACKOFF_SECONDS: float = 1
+CONNECT_SECONDS: float = 3
+# A request's timeout grows with its body at this rate.
+SLOWEST_BYTES_PER_SECOND: int = 100_000
+
+
+def within(seconds: float) -> Callable[[], bool]:
+    deadline = time.monotonic() + seconds
+    return lambda: time.monotonic() < deadline
+
+
+def _header_lines(headers: Mapping[str, str]) -> str:
+    for name, value in headers.items():
+        if not (value.isascii() and value.isprintable()):
+            raise ValueError(f"the value of the header {name} must be printable ASCII")
+    return "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+
+
+class _Refusal(Exception):
+    """An error response, with the delay that it asks for."""
+
+    def __init__(self, response: http.client.HTTPResponse, body: bytes) -> None:
+        problem = {"title": response.reason}
+        # A proxy may respond with a web page.
+        with contextlib.suppress(ValueError, TypeError):
+            problem.update(json.loads(body))
+        self.error: APIError = (AccessDenied if response.status in (401, 403) else APIError)(response.status, problem)
+        delay = response.getheader("Retry-After", "")
+        self.delay: int = int(delay) if delay.isdecimal() else 0
+
+
+class Endpoint:
+    def __init__(self, url: str, token: str, tls: ssl.SSLContext | None) -> None:
+        parts = urlsplit(url)
+        if parts.scheme not in ("http", "https") or not parts.hostname or "@" in parts.netloc:
+            raise ValueError("an endpoint must be a URL without credentials, such as https://amas.example.org")
+        self.url: str = url.rstrip("/")
+        self._host: str = parts.netloc
+        self._prefix: str = parts.path.rstrip("/") + "/api/v1"
+        self._tls: ssl.SSLContext | None = (tls or ssl.create_default_context()) if parts.scheme == "https" else None
+        self._headers: str = _header_lines(
+            {"Host": parts.netloc, "Authorization": f"Bearer {token}", "User-Agent": "amas-python"}
+        )
+        self._idle: deque[socket.socket] = deque()
+        self._pid: int = os.getpid()
+
+    def close(self) -> None:
+        with contextlib.suppress(IndexError):
+            while True:
+                self._idle.pop().close()
+
+    def __del__(self) -> None:
+        if hasattr(self, "_idle"):
+            self.close()
+
+    def exchange(self, method: str, path: str, headers: str, body: Body, timeout: float) -> bytes:
+        if self._pid != os.getpid():
+            # A forked process must not share its parent's connections.
+            self.close()
+            self._pid = os.getpid()
+        # Without an idle connection, or if the server has closed it, use a new one.
+        with contextlib.suppress(IndexError, ConnectionError, ssl.SSLEOFError):
+            return self._exchange(self._idle.pop(), method, path, headers, body, timeout)
+        return self._exchange(self._connect(timeout), method, path, headers, body, timeout)
+
+    def stream(self, path: str, headers: str, timeout: float) -> http.client.HTTPResponse:
+        # The response keeps the connection open until it is closed itself.
+        with self._connect(timeout) as connection:
+            response = self._send(connection, "GET", path, headers, b"", timeout)
+        if response.status >= 300:
+            with response:
+                raise _Refusal(response, response.read())
+        return response
+
+    def _connect(self, timeout: float) -> socket.socket:
+        """http.client sets TCP_NODELAY, and verifies the certificate."""
+        timeout = min(timeout, CONNECT_SECONDS)
+        connection = (
+            http.client.HTTPSConnection(self._host, timeout=timeout, context=self._tls)
+            if self._tls
+            else http.client.HTTPConnection(self._host, timeout=timeout)
+        )
+        connection.connect()
+        connected: socket.socket = connection.sock
+        return connected
+
+    def _exchange(
+        self, connection: socket.socket, method: str, path: str, headers: str, body: Body, timeout: float
+    ) -> bytes:
+        try:
+            with self._send(connection, method, path, headers, body, timeout) as response:
+                content = response.read()
+        except BaseException:
+            connection.close()
+            raise
+        if response.will_close:
+            connection.close()
+        else:
+            self._idle.append(connection)
+        if response.status >= 300:
+            raise _Refusal(response, content)
+        return content
+
+    def _send(
+        self, connection: socket.socket, method: str, path: str, headers: str, body: Body, timeout: float
+    ) -> http.client.HTTPResponse:
+        size = len(body) if isinstance(body, bytes) else body.stat().st_size
+        head = f"{method} {self._prefix}{path} HTTP/1.1\r\n{self._headers}{headers}Content-Length: {size}\r\n\r\n"
+        connection.settimeout(timeout + size / SLOWEST_BYTES_PER_SECOND)
+        # A server that rejects a large body responds and closes before it has read all of it.
+        with contextlib.suppress(BrokenPipeError, ConnectionResetError):
+            if isinstance(body, bytes):
+                # One write: http.client's own request() would send two packets.
+                connection.sendall(head.encode() + body)
+            else:
+                with body.open("rb") as file:
+                    connection.sendall(head.encode())
+                    if size:
+                        connection.sendfile(file, count=size)
+        response = http.client.HTTPResponse(connection, method=method)
+        response.begin()
+        return response
+
+
+class Transport:
+    """Uses one endpoint until it fails, then the next. Safe to share between threads."""
+
+    def __init__(self, url: str | Sequence[str] | None, token: str | None, tls: ssl.SSLContext | None) -> None:
+        url = url or os.environ.get("AMAS_URL", "")
+        urls = [part.strip() for part in (url.split(",") if isinstance(url, str) else url) if part.strip()]
+        token = (token or os.environ.get("AMAS_TOKEN", "")).strip()
+        if not urls:
+            raise ValueError("no endpoint: set AMAS_URL or pass url")
+        if not token:
+            raise ValueError("no API key: set AMAS_TOKEN or pass token")
+        self._endpoints: list[Endpoint] = [Endpoint(url, token, tls) for url in urls]
+        self._current: int = 0
+
+    @property
+    def url(self) -> str:
+        return self._endpoints[self._current].url
+
+    def close(self) -> None:
+        for endpoint in self._endpoints:
+            endpoint.close()
+
+    def call(
+        self,
+        method: str,
+        path: str,
+        body: Body = b"",
+        headers: Mapping[str, str] | None = None,
+        *,
+        timeout: float,
+        retry: Callable[[], bool],
+    ) -> Any:
+        """Returns the decoded response. Tries each endpoint once, and then for as long as `retry` returns true."""
+        lines = _header_lines({"Content-Type": "application/json", **(headers or {})})
+        content = self._fail_over(lambda endpoint: endpoint.exchange(method, path, lines, body, timeout), retry)
+        return json.loads(content) if content else None
+
+    def stream(
+        self, path: str, headers: Mapping[str, str], *, timeout: float, retry: Callable[[], bool]
+    ) -> http.client.HTTPResponse:
+        lines = _header_lines(headers)
+        return self._fail_over(lambda endpoint: endpoint.stream(path, lines, timeout), retry)
+
+    def _fail_over(self, attempt: Callable[[Endpoint], Value], retry: Callable[[], bool]) -> Value:
+        backoff, count = FIRST_BACKOFF_SECONDS, len(self._endpoints)
+        while True:
+            first, delay = self._current, 0
+            for index in (number % count for number in range(first, first + count)):
+                failure: Exception
+                try:
+                    value = attempt(self._endpoints[index])
+                except _Refusal as refusal:
+                    if refusal.error.status not in RETRIED_STATUSES:
+                        raise refusal.error from None
+                    failure, delay = refusal.error, refusal.delay
+                except CONNECTION_ERRORS as error:
+                    failure = error
+                else:
+                    return value
+                reason = f"{self._endpoints[index].url}: {str(failure) or type(failure).__name__}"
+                log.debug("call failed: %s", reason)
+                if self._current == index:
+                    self._current = (index + 1) % count
+            waiting = within(max(delay, backoff * random.uniform(0.5, 1)))
+            while waiting() and retry():
+                time.sleep(FIRST_BACKOFF_SECONDS / 2)
+            if not retry():
+                raise Unavailable(f"no endpoint served the call; the last was {reason}") from failure
+            backoff = min(2 * backoff, LONGEST_BACKOFF_SECONDS)

@@ -1,0 +1,232 @@
+"""Submits and follows tasks."""
+
+import contextlib
+import json
+import math
+import os
+import ssl
+import time
+import uuid
+from collections.abc import Iterable, Iterator, Mapping, Sequence
+from pathlib import Path
+from typing import Any
+from urllib.parse import quote
+
+from ._json import encode
+from ._transport import CONNECTION_ERRORS, Transport, within
+from .errors import Error
+
+FINISHED: frozenset[str] = frozenset({"completed", "failed", "cancelled"})
+FINAL_EVENTS: frozenset[str] = frozenset(f"task_{status}" for status in FINISHED)
+# A node holds a request for up to 5 s during an election.
+REQUEST_SECONDS: float = 7
+LONG_POLL_SECONDS: int = 10
+# A node that has too many waiting requests responds at once.
+SHORTEST_POLL_SECONDS: float = 0.2
+STREAM_IDLE_SECONDS: float = 45
+UPLOAD_SECONDS: float = 70
+
+
+class Task(dict[str, Any]):
+    """A task as the API returns it, with its most used fields as properties."""
+
+    @property
+    def id(self) -> str:
+        return str(self["task_id"])
+
+    @property
+    def status(self) -> str:
+        return str(self["status"])
+
+    @property
+    def finished(self) -> bool:
+        return self.status in FINISHED
+
+    @property
+    def data(self) -> Any:
+        """What the agent returned. The results of a plan's steps are in `agent_results`."""
+        return (self["result"] or {}).get("data")
+
+    @property
+    def error(self) -> str | None:
+        details = self["error_details"]
+        return str(details["message"] or details["reason"]) if details else None
+
+
+class TaskFailed(Error):
+    """The task of `Client.run` failed or was cancelled."""
+
+    def __init__(self, task: Task) -> None:
+        super().__init__(task)
+        self.task: Task = task
+
+    def __str__(self) -> str:
+        return f"{self.task.id} {self.task.status}: {self.task.error}"
+
+
+class Client:
+    """Safe to share between threads.
+
+    `url` is one endpoint, a comma-separated list or a sequence; the default is AMAS_URL. `token` defaults to
+    AMAS_TOKEN. A call is repeated on other endpoints for `retry_seconds`, and then raises `Unavailable`.
+    """
+
+    def __init__(
+        self,
+        url: str | Sequence[str] | None = None,
+        token: str | None = None,
+        *,
+        retry_seconds: float = 30,
+        tls: ssl.SSLContext | None = None,
+    ) -> None:
+        self._transport: Transport = Transport(url, token, tls)
+        self._retry_seconds: float = retry_seconds
+
+    def __enter__(self) -> "Client":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        self._transport.close()
+
+    def submit(
+        self,
+        task_type: str,
+        parameters: Mapping[str, object] | None = None,
+        *,
+        idempotency_key: str | None = None,
+        **fields: object,
+    ) -> Task:
+        """Creates a task once, however often the request is repeated. `fields` are those of POST /api/v1/tasks."""
+        return self._submit(task_type, parameters, fields, idempotency_key, wait=0)
+
+    def run(
+        self,
+        task_type: str,
+        parameters: Mapping[str, object] | None = None,
+        *,
+        timeout: float = math.inf,
+        idempotency_key: str | None = None,
+        **fields: object,
+    ) -> Task:
+        """Submits a task and waits for it. Raises `TaskFailed` unless it completes."""
+        deadline = time.monotonic() + timeout
+        task = self._submit(task_type, parameters, fields, idempotency_key, wait=_poll_seconds(deadline))
+        if not task.finished:
+            task = self.wait(task.id, timeout=deadline - time.monotonic())
+        if task.status != "completed":
+            raise TaskFailed(task)
+        return task
+
+    def get(self, task_id: str) -> Task:
+        return self._get(task_id, wait=0)
+
+    def wait(self, task_id: str, *, timeout: float = math.inf) -> Task:
+        """Returns the finished task, whatever its status. After a `TimeoutError` the task continues."""
+        deadline = time.monotonic() + timeout
+        while True:
+            next_poll = time.monotonic() + SHORTEST_POLL_SECONDS
+            task = self._get(task_id, wait=_poll_seconds(deadline))
+            if task.finished:
+                return task
+            if time.monotonic() >= deadline:
+                raise TimeoutError(f"{task_id} is still {task.status}")
+            time.sleep(max(0, next_poll - time.monotonic()))
+
+    def cancel(self, task_id: str, *, reason: str | None = None) -> Task:
+        return self._control(task_id, "cancel", reason=reason)
+
+    def approve(
+        self, task_id: str, *, request: str | None = None, step: str | None = None, reason: str | None = None
+    ) -> Task:
+        """Pass the name of the `request` that you have reviewed, so that a later one is not approved in its place."""
+        return self._control(task_id, "approve", request=request, step=step, reason=reason)
+
+    def reject(
+        self, task_id: str, *, request: str | None = None, step: str | None = None, reason: str | None = None
+    ) -> Task:
+        return self._control(task_id, "reject", request=request, step=step, reason=reason)
+
+    def events(self, task_id: str) -> Iterator[dict[str, Any]]:
+        """Yields the task's events from its first to its last. A broken stream resumes where it stopped."""
+        headers, name = {"Accept": "text/event-stream"}, ""
+        while True:
+            path, retry = f"{_path(task_id)}/events?consistency=strong", within(self._retry_seconds)
+            with self._transport.stream(path, headers, timeout=STREAM_IDLE_SECONDS, retry=retry) as response:
+                if response.status == 204:
+                    return
+                with contextlib.suppress(*CONNECTION_ERRORS):
+                    for message in _messages(response):
+                        if "id" in message:
+                            headers["Last-Event-ID"] = message["id"]
+                        event = json.loads(message.get("data", "{}"))
+                        if "event" in event:
+                            name = event["event"]
+                            yield event
+            if name in FINAL_EVENTS:
+                return
+            time.sleep(SHORTEST_POLL_SECONDS)
+
+    def upload(self, source: str | os.PathLike[str] | bytes, *, name: str | None = None) -> str:
+        """Uploads a file or bytes, and returns `upload:ID` for a task's `target`."""
+        body = source if isinstance(source, bytes) else Path(source)
+        if isinstance(body, Path):
+            # The transport would take an unreadable file for a connection error.
+            body.open("rb").close()
+            name = name or body.name
+        if not name:
+            raise ValueError("an upload of bytes needs a name, such as sales.csv")
+        path, headers = f"/uploads?name={quote(name, safe='')}", {"Content-Type": "application/octet-stream"}
+        retry = within(self._retry_seconds)
+        upload = self._transport.call("POST", path, body, headers, timeout=UPLOAD_SECONDS, retry=retry)
+        return f"upload:{upload['upload_id']}"
+
+    def _submit(
+        self,
+        task_type: str,
+        parameters: Mapping[str, object] | None,
+        fields: Mapping[str, object],
+        key: str | None,
+        wait: int,
+    ) -> Task:
+        body = encode({"title": task_type, "task_type": task_type, "parameters": dict(parameters or {}), **fields})
+        return self._call("POST", "/tasks", body, {"Idempotency-Key": key or uuid.uuid4().hex}, wait)
+
+    def _get(self, task_id: str, wait: int) -> Task:
+        # The node may not be the one that accepted the task.
+        return self._call("GET", f"{_path(task_id)}?consistency=strong", b"", {}, wait)
+
+    def _control(self, task_id: str, action: str, **fields: str | None) -> Task:
+        body = encode({name: value for name, value in fields.items() if value is not None})
+        return self._call("POST", f"{_path(task_id)}/{action}", body, {"Idempotency-Key": uuid.uuid4().hex}, 0)
+
+    def _call(self, method: str, path: str, body: bytes, headers: dict[str, str], wait: int) -> Task:
+        if wait:
+            headers["Prefer"] = f"wait={wait}"
+        retry = within(self._retry_seconds + wait)
+        return Task(self._transport.call(method, path, body, headers, timeout=REQUEST_SECONDS + wait, retry=retry))
+
+
+def _path(task_id: str) -> str:
+    return f"/tasks/{quote(task_id, safe='')}"
+
+
+def _poll_seconds(deadline: float) -> int:
+    return int(max(0, min(LONG_POLL_SECONDS, deadline - time.monotonic())))
+
+
+def _messages(lines: Iterable[bytes]) -> Iterator[dict[str, str]]:
+    """Parses server-sent events, and drops an incomplete last one."""
+    message: dict[str, str] = {}
+    for line in lines:
+        if not line.endswith(b"\n"):
+            return
+        name, colon, value = line.decode().rstrip("\r\n").partition(":")
+        value = value.removeprefix(" ")
+        if name:
+            message[name] = f"{message[name]}\n{value}" if name == "data" and name in message else value
+        elif not colon and message:
+            yield message
+            message = {}

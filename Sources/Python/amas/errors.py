@@ -1,0 +1,51 @@
+"""The exceptions of the package."""
+
+from typing import Any
+
+
+class Error(Exception):
+    """A call to the cluster failed."""
+
+
+class Unavailable(Error):
+    """No endpoint served the call in time. A write may still take effect."""
+
+
+class APIError(Error):
+    """An error response. Match on `code`, such as `not_found`; `problem` is the whole RFC 9457 document."""
+
+    def __init__(self, status: int, problem: dict[str, Any]) -> None:
+        super().__init__(status, problem)
+        self.status: int = status
+        self.problem: dict[str, Any] = problem
+        self.code: str = str(problem.get("type", "")).rpartition("/")[2]
+
+    def __str__(self) -> str:
+        fields = "; ".join(f"{entry['field']}: {entry['message']}" for entry in self.problem.get("errors", []))
+        return f"{self.status} {self.code}: {fields or self.problem.get('detail') or self.problem.get('title')}"
+
+
+class AccessDenied(APIError):
+    """The key is invalid (401) or lacks a permission (403)."""
+
+    def __str__(self) -> str:
+        return super().__str__() + (" (check the key in AMAS_TOKEN)" if self.status == 401 else "")
+
+
+class NonRetryableError(Exception):
+    """Raise it in an agent to fail the step without another attempt."""
+
+
+class RetryLater(Exception):
+    """Raise it in an agent to set the delay before the next attempt. It counts as a failure."""
+
+    def __init__(self, message: str, seconds: float) -> None:
+        super().__init__(message)
+        self.seconds: float = seconds
+
+
+class Interrupted(BaseException):
+    """Unwinds an agent whose lease has ended, that waits for an approval, or whose worker is shutting down.
+
+    It is not an `Exception`, so that `except Exception` lets it pass.
+    """

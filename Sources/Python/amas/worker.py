@@ -1,0 +1,289 @@
+"""Claims steps from a queue and runs them."""
+
+import contextlib
+import inspect
+import os
+import queue as queues
+import signal
+import socket
+import ssl
+import threading
+import time
+import uuid
+from collections.abc import Callable, Iterator, Sequence
+from typing import Any, TypeVar, overload
+
+from ._json import encode
+from ._lease import CALL_SECONDS, Lease, renew
+from ._loop import EventLoop
+from ._transport import Transport, log, within
+from .context import Context
+from .errors import AccessDenied, APIError, Error, Interrupted, Unavailable
+from .outcome import report
+
+Agent = TypeVar("Agent", bound=Callable[[Context], object])
+MOST_SLOTS: int = 1_024
+JOBS_PER_CLAIM: int = 64
+# Below the lease, so that a dead worker's last claim ends before its leases expire.
+CLAIM_WAIT_SECONDS: int = 2
+SHORTEST_LEASE_SECONDS: int = CLAIM_WAIT_SECONDS + 1
+CLAIM_BACKOFF_SECONDS: float = 0.25
+HEARTBEAT_SECONDS: float = 0.5
+HEARTBEAT_RETRY_SECONDS: float = 0.1
+# How long a step may take to reach its next checkpoint once the grace period is over.
+RELEASE_SECONDS: float = 5
+
+
+class Worker:
+    """Runs the agents that `agent` registers, up to `slots` steps at once. `url`, `token` and `tls` as in `Client`."""
+
+    def __init__(
+        self,
+        queue: str,
+        *,
+        slots: int = 16,
+        lease_seconds: int = 3,
+        grace_seconds: float = 20,
+        name: str | None = None,
+        url: str | Sequence[str] | None = None,
+        token: str | None = None,
+        tls: ssl.SSLContext | None = None,
+    ) -> None:
+        if not 1 <= slots <= MOST_SLOTS:
+            raise ValueError(f"slots is {slots}; it must be 1 to {MOST_SLOTS}")
+        if lease_seconds < SHORTEST_LEASE_SECONDS:
+            raise ValueError(f"lease_seconds is {lease_seconds}; it must be at least {SHORTEST_LEASE_SECONDS}")
+        self.queue: str = queue
+        self.name: str = name or f"{socket.gethostname()[:64]}-{os.getpid()}-{uuid.uuid4().hex[:4]}"
+        self._slots: int = slots
+        self._lease_seconds: int = lease_seconds
+        self._grace_seconds: float = grace_seconds
+        # Connected by `run`, so that a module with agents can be imported without credentials.
+        self._connect: Callable[[], Transport] = lambda: Transport(url, token, tls)
+        self._agents: dict[str, Callable[[Context], object]] = {}
+        self._definitions: list[dict[str, object]] = []
+        # Requests to stop, each with the error that caused it. `put` is safe in a signal handler.
+        self._stops: queues.SimpleQueue[BaseException | None] = queues.SimpleQueue()
+        self._stopping: threading.Event = threading.Event()
+        self._stopped: threading.Event = threading.Event()
+        self._ready: queues.SimpleQueue[Lease | None] = queues.SimpleQueue()
+        # Guards the three below.
+        self._changed: threading.Condition = threading.Condition()
+        self._leases: set[Lease] = set()
+        self._threads: int = 0
+        self._loop: EventLoop | None = None
+
+    @overload
+    def agent(self, function: Agent, /) -> Agent: ...
+
+    @overload
+    def agent(self, agent_id: str | None = None, /, **definition: object) -> Callable[[Agent], Agent]: ...
+
+    def agent(self, first: Any = None, /, **definition: object) -> Any:
+        """Registers a sync or async function as an agent, by default under the function's name.
+
+        `definition` has further fields of POST /api/v1/agents, such as `prompt`, used if the agent does not exist yet.
+        """
+
+        def register(function: Agent) -> Agent:
+            agent_id = first if isinstance(first, str) else function.__name__
+            if agent_id in self._agents:
+                raise ValueError(f"the agent {agent_id} is registered twice")
+            self._agents[agent_id] = function
+            self._definitions.append({"name": agent_id, **definition, "agent_id": agent_id, "queue": self.queue})
+            return function
+
+        return register(first) if callable(first) else register
+
+    def run(self) -> None:
+        """Works until `stop`, or in the main thread until SIGTERM or SIGINT. Raises if the cluster rejects the key."""
+        if not self._agents:
+            raise ValueError("the worker has no agents; register one with @worker.agent")
+        if self._stopping.is_set():
+            raise RuntimeError("a worker runs only once; create another")
+        transport = self._connect()
+        with self._handling_signals(), contextlib.closing(transport):
+            claims = self._start("claims", lambda: self._claim_steps(transport))
+            self._start("heartbeats", lambda: self._send_heartbeats(transport))
+            try:
+                if error := self._stops.get():
+                    raise error
+                self._stopping.set()
+                self._drain(claims)
+            finally:
+                self._close()
+
+    def stop(self) -> None:
+        """Starts a graceful shutdown, from any thread. A second call releases the running steps at once."""
+        self._stops.put(None)
+
+    @contextlib.contextmanager
+    def _handling_signals(self) -> Iterator[None]:
+        with contextlib.ExitStack() as stack:
+            if threading.current_thread() is threading.main_thread():
+                for number in signal.SIGTERM, signal.SIGINT:
+                    stack.callback(signal.signal, number, signal.signal(number, lambda *_: self.stop()))
+            yield
+
+    def _start(self, role: str, body: Callable[[], None]) -> threading.Thread:
+        def guarded() -> None:
+            try:
+                body()
+            except BaseException as error:
+                self._stops.put(error)
+
+        # A daemon, so that an agent that never returns cannot keep the process alive.
+        thread = threading.Thread(target=guarded, name=f"amas-{role}", daemon=True)
+        thread.start()
+        return thread
+
+    def _held(self) -> list[Lease]:
+        with self._changed:
+            return [lease for lease in self._leases if not lease.ended.is_set()]
+
+    def _create_agents(self, transport: Transport) -> None:
+        for definition in self._definitions:
+            headers = {"Idempotency-Key": uuid.uuid4().hex}
+            try:
+                transport.call("POST", "/agents", encode(definition), headers, timeout=CALL_SECONDS, retry=within(0))
+            except APIError as error:
+                # A worker key may not create agents, and an existing agent is left as it is.
+                if error.status not in (403, 409):
+                    raise
+
+    def _claim_steps(self, transport: Transport) -> None:
+        has_agents, is_connected = False, True
+        while free := self._await_slots():
+            start = time.monotonic()
+            try:
+                if not has_agents:
+                    self._create_agents(transport)
+                    has_agents = True
+                    log.info("worker %s serves the queue %s", self.name, self.queue)
+                jobs = self._claim(transport, min(free, JOBS_PER_CLAIM))
+                is_connected = True
+            except (Unavailable, APIError) as error:
+                if isinstance(error, APIError) and error.status < 500:
+                    raise
+                if is_connected:
+                    log.warning("cannot claim steps, and will keep trying: %s", error)
+                jobs, is_connected = [], False
+            for job in jobs:
+                self._accept(Lease(transport, job))
+            if not jobs:
+                self._stopping.wait(start + CLAIM_BACKOFF_SECONDS - time.monotonic())
+
+    def _await_slots(self) -> int:
+        """The number of free slots, or 0 at shutdown."""
+        with self._changed:
+            self._changed.wait_for(lambda: len(self._leases) < self._slots or self._stopping.is_set())
+            return 0 if self._stopping.is_set() else self._slots - len(self._leases)
+
+    def _claim(self, transport: Transport, count: int) -> list[dict[str, Any]]:
+        body = encode({"queues": [self.queue], "worker": self.name, "max": count, "lease_seconds": self._lease_seconds})
+        headers, timeout = {"Prefer": f"wait={CLAIM_WAIT_SECONDS}"}, CLAIM_WAIT_SECONDS + CALL_SECONDS
+        response = transport.call("POST", "/work/claim", body, headers, timeout=timeout, retry=within(0))
+        return list(response["jobs"]) if response else []
+
+    def _accept(self, lease: Lease) -> None:
+        with self._changed:
+            if not self._stopping.is_set():
+                self._leases.add(lease)
+                if self._threads < len(self._leases):
+                    self._threads += 1
+                    self._start("slot", self._run_steps)
+                self._ready.put(lease)
+                return
+        self._release([lease])
+
+    def _run_steps(self) -> None:
+        while lease := self._ready.get():
+            try:
+                self._run_step(lease)
+            except (Interrupted, Error) as error:
+                log.warning("gave up the step of %s: %s", lease.job["task_id"], error)
+            finally:
+                # Stops what the agent has left running in other threads or tasks.
+                lease.end("the step has ended")
+                with self._changed:
+                    self._leases.discard(lease)
+                    self._changed.notify()
+
+    def _run_step(self, lease: Lease) -> None:
+        value, error = None, None
+        try:
+            function = self._agents.get(lease.job["agent"])
+            if function is None:
+                raise LookupError(
+                    f"worker {self.name} has no agent {lease.job['agent']}, only {', '.join(self._agents)}; "
+                    f"every worker of the queue {self.queue} must register all of its agents"
+                )
+            value = function(Context(lease))
+            if inspect.isawaitable(value):
+                with self._changed:
+                    loop = self._loop = self._loop or EventLoop(self._slots)
+                value = loop.run(value, lease)
+        except BaseException as raised:
+            error = raised
+        if lease.ended.is_set():
+            raise Interrupted(lease.end_reason)
+        report(lease, value, error)
+
+    def _send_heartbeats(self, transport: Transport) -> None:
+        delay = HEARTBEAT_SECONDS
+        while not self._stopped.wait(delay):
+            start, interval = time.monotonic(), HEARTBEAT_SECONDS
+            try:
+                if leases := self._held():
+                    renew(transport, leases)
+            except AccessDenied:
+                raise
+            except Error as error:
+                # The steps continue: leases do not expire while the cluster has no leader.
+                log.info("heartbeat failed: %s", error)
+                interval = HEARTBEAT_RETRY_SECONDS
+            delay = max(0, start + interval - time.monotonic())
+
+    def _drain(self, claims: threading.Thread) -> None:
+        with self._changed:
+            self._changed.notify()
+        log.info("worker %s is stopping with %d running steps", self.name, len(self._held()))
+        if self._await_idle(lambda: bool(self._leases), self._grace_seconds):
+            for lease in self._held():
+                lease.should_release = True
+                log.info("releasing the step of %s at its next checkpoint", lease.job["task_id"])
+            # The last claim may still return steps, which it releases.
+            self._await_idle(lambda: bool(self._leases) or claims.is_alive(), RELEASE_SECONDS)
+        self._release(self._held())
+
+    def _await_idle(self, is_busy: Callable[[], bool], seconds: float) -> bool:
+        """Returns false if another request to stop has cut the wait short."""
+        waiting = within(seconds)
+        while is_busy() and waiting():
+            with contextlib.suppress(queues.Empty):
+                if error := self._stops.get(timeout=0.02):
+                    raise error
+                return False
+        return True
+
+    def _release(self, leases: list[Lease]) -> None:
+        """Does not insist: a lease that is not released expires."""
+        waiting = within(CALL_SECONDS)
+        for lease in leases:
+            lease.end("the worker is shutting down")
+        for lease in leases:
+            if waiting():
+                with contextlib.suppress(Interrupted, Error):
+                    lease.post("complete", {"release": True}, "the release")
+
+    def _close(self) -> None:
+        with self._changed:
+            self._stopping.set()
+            self._stopped.set()
+            self._changed.notify()
+            for lease in self._leases:
+                lease.end("the worker has stopped")
+            for _ in range(self._threads):
+                self._ready.put(None)
+            if self._loop:
+                self._loop.close()

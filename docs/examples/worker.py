@@ -1,0 +1,21 @@
+"""A durable agent. Run it with AMAS_URL and AMAS_TOKEN set; see docs/workers.md."""
+
+import amas
+
+worker = amas.Worker("billing")
+
+
+def pay(order: str, cents: int, key: str) -> str:
+    """Call your payment provider here, and pass it the key."""
+    return f"refunded {cents} cents for {order} with key {key}"
+
+
+@worker.agent
+def refund(ctx: amas.Context) -> str:
+    order = ctx.parameters["order"]
+    cents = ctx.step("total", sum, ctx.parameters["prices"])
+    ctx.request_approval("refund", f"Refund order {order}", {"cents": cents})
+    return ctx.step("pay", lambda: pay(order, cents, ctx.idempotency_key))
+
+
+worker.run()
