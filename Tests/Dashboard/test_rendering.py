@@ -5,6 +5,7 @@ import json
 import pytest
 from axe_playwright_python.sync_playwright import Axe
 from browser import DESKTOP, PHONE, log_in, wait_until_loaded
+from mocks import Worker, mcp_server
 from playwright.sync_api import expect
 
 HOSTILE = "<img src=//evil.invalid/a onerror=alert(1)><script>alert(2)</script>\"'[x](javascript:alert(3))"
@@ -57,7 +58,18 @@ def pages(cluster):
     cluster.api("POST", f"/tasks/{done}/feedback", {"score": 0.5, "comment": HOSTILE + LONG})
     cluster.wait_for(awaiting, {"waiting_approval"})
     cluster.simulate("groq")
+    cluster.api("POST", "/agents", {"agent_id": "outside", "name": HOSTILE, "queue": "w" * 64})
+    worker = Worker(cluster, "w" * 64, HOSTILE)
+    returned, requesting, leased = (cluster.submit(HOSTILE, task_type="outside") for _ in range(3))
+    worker.complete(worker.claim(), result={HOSTILE: LONG})
+    worker.complete(worker.claim(), approval={"name": "a", "subject": HOSTILE, "details": {HOSTILE: LONG}})
+    worker.claim()
+    with mcp_server({"tool": LONG}) as server:
+        cluster.api("POST", "/mcp/servers", {"name": "hostile", "url": server.url})
+        server.tools = {"tool": HOSTILE, "<b>" + "W" * 120: HOSTILE}
+        cluster.api("POST", "/mcp/servers/hostile/refresh")
     hostile = [
+        *("workers", "mcp/hostile", f"tasks/{returned}", f"tasks/{requesting}", f"tasks/{leased}"),
         *(
             "",
             "tasks?q=alert",
@@ -73,8 +85,12 @@ def pages(cluster):
         *(f"tasks/{charts}?tab=artifacts", f"tasks/{awaiting}", f"tasks/{cancelled}", "access", "access?tab=keys"),
     ]
     others = ["system", "models", "graph", "access?tab=roles", "access?tab=audit", "tasks/task_missing", "nowhere"]
+    others += ["mcp", "agents/-/new?runner=workers"]
     yield dict.fromkeys(hostile, True) | dict.fromkeys(others, False)
     cluster.api("POST", "/agents/ai-providers/openai/breaker/reset")
+    for task in requesting, leased:
+        cluster.api("POST", f"/tasks/{task}/cancel")
+    cluster.api("DELETE", "/mcp/servers/hostile")
 
 
 def check(page, name):

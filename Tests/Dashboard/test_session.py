@@ -143,7 +143,9 @@ def test_single_sign_on(page):
 
 
 CONTROLS = {"New task", "Cancel task", "Approve", "New agent", "Retrain", "Disable", "Drain", "New user", "Audit log"}
-WORK = ["Overview", "Tasks", "Inbox", "Inputs", "Agents", "Providers", "Schedules"]
+CONTROLS |= {"New agent for workers", "Register a server"}
+AGENTS = ["Agents", "Workers", "MCP servers"]
+WORK = ["Overview", "Tasks", "Inbox", "Inputs", *AGENTS, "Providers", "Schedules"]
 INSIGHT = ["Models", "Graph"]
 AUTOMATION = ["Integrations", "Rules"]
 
@@ -161,13 +163,21 @@ def awaiting(cluster):
 @pytest.mark.parametrize(
     ("role", "sections", "controls"),
     [
-        ("viewer", ["Overview", "Tasks", "Inbox", "Agents", "Providers", "Schedules", *INSIGHT, "Access"], set()),
+        ("viewer", ["Overview", "Tasks", "Inbox", *AGENTS, "Providers", "Schedules", *INSIGHT, "Access"], set()),
         ("user", [*WORK, *INSIGHT, "Access"], {"New task"}),
         ("analyst", [*WORK, *INSIGHT, "Access"], {"New task", "Cancel task"}),
         (
             "manager",
             [*WORK, *AUTOMATION, *INSIGHT, "Access"],
-            {"New task", "Cancel task", "Approve", "New agent", "Retrain"},
+            {
+                "New task",
+                "Cancel task",
+                "Approve",
+                "New agent",
+                "New agent for workers",
+                "Register a server",
+                "Retrain",
+            },
         ),
         (
             "admin",
@@ -188,7 +198,7 @@ def test_each_role_sees_only_what_it_may_use(page, awaiting, role, sections, con
 
     log_in(page, "/ui/", role)
     links = page.get_by_role("navigation", name="Main").get_by_role("link")
-    assert [text.split()[0] for text in links.all_inner_texts()] == sections
+    assert [text.rstrip("0123456789 \n") for text in links.all_inner_texts()] == sections
     for section in sections:
         links.filter(has_text=section).click()
         look(section)

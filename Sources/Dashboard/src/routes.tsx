@@ -13,12 +13,15 @@ import { GraphPage } from "./pages/GraphPage";
 import { Inbox } from "./pages/Inbox";
 import { Inputs } from "./pages/Inputs";
 import { Models } from "./pages/Models";
+import { ServerPage } from "./pages/mcp/ServerPage";
+import { Servers } from "./pages/mcp/Servers";
 import { NewTask } from "./pages/NewTask";
 import { Overview } from "./pages/Overview";
 import { Providers } from "./pages/Providers";
 import { System } from "./pages/System";
 import { Tasks } from "./pages/Tasks";
 import { TaskPage } from "./pages/task/TaskPage";
+import { Workers } from "./pages/Workers";
 
 interface Route {
   /** `*` stands for one segment, which `render` receives. */
@@ -64,6 +67,20 @@ export const sections: Array<Route & { label: string; icon: string }> = [
     permission: "agent:read",
     render: () => <Agents />,
     icon: "M5 8h14v11H5zM12 8V4M9 13v1M15 13v1",
+  },
+  {
+    path: "/workers",
+    label: "Workers",
+    permission: "agent:read",
+    render: () => <Workers />,
+    icon: "M3 5h18v14H3zM7 10l3 2-3 2M13 15h4",
+  },
+  {
+    path: "/mcp",
+    label: "MCP servers",
+    permission: "agent:read",
+    render: () => <Servers />,
+    icon: "M3 9h18v10H3zM9 9V5h6v4M3 14h18M12 12v4",
   },
   {
     path: "/providers",
@@ -133,6 +150,7 @@ const routes: Route[] = [
     permission: "integration:read",
     render: (id) => <DeliveryPage key={id} id={id} />,
   },
+  { path: "/mcp/*", permission: "agent:read", render: (name) => <ServerPage key={name} name={name} /> },
   { path: "/agents/-/new", permission: "agent:admin", render: () => <AgentEditor /> },
   { path: "/agents/*", permission: "agent:read", render: (id) => <AgentPage key={id} id={id} /> },
   { path: "/agents/*/edit", permission: "agent:admin", render: (id) => <AgentEditor key={id} id={id} /> },

@@ -80,6 +80,8 @@ def populate(cluster: Cluster) -> dict[str, str]:
         "agents": "agents",
         "agent": "agents/dependency_reviewer",
         "agent-editor": "agents/dependency_reviewer/edit",
+        "workers": "workers",
+        "mcp": "mcp",
         "providers": "providers",
         "models": "models",
         **{f"access-{tab}": f"access?tab={tab}" for tab in ("users", "keys", "roles", "audit")},

@@ -1,3 +1,4 @@
+import { parseExact } from "../json";
 import type { Operations, Schemas } from "./schema";
 
 export type Operation = keyof Operations;
@@ -20,7 +21,13 @@ const timeoutMilliseconds = 20_000;
 /** Seconds that a slow operation adds to this timeout. `Prefer` makes the load balancer wait too. */
 const slowOperations: Partial<Record<Operation, number>> = {
   "POST /api/v1/agents/ai-providers/{provider_id}/test": 60,
+  "POST /api/v1/mcp/servers": 60,
+  "PATCH /api/v1/mcp/servers/{server_name}": 60,
+  "POST /api/v1/mcp/servers/{server_name}/refresh": 60,
 };
+
+/** Their responses hold users' JSON, which is shown with all its digits. */
+const exactOperations: Operation[] = ["GET /api/v1/tasks/{task_id}", "GET /api/v1/tasks/{task_id}/progress"];
 
 /** A problem response, or status 0 if there was no response. */
 export class ApiError extends Error {
@@ -116,7 +123,7 @@ export async function send<O extends Operation>(operation: O, options: Options<O
     clearTimeout(timer);
   }
   if (!response.ok) throw problemError(response.status, text);
-  return JSON.parse(text || "null");
+  return (exactOperations.includes(operation) ? parseExact : JSON.parse)(text || "null");
 }
 
 /** The `If-Match` value for a version of an agent or a user. */

@@ -14,6 +14,11 @@ export function isFinished(status: Task["status"]): boolean {
   return status === "completed" || status === "failed" || status === "cancelled";
 }
 
+/** A step without a node ran on a worker, unless it ended without running. */
+export function isOnWorker({ node, started_at, completed_at }: Execution): boolean {
+  return !node && !!started_at && started_at !== completed_at;
+}
+
 export function useAgents(): Resource<Agent[]> {
   const { may } = useAccount();
   return useResource(may("agent:read") ? "agents" : undefined, () =>

@@ -54,6 +54,7 @@ export interface Schemas {
   };
   "Decision": {
     "reason"?: string;
+    "request"?: string;
     "step"?: string;
   };
   "Drain": {
@@ -183,6 +184,8 @@ export interface Schemas {
     "budget_usd"?: number;
     "callback_secret"?: string;
     "callback_url"?: string;
+    "concurrency_key"?: string;
+    "concurrency_limit"?: number;
     "deadline_seconds"?: number;
     "depends_on"?: Array<string>;
     "description"?: string;
@@ -233,6 +236,8 @@ export interface Schemas {
   };
   "Progress": {
     "attempt": number;
+    "concurrency_key": string | null;
+    "concurrency_limit": number | null;
     "current_step": string | null;
     "depends_on": Array<string>;
     "elapsed_seconds": number | null;
@@ -263,12 +268,19 @@ export interface Schemas {
       "decided_by": string | null;
       "parameters": Record<string, unknown> | null;
       "reason": string | null;
+      "request": string | null;
       "state": "awaited" | "approved" | "rejected";
       "subject": string | null;
     } | null;
     "attempt": number | null;
+    "checkpoints": number;
     "completed_at": string | null;
     "id": string;
+    "job": {
+      "claims": number;
+      "queue": string;
+      "worker": string | null;
+    } | null;
     "needs": Array<string>;
     "started_at": string | null;
     "status": string;
@@ -295,6 +307,7 @@ export interface Schemas {
           "reason": "dependency_directory" | "binary" | "too_large" | "symbolic_link" | "special_file" | "protected" | "unreadable" | "outside_archive" | "too_deep" | "beyond_limits" | "unsupported_language";
         }>;
       };
+      "data"?: unknown;
       "duration_seconds": number;
       "finding_counts": Record<string, number>;
       "findings": Array<{
@@ -385,7 +398,7 @@ export interface Schemas {
   };
   "Waiting": {
     "message": string;
-    "reason": "approval" | "held" | "dependencies" | "retry" | "limit" | "capacity";
+    "reason": "approval" | "held" | "dependencies" | "retry" | "limit" | "capacity" | "worker";
     "task_ids": Array<string>;
     "until": string | null;
   };
@@ -630,6 +643,7 @@ export interface Schemas {
     "created_by"?: string;
     "description"?: string;
     "figures"?: Schemas["RunFigures"] | null;
+    "max_turns"?: number | null;
     "model"?: string | null;
     "name": string;
     "needs_any_of"?: Array<string>;
@@ -640,7 +654,9 @@ export interface Schemas {
       "schema": Record<string, unknown>;
     }>;
     "prompt"?: string;
+    "queue"?: string | null;
     "revision"?: number;
+    "takes_any_input"?: boolean;
     "target"?: Array<string>;
     "task_types": Array<string>;
     "tools": Array<{
@@ -653,9 +669,11 @@ export interface Schemas {
   };
   "AgentChange": {
     "description"?: string;
+    "max_turns"?: number;
     "model"?: string;
     "name"?: string;
     "prompt"?: string;
+    "queue"?: string | null;
     "task_types"?: Array<string>;
     "tools"?: Array<string>;
   };
@@ -667,11 +685,13 @@ export interface Schemas {
   "NewAgent": {
     "agent_id"?: string;
     "description"?: string;
+    "max_turns"?: number;
     "model"?: string;
     "name": string;
-    "prompt": string;
-    "task_types": Array<string>;
-    "tools": Array<string>;
+    "prompt"?: string;
+    "queue"?: string | null;
+    "task_types"?: Array<string>;
+    "tools"?: Array<string>;
   };
   "DeadLetter": {
     "attempts"?: number;
@@ -704,6 +724,7 @@ export interface Schemas {
     "expires_at"?: string | null;
     "key_id": string;
     "last_used_at"?: string | null;
+    "queues"?: Array<string>;
     "scopes": Array<string>;
     "title": string;
   };
@@ -718,6 +739,7 @@ export interface Schemas {
     "key": string | null;
     "key_id": string;
     "last_used_at"?: string | null;
+    "queues"?: Array<string>;
     "scopes": Array<string>;
     "title": string;
   };
@@ -733,7 +755,8 @@ export interface Schemas {
   };
   "NewAPIKey": {
     "lifetime_seconds"?: number;
-    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:delete" | "task:approve" | "agent:read" | "agent:admin" | "secret:use" | "secret:write" | "secret:admin" | "integration:read" | "integration:use" | "integration:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
+    "queues"?: Array<string>;
+    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:delete" | "task:approve" | "agent:read" | "agent:admin" | "queue:work" | "secret:use" | "secret:write" | "secret:admin" | "integration:read" | "integration:use" | "integration:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
     "title": string;
   };
   "NewUser": {
@@ -1423,6 +1446,142 @@ export interface Schemas {
     "to": string | null;
     "truncated": boolean;
   };
+  "WorkClaim": {
+    "lease_seconds"?: number;
+    "max"?: number;
+    "queues": Array<string>;
+    "worker": string;
+  };
+  "WorkHeartbeat": {
+    "leases": Array<{
+      "lease": string;
+      "message"?: string;
+      "percent"?: number;
+    }>;
+  };
+  "WorkCompletion": unknown | unknown | unknown | unknown | unknown | unknown | unknown;
+  "WorkCheckpoint": {
+    "lease": string;
+    "name": string;
+    "value": unknown;
+  };
+  "Checkpoint": {
+    "name": string;
+    "value": unknown;
+  };
+  "Job": {
+    "agent": string;
+    "approvals": Record<string, {
+      "approved_by": string;
+      "details": Record<string, unknown>;
+      "reason": string;
+      "subject": string;
+    }>;
+    "attempt": number;
+    "budget_left_usd": number | null;
+    "checkpoints": Record<string, unknown>;
+    "created_by": string;
+    "deadline": string | null;
+    "description": string;
+    "idempotency_key": string;
+    "inputs": Record<string, unknown>;
+    "lease": string;
+    "lease_seconds": number;
+    "model": string;
+    "parameters": Record<string, unknown>;
+    "prompt": string;
+    "queue": string;
+    "step": string;
+    "target": string | null;
+    "task_id": string;
+    "task_type": string;
+    "title": string;
+    "traceparent": string | null;
+  };
+  "Jobs": {
+    "jobs": Array<Schemas["Job"]>;
+  };
+  "Queue": {
+    "agents": Array<string>;
+    "delayed": number;
+    "name": string;
+    "next_waiting_since": string | null;
+    "running": number;
+    "waiting": number;
+    "workers": number;
+  };
+  "QueueList": {
+    "next_cursor": string | null;
+    "queues": Array<Schemas["Queue"]>;
+    "total": number;
+  };
+  "Worker": {
+    "name": string;
+    "polling": boolean;
+    "queues": Array<string>;
+    "running": number;
+    "steps": Array<{
+      "claimed_at": string;
+      "step": string;
+      "task_id": string;
+    }>;
+  };
+  "WorkerList": {
+    "next_cursor": string | null;
+    "total": number;
+    "workers": Array<Schemas["Worker"]>;
+  };
+  "MCPServer": {
+    "headers": Array<string>;
+    "listed_at": string | null;
+    "name": string;
+    "protocol_version": string | null;
+    "timeout_seconds": number;
+    "tools": Array<Schemas["MCPTool"]>;
+    "transport": "http" | "stdio";
+    "url": string | null;
+  };
+  "MCPServerList": {
+    "next_cursor": string | null;
+    "servers": Array<Schemas["MCPServer"]>;
+    "total": number;
+  };
+  "MCPTool": {
+    "accepted_definition": Record<string, unknown> | null;
+    "definition": Record<string, unknown>;
+    "description": string;
+    "digest": string;
+    "name": string;
+    "policy": "approval" | "allowed" | "read_only" | "disabled";
+    "status": "accepted" | "new" | "changed" | "missing";
+  };
+  "NewMCPServer": {
+    "headers"?: Record<string, string>;
+    "name": string;
+    "timeout_seconds"?: number;
+    "url": string;
+  };
+  "MCPServerChange": {
+    "headers"?: Record<string, string>;
+    "timeout_seconds"?: number;
+    "url"?: string;
+  };
+  "MCPToolChange": {
+    "accept"?: string;
+    "policy"?: "approval" | "allowed" | "read_only" | "disabled";
+  };
+  "MCPRequest": {
+    "id"?: string | number;
+    "jsonrpc": "2.0";
+    "method": string;
+    "params"?: Record<string, unknown>;
+  };
+  "MCPResponse": {
+    "error"?: Record<string, unknown>;
+    "id"?: unknown;
+    "jsonrpc": "2.0";
+    "result"?: Record<string, unknown>;
+  };
 }
 
 export interface Operations {
@@ -2055,6 +2214,110 @@ export interface Operations {
       };
     };
     "response": null;
+  };
+  "POST /api/v1/work/claim": {
+    "options": {
+      "body": Schemas["WorkClaim"];
+    };
+    "response": Schemas["Jobs"] | null;
+  };
+  "POST /api/v1/work/heartbeat": {
+    "options": {
+      "body": Schemas["WorkHeartbeat"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/work/checkpoint": {
+    "options": {
+      "body": Schemas["WorkCheckpoint"];
+    };
+    "response": Schemas["Checkpoint"];
+  };
+  "POST /api/v1/work/complete": {
+    "options": {
+      "body": Schemas["WorkCompletion"];
+    };
+    "response": null;
+  };
+  "GET /api/v1/queues": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["QueueList"];
+  };
+  "GET /api/v1/workers": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["WorkerList"];
+  };
+  "GET /api/v1/mcp/servers": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["MCPServerList"];
+  };
+  "POST /api/v1/mcp/servers": {
+    "options": {
+      "body": Schemas["NewMCPServer"];
+    };
+    "response": Schemas["MCPServer"];
+  };
+  "GET /api/v1/mcp/servers/{server_name}": {
+    "options": {
+      "path": {
+        "server_name": string | number;
+      };
+    };
+    "response": Schemas["MCPServer"];
+  };
+  "PATCH /api/v1/mcp/servers/{server_name}": {
+    "options": {
+      "path": {
+        "server_name": string | number;
+      };
+      "body": Schemas["MCPServerChange"];
+    };
+    "response": Schemas["MCPServer"];
+  };
+  "DELETE /api/v1/mcp/servers/{server_name}": {
+    "options": {
+      "path": {
+        "server_name": string | number;
+      };
+    };
+    "response": null;
+  };
+  "POST /api/v1/mcp/servers/{server_name}/refresh": {
+    "options": {
+      "path": {
+        "server_name": string | number;
+      };
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["MCPServer"];
+  };
+  "PATCH /api/v1/mcp/servers/{server_name}/tools/{tool_name}": {
+    "options": {
+      "path": {
+        "server_name": string | number;
+        "tool_name": string | number;
+      };
+      "body": Schemas["MCPToolChange"];
+    };
+    "response": Schemas["MCPServer"];
   };
   "GET /api/v1/auth/methods": {
     "options": Record<string, unknown>;

@@ -96,6 +96,8 @@ function Details({ agent }: { agent: Agent }): ReactElement {
                 </span>
               </>
             ),
+            Queue: agent.queue && <Link to="/workers">{agent.queue}</Link>,
+            "Maximum turns": agent.max_turns,
             Model: agent.model,
             Prompt: agent.prompt && <pre>{agent.prompt}</pre>,
             Changed: agent.updated_at && (
@@ -107,9 +109,13 @@ function Details({ agent }: { agent: Agent }): ReactElement {
         />
       </Card>
       <div className="columns">
-        <Card title="Tools">{described(agent.tools)}</Card>
+        <Card title="Tools">
+          {agent.queue ? <Empty>Its workers bring their own tools.</Empty> : described(agent.tools)}
+        </Card>
         <Card title="Parameters">
-          {parameters.length ? described(parameters) : <Empty>This agent takes no parameters.</Empty>}
+          {parameters.length > 0 && described(parameters)}
+          {agent.takes_any_input && <Empty>This agent accepts any parameters and any target.</Empty>}
+          {parameters.length === 0 && !agent.takes_any_input && <Empty>This agent takes no parameters.</Empty>}
         </Card>
       </div>
     </>

@@ -54,7 +54,8 @@ export function Agents(): ReactElement {
                       <Link className="strong" to={agentPath(agent.agent_id)}>
                         {agent.name}
                       </Link>{" "}
-                      {!agent.built_in && <Badge status="custom" />}
+                      {!agent.built_in && <Badge status="custom" />}{" "}
+                      {agent.queue && <span className="muted small">queue {agent.queue}</span>}
                       <span className="muted small clamp">{agent.description || agent.task_types.join(", ")}</span>
                     </>
                   ),

@@ -1,4 +1,4 @@
-import { type ReactElement, useState } from "react";
+import { type ReactElement, useEffect, useRef, useState } from "react";
 import { api, read } from "../api/client";
 import { failureText, type Task, useTaskPermission } from "../api/resources";
 import { useAccount } from "../api/session";
@@ -108,6 +108,12 @@ function TaskApprovals({ summary }: { summary: Task }): ReactElement {
       read("GET /api/v1/tasks/{task_id}/progress", { path }),
     ]),
   );
+  // A step's next request leaves the waiting message as it is.
+  const revision = useRef(summary.revision);
+  useEffect(() => {
+    if (revision.current !== summary.revision) details.reload();
+    revision.current = summary.revision;
+  });
   return (
     <Loaded resource={details}>{([task, progress]) => <Approvals task={task} progress={progress} showsTask />}</Loaded>
   );

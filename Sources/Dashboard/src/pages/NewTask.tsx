@@ -1,6 +1,6 @@
 import { type ReactElement, useRef, useState } from "react";
 import { api } from "../api/client";
-import { newIdempotencyKey } from "../api/http";
+import { ApiError, newIdempotencyKey } from "../api/http";
 import { type Agent, useAgents } from "../api/resources";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
@@ -11,6 +11,7 @@ import { Field, onSubmit } from "../components/Form";
 import { Card, Page } from "../components/Layout";
 import { CodeBlock } from "../components/Values";
 import { capitalised, fieldLabel, sentence, words } from "../format";
+import { parseExact } from "../json";
 import { Link, navigate, taskPath, useLocation, withQuery } from "../router";
 import { Estimate } from "./Estimate";
 import { amasCommand, curlCommand } from "./taskCommands";
@@ -47,10 +48,20 @@ function selectionOf(agent: Agent, draft: Draft): string {
   return draft.approval ? "named" : draft.selection || (agent.built_in ? "" : "named");
 }
 
+/** The parameters that the user wrote as JSON; undefined if the text is not a JSON object. */
+function freeParameters(agent: Agent, draft: Draft): object | undefined {
+  const text = (agent.takes_any_input && draft.parameters?.trim()) || "{}";
+  try {
+    return text.startsWith("{") ? (parseExact(text) as object) : undefined;
+  } catch {
+    return undefined;
+  }
+}
+
 function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
   const number = (name: string): number | undefined => (draft[name] ? Number(draft[name]) : undefined);
   const type = agent.task_types.find((one) => one === draft.task_type) ?? agent.task_types[0] ?? "";
-  const target = (agent.target?.length && draft.target?.trim()) || undefined;
+  const target = ((agent.target?.length || agent.takes_any_input) && draft.target?.trim()) || undefined;
   const parameters = (agent.parameters ?? []).flatMap(({ name, schema }) => {
     const text = draft[`parameters.${name}`];
     if (!text) return [];
@@ -65,6 +76,8 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
       ],
     ];
   });
+  parameters.unshift(...Object.entries(freeParameters(agent, draft) ?? {}));
+  const concurrencyKey = draft.concurrency_key?.trim() || undefined;
   const id = agent.agent_id;
   const selection = selectionOf(agent, draft);
   return {
@@ -87,6 +100,8 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
     deadline_seconds: number("deadline_seconds"),
     max_attempts: number("max_attempts"),
     budget_usd: number("budget_usd"),
+    concurrency_key: concurrencyKey,
+    concurrency_limit: concurrencyKey ? number("concurrency_limit") : undefined,
     auto_execute: draft.hold ? false : undefined,
   };
 }
@@ -106,11 +121,14 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
       </Empty>
     );
   const task = request(agent, draft);
+  const hasValidJSON = freeParameters(agent, draft) !== undefined;
   const shown = task.parameters?.[secretParameter]
     ? { ...task, parameters: { ...task.parameters, [secretParameter]: "YOUR_SECRET" } }
     : task;
 
   async function submit(): Promise<void> {
+    if (!hasValidJSON)
+      throw new ApiError(400, "invalid", "", [{ field: "parameters", message: "must be a JSON object" }]);
     // Submitting the same form again after an error cannot create a second task.
     const body = JSON.stringify(task);
     if (lastSent.current.body !== body) lastSent.current = { body, key: newIdempotencyKey() };
@@ -178,6 +196,13 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
   const inputs = [...oneOf, ...anyOf];
   const parameters = agent.parameters ?? [];
   const takesFiles = agent.target?.includes("workspace_path");
+  // For an agent without declared inputs, this is often the request itself.
+  const description = field(
+    "description",
+    "Description",
+    <textarea {...bind("description")} rows={3} />,
+    "Context for people and models.",
+  );
   const optional = parameters.filter(({ name }) => !inputs.includes(name));
   return (
     <div className="columns wide-first">
@@ -195,17 +220,20 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
           </select>
         </Field>
         {field("title", "Title", <input {...bind("title")} placeholder={task.title} />)}
+        {agent.takes_any_input && description}
         {inputs.length > 1 && (
           <p className="strong">
             Fill in {oneOf.length ? "exactly" : "at least"} one of: {inputs.join(", ")}
           </p>
         )}
-        {!!agent.target?.length &&
+        {(!!agent.target?.length || agent.takes_any_input) &&
           field(
             "target",
             "Target",
             <input {...bind("target")} spellCheck={false} autoCapitalize="none" />,
-            `Enter ${agent.target.map((kind) => targetKinds[kind] ?? kind).join(", or ")}.`,
+            agent.target?.length
+              ? `Enter ${agent.target.map((kind) => targetKinds[kind] ?? kind).join(", or ")}.`
+              : "Optional. Any text that names what the task is about.",
           )}
         {takesFiles &&
           draft.target?.includes("://") &&
@@ -224,15 +252,17 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
         )}
         {parameters.filter(({ name }) => inputs.includes(name)).map(parameterField)}
         {optional.length > 0 && <div className="fields">{optional.map(parameterField)}</div>}
+        {agent.takes_any_input &&
+          field(
+            "parameters",
+            "Parameters as JSON",
+            <textarea {...bind("parameters")} className="mono" rows={5} spellCheck={false} />,
+            hasValidJSON ? 'Optional. An object, such as {"order": 1042}.' : "This is not a JSON object yet.",
+          )}
         <details onInvalid={({ currentTarget }) => currentTarget.setAttribute("open", "")}>
           <summary>More options</summary>
           <div className="stack">
-            {field(
-              "description",
-              "Description",
-              <textarea {...bind("description")} rows={3} />,
-              "Context for people and models.",
-            )}
+            {!agent.takes_any_input && description}
             <div className="fields">
               {field(
                 "task_type",
@@ -272,6 +302,18 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
               )}
               {field("max_attempts", "Maximum attempts", <input {...bind("max_attempts")} type="number" min={1} />)}
               {field(
+                "concurrency_key",
+                "Concurrency key",
+                <input {...bind("concurrency_key")} spellCheck={false} autoCapitalize="none" />,
+                "Tasks with the same key, such as a customer's ID, take turns.",
+              )}
+              {field(
+                "concurrency_limit",
+                "Concurrency limit",
+                <input {...bind("concurrency_limit")} type="number" min={1} disabled={!task.concurrency_key} />,
+                "How many tasks with this key run at once; the default is 1.",
+              )}
+              {field(
                 "budget_usd",
                 "Model budget in US dollars",
                 <input {...bind("budget_usd")} type="number" min={0} step="any" />,
@@ -291,7 +333,7 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
       <div className="stack">
         <Estimate task={task} />
         <Card title="The same request from a terminal" note="Set AMAS_TOKEN to an API key first.">
-          <CodeBlock label="amas command" text={amasCommand(shown, location.origin)} />
+          <CodeBlock label="amas command" text={amasCommand(shown, location.origin, agent.takes_any_input)} />
           <CodeBlock label="curl command" text={curlCommand(shown, location.origin)} />
         </Card>
       </div>

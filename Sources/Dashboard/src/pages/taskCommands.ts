@@ -20,7 +20,8 @@ export function curlCommand(task: NewTask, url: string): string {
   ]);
 }
 
-export function amasCommand(task: NewTask, url: string): string {
+/** @param isUntyped whether the agent declares no types, by which `--parameter` could tell 7 from "7" */
+export function amasCommand(task: NewTask, url: string, isUntyped = false): string {
   const start = `amas task submit --url ${quote(url)}`;
   // Plans have no options.
   if (task.plan) return `printf %s ${quote(JSON.stringify(task))} |\n  ${start} --file -`;
@@ -33,7 +34,8 @@ export function amasCommand(task: NewTask, url: string): string {
     ["baseline", task.baseline_task_id],
     ["agent", task.agents?.[0]],
     ["selection", task.selection],
-    ...Object.entries(task.parameters ?? {}).map(([name, value]): [string, string] => [
+    ["parameters", isUntyped ? JSON.stringify(task.parameters) : undefined],
+    ...Object.entries((!isUntyped && task.parameters) || {}).map(([name, value]): [string, string] => [
       "parameter",
       `${name}=${value}`,
     ]),
@@ -41,6 +43,8 @@ export function amasCommand(task: NewTask, url: string): string {
     ["deadline", task.deadline_seconds],
     ["max-attempts", task.max_attempts],
     ["budget-usd", task.budget_usd],
+    ["concurrency-key", task.concurrency_key],
+    ["concurrency-limit", task.concurrency_limit],
   ];
   const given = options
     .filter(([, value]) => value != null)

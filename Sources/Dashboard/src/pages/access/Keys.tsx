@@ -64,6 +64,7 @@ export function Keys(): ReactElement {
                   <>
                     <span className="strong">{key.title}</span> <code>{key.key_id}</code>
                     <span className="muted small block">{key.scopes.join(", ") || "All permissions of its owner"}</span>
+                    {!!key.queues?.length && <span className="muted small block">Queues: {key.queues.join(", ")}</span>}
                   </>
                 ),
               },
@@ -95,12 +96,18 @@ export function Keys(): ReactElement {
 }
 
 function NewKey({ onCreated }: { onCreated: (secret: string | null) => void }): ReactElement {
-  const permissions = useAccount().permissions as Permission[];
+  const account = useAccount();
+  // Naming queues grants queue:work, which is of no use without them.
+  const permissions = (account.permissions as Permission[]).filter((permission) => permission !== "queue:work");
   const [scopes, setScopes] = useState<Permission[]>([]);
   async function create(values: FormValues, idempotencyKey: string): Promise<undefined> {
+    const queues = values("queues")
+      .split(/[\s,]+/)
+      .filter(Boolean);
     const body = {
       title: values("title"),
       scopes: scopes.length ? scopes : undefined,
+      queues: queues.length ? queues : undefined,
       lifetime_seconds: Number(values("days")) * 86_400 || undefined,
     };
     onCreated((await api("POST /api/v1/auth/api-keys", { body, idempotencyKey })).key);
@@ -115,8 +122,16 @@ function NewKey({ onCreated }: { onCreated: (secret: string | null) => void }): 
       <Field label="Lifetime in days" hint="Empty: the key does not expire.">
         <input name="days" type="number" min={1} defaultValue={90} />
       </Field>
+      {account.may("queue:work") && (
+        <Field
+          label="Worker queues"
+          hint="For a worker's key: names separated by commas, or * for all. The key then has queue:work and only the scopes checked below."
+        >
+          <input name="queues" autoCapitalize="none" spellCheck={false} />
+        </Field>
+      )}
       <Choices
-        legend="Scopes (none: all your permissions)"
+        legend={`Scopes (none${account.may("queue:work") ? ", and no queue" : ""}: all your permissions)`}
         options={permissions.map((value) => ({ value }))}
         chosen={scopes}
         onChange={setScopes}

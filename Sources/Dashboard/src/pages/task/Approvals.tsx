@@ -5,6 +5,7 @@ import { ActionButton, DialogButton } from "../../components/Dialog";
 import { Field } from "../../components/Form";
 import { Facts } from "../../components/Layout";
 import { TaskLink, Time } from "../../components/Values";
+import { exactText, revealed } from "../../json";
 
 interface Props {
   task: Task;
@@ -19,7 +20,7 @@ export function Approvals({ progress, ...props }: Omit<Props, "step"> & { progre
   return (
     <>
       {awaited.map((step) => (
-        <Approval key={step.id} step={step} {...props} />
+        <Approval key={`${step.id} ${step.approval?.request} ${step.approval?.asked_at}`} step={step} {...props} />
       ))}
     </>
   );
@@ -28,7 +29,9 @@ export function Approvals({ progress, ...props }: Omit<Props, "step"> & { progre
 function Approval({ task, step, showsTask }: Props): ReactElement {
   const mayDecide = useTaskPermission()("task:approve", task.created_by);
   const agent = useAgents().data?.find((one) => one.agent_id === step.agent);
-  const parameters = { ...task.parameters, ...step.approval?.parameters };
+  // A running step has asked to take one action. The decision names the request, so it cannot apply to a later one.
+  const request = step.approval?.request ?? undefined;
+  const parameters = { ...(request ? {} : task.parameters), ...step.approval?.parameters };
   const path = { task_id: task.task_id };
   const subject = `step ${step.id} of ${task.title}`;
   return (
@@ -37,15 +40,17 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
       <Facts
         items={{
           // A subject narrows the decision to one action of the step.
-          Action: step.approval?.subject ?? `Run step ${step.id}`,
+          Action: revealed(step.approval?.subject ?? request ?? `Run step ${step.id}`),
           Agent: agent ? `${agent.name} (${step.agent})` : step.agent,
-          Tools: agent?.tools.map((tool) => tool.name).join(", "),
+          Tools: !request && agent?.tools.map((tool) => tool.name).join(", "),
           Target: task.target && <code>{task.target}</code>,
-          Parameters: Object.keys(parameters).length > 0 ? <pre>{JSON.stringify(parameters, null, 2)}</pre> : "none",
+          [request ? "Details" : "Parameters"]:
+            Object.keys(parameters).length > 0 ? <pre>{exactText(parameters)}</pre> : "none",
           Description: task.description && <span className="lines">{task.description}</span>,
           Requested: (
             <>
-              by {task.created_by}, <Time value={step.approval?.asked_at} />
+              by {request && `step ${step.id}, for `}
+              {task.created_by}, <Time value={step.approval?.asked_at} />
             </>
           ),
         }}
@@ -57,7 +62,11 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
             label="Approve"
             subject={subject}
             onClick={async (idempotencyKey) => {
-              await api("POST /api/v1/tasks/{task_id}/approve", { path, idempotencyKey, body: { step: step.id } });
+              await api("POST /api/v1/tasks/{task_id}/approve", {
+                path,
+                idempotencyKey,
+                body: { step: step.id, request },
+              });
               return `Approved step ${step.id}.`;
             }}
           />
@@ -70,12 +79,12 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
               await api("POST /api/v1/tasks/{task_id}/reject", {
                 path,
                 idempotencyKey,
-                body: { step: step.id, reason: values("reason") },
+                body: { step: step.id, request, reason: values("reason") },
               });
               return `Rejected step ${step.id}.`;
             }}
           >
-            <p>The step fails, and the steps that need it are skipped.</p>
+            <p>{request && "The action is not taken. "}The step fails, and the steps that need it are skipped.</p>
             <Field label="Reason (optional)">
               <input name="reason" />
             </Field>

@@ -6,7 +6,7 @@ import { Badge } from "../../components/Values";
 import { count, dollars, duration } from "../../format";
 
 function origin({ step, attempt, node }: Execution): string {
-  return `${step}, attempt ${attempt} on ${node}`;
+  return `${step}, attempt ${attempt} on ${node ?? "a worker"}`;
 }
 
 export function Calls({ executions }: { executions: Execution[] }): ReactElement {

@@ -4,6 +4,7 @@ import {
   type Execution,
   failureText,
   isFinished,
+  isOnWorker,
   type Progress,
   type Task,
   useTaskPermission,
@@ -19,6 +20,7 @@ import { Markdown } from "../../components/Markdown";
 import type { Prediction } from "../../components/Prediction";
 import { Badge, CodeBlock, Time, WaitingReason } from "../../components/Values";
 import { count, dateTime, dollars, duration, none, percent, sentence, sum, words } from "../../format";
+import { exactText } from "../../json";
 import { Link, navigate, taskPath } from "../../router";
 import { Deliveries } from "../automation/Deliveries";
 import { Approvals } from "./Approvals";
@@ -26,6 +28,7 @@ import { Artifacts } from "./Artifacts";
 import { Calls } from "./Calls";
 import { Findings } from "./Findings";
 import { History } from "./History";
+import { Jobs } from "./Jobs";
 import { Predicted } from "./Predicted";
 import { Score } from "./Score";
 import { Waterfall } from "./Waterfall";
@@ -88,11 +91,7 @@ export function TaskPage({ id }: { id: string }): ReactElement {
                 value={duration(task.duration_seconds ?? progress.data?.elapsed_seconds)}
                 note={predictedNote(task, ({ duration_seconds }) => duration(duration_seconds.p50))}
               />
-              <Stat
-                label="Node"
-                value={task.execution_metadata.node ?? none}
-                note={`attempt ${task.execution_metadata.attempt}`}
-              />
+              <Runner task={task} executions={executions} progress={progress.data} />
               <Stat
                 label="Quality score"
                 value={percent(task.quality_score, 0)}
@@ -107,6 +106,7 @@ export function TaskPage({ id }: { id: string }): ReactElement {
             <Loaded resource={progress}>
               {(current) => (
                 <>
+                  <Jobs steps={current.steps} />
                   <Waterfall task={task} progress={current} executions={executions} />
                   {current.steps.length > 1 && <Plan steps={current.steps} />}
                 </>
@@ -121,6 +121,14 @@ export function TaskPage({ id }: { id: string }): ReactElement {
       </Loaded>
     </Page>
   );
+}
+
+/** A task that only workers run is assigned to no node. */
+function Runner({ task, executions, progress }: Details & { progress?: Progress }): ReactElement {
+  const { node, attempt } = task.execution_metadata;
+  const hasWorkers = progress?.steps.some((step) => step.job) || executions.some(isOnWorker);
+  if (!node && hasWorkers) return <Stat label="Runs on" value="workers" />;
+  return <Stat label="Node" value={node ?? none} note={`attempt ${attempt}`} />;
 }
 
 /** Priors are left to the Prediction tab, which labels them. */
@@ -202,7 +210,7 @@ function State({ task, progress }: { task: Task; progress?: Progress }): ReactEl
   return (
     <>
       {waiting && (
-        <Notice tone="info">
+        <Notice tone={waiting.reason === "worker" ? "warning" : "info"}>
           <WaitingReason waiting={waiting} />
         </Notice>
       )}
@@ -252,16 +260,26 @@ function Plan({ steps }: { steps: Progress["steps"] }): ReactElement {
 
 function Results({ task, executions, progress }: Details & { progress?: Progress }): ReactElement {
   const results = Object.entries(task.agent_results);
+  const values = results.filter(([, result]) => result.data != null);
   const report = (
-    <Card title="Report">
-      {task.output ? (
-        <Markdown source={task.output} />
-      ) : (
-        <Empty>
-          {isFinished(task.status) ? "This task has no report." : "The report appears here when the task finishes."}
-        </Empty>
+    <>
+      {(task.output || values.length === 0) && (
+        <Card title="Report">
+          {task.output ? (
+            <Markdown source={task.output} />
+          ) : (
+            <Empty>
+              {isFinished(task.status) ? "This task has no report." : "The report appears here when the task finishes."}
+            </Empty>
+          )}
+        </Card>
       )}
-    </Card>
+      {values.map(([step, { summary, data }]) => (
+        <Card key={step} title={`Result of ${step}`} note={summary}>
+          <CodeBlock label={`result of ${step}`} text={exactText(data)} />
+        </Card>
+      ))}
+    </>
   );
   const { may } = useAccount();
   return (
@@ -285,7 +303,7 @@ function Results({ task, executions, progress }: Details & { progress?: Progress
         },
         { id: "calls", label: "Provider and tool calls", content: <Calls executions={executions} /> },
         { id: "prediction", label: "Prediction", content: <Predicted task={task} /> },
-        { id: "input", label: "Input", content: <Input task={task} dependencies={progress?.depends_on ?? []} /> },
+        { id: "input", label: "Input", content: <Input task={task} progress={progress} /> },
         { id: "events", label: "Events", content: <History id={task.task_id} /> },
         ...(may("integration:read")
           ? [{ id: "deliveries", label: "Deliveries", content: <Deliveries title="Deliveries" task={task.task_id} /> }]
@@ -295,8 +313,8 @@ function Results({ task, executions, progress }: Details & { progress?: Progress
   );
 }
 
-function Input({ task, dependencies }: { task: Task; dependencies: string[] }): ReactElement {
-  const links = dependencies.map((id) => (
+function Input({ task, progress }: { task: Task; progress?: Progress }): ReactElement {
+  const links = (progress?.depends_on ?? []).map((id) => (
     <Link key={id} className="block" to={taskPath(id)}>
       {id}
     </Link>
@@ -313,6 +331,11 @@ function Input({ task, dependencies }: { task: Task; dependencies: string[] }): 
           Agents: task.assigned_agents.join(", "),
           "Depends on": links.length > 0 && links,
           Priority: task.priority,
+          "Concurrency key": progress?.concurrency_key && (
+            <>
+              <code>{progress.concurrency_key}</code> (limit {progress.concurrency_limit})
+            </>
+          ),
           Created: dateTime(task.created_at),
         }}
       />

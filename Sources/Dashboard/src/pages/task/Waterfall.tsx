@@ -1,5 +1,5 @@
 import type { ReactElement } from "react";
-import { type Execution, isFinished, type Progress, type Task } from "../../api/resources";
+import { type Execution, isFinished, isOnWorker, type Progress, type Task } from "../../api/resources";
 import { Empty } from "../../components/Feedback";
 import { Card } from "../../components/Layout";
 import { Badge, useNow } from "../../components/Values";
@@ -24,6 +24,7 @@ function note(execution: Execution, next: Execution | undefined): string | undef
   const { status, node, error_details: failure } = execution;
   const cause = failure?.message ? ` ${sentence(failure.message)}` : "";
   if (status !== "interrupted") return cause.trim() || undefined;
+  if (!node) return `Interrupted.${cause}`;
   if (!next) return `Interrupted on ${node}.${cause}`;
   return `${next.node === node ? `Retried on ${node}` : `Reassigned from ${node} to ${next.node}`}.${cause}`;
 }
@@ -103,11 +104,18 @@ export function Waterfall({
           {all.map(({ key, label, start, end = openEnd, execution, note }) => {
             const size = Math.max(0, end - start);
             const hasRun = execution?.node && execution.status !== "skipped";
-            const colour = hasRun && execution.node ? `node-${nodes.indexOf(execution.node) % 4}` : "wait";
+            const isOfWorker = execution && isOnWorker(execution);
+            const colour =
+              hasRun && execution.node ? `node-${nodes.indexOf(execution.node) % 4}` : isOfWorker ? "worker" : "wait";
             return (
               <li key={key}>
                 <div>
                   <span className={execution ? "strong" : "muted"}>{label}</span>
+                  {isOfWorker && (
+                    <span className="muted small block">
+                      <span className="swatch worker" /> worker
+                    </span>
+                  )}
                   {hasRun && (
                     <span className="muted small block">
                       <span className={`swatch ${colour}`} /> {execution.node} · attempt {execution.attempt}
