@@ -11,11 +11,12 @@ from sdk_server import STATELESS
 
 
 def processes(amas) -> list[str]:
-    """The live processes that this cluster's stdio servers consist of, found by their environment."""
+    """The live processes that this cluster's stdio servers consist of, found by command and environment."""
     marker, found = f"CLUSTER={amas.cluster.port}\0".encode(), []
     for process in Path("/proc").glob("[0-9]*"):
         with contextlib.suppress(OSError):
-            if b"\0" + marker in b"\0" + (process / "environ").read_bytes():
+            is_candidate = (process / "cmdline").read_bytes().endswith((b"process_server.py\0", b"sleep\x00300\0"))
+            if is_candidate and marker in (process / "environ").read_bytes():
                 found.append(process.name)
     return found
 
