@@ -2,6 +2,7 @@
 
 import contextlib
 import inspect
+import math
 import os
 import queue as queues
 import signal
@@ -106,15 +107,14 @@ class Worker:
             claims = self._start("claims", lambda: self._claim_steps(transport))
             self._start("heartbeats", lambda: self._send_heartbeats(transport))
             try:
-                if error := self._stops.get():
-                    raise error
+                self._await_stop(lambda: True, math.inf)
                 self._stopping.set()
                 self._drain(claims)
             finally:
                 self._close()
 
     def stop(self) -> None:
-        """Starts a graceful shutdown, from any thread. A second call releases the running steps at once."""
+        """Starts a graceful shutdown, from any thread. A second call ends the grace period."""
         self._stops.put(None)
 
     @contextlib.contextmanager
@@ -248,23 +248,26 @@ class Worker:
         with self._changed:
             self._changed.notify()
         log.info("worker %s is stopping with %d running steps", self.name, len(self._held()))
-        if self._await_idle(lambda: bool(self._leases), self._grace_seconds):
+        is_hurried = self._await_stop(lambda: bool(self._leases), self._grace_seconds)
+        # The last claim would take the steps that are released here, and keep them until their leases expire.
+        is_hurried |= self._await_stop(claims.is_alive, CLAIM_WAIT_SECONDS + CALL_SECONDS)
+        if not is_hurried:
             for lease in self._held():
                 lease.should_release = True
                 log.info("releasing the step of %s at its next checkpoint", lease.job["task_id"])
-            # The last claim may still return steps, which it releases.
-            self._await_idle(lambda: bool(self._leases) or claims.is_alive(), RELEASE_SECONDS)
+            self._await_stop(lambda: bool(self._leases), RELEASE_SECONDS)
         self._release(self._held())
 
-    def _await_idle(self, is_busy: Callable[[], bool], seconds: float) -> bool:
-        """Returns false if another request to stop has cut the wait short."""
+    def _await_stop(self, is_busy: Callable[[], bool], seconds: float) -> bool:
+        """Waits while `is_busy`. Returns true if a request to stop has ended the wait."""
         waiting = within(seconds)
         while is_busy() and waiting():
+            # A signal that the kernel gives to another thread does not interrupt this wait.
             with contextlib.suppress(queues.Empty):
-                if error := self._stops.get(timeout=0.02):
+                if error := self._stops.get(timeout=0.1):
                     raise error
-                return False
-        return True
+                return True
+        return False
 
     def _release(self, leases: list[Lease]) -> None:
         """Does not insist: a lease that is not released expires."""

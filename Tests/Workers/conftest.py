@@ -1,0 +1,108 @@
+"""All tests share one cluster. Each has its own queue and agents."""
+
+import contextlib
+import os
+import signal
+import subprocess
+import sys
+import threading
+from collections.abc import Callable, Iterator
+from pathlib import Path
+
+import amas
+import pytest
+from demo_cluster import Cluster, free_port_range, running_cluster
+from receiver import Receiver
+from support import create_agent, unique
+
+
+def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
+    """A failed drill may leave a node down."""
+    items.sort(key=lambda item: item.path.name == "test_drill.py")
+
+
+@pytest.fixture(autouse=True)
+def hang_guard() -> Iterator[None]:
+    """Streams and pipes have no timeout of their own."""
+    signal.signal(signal.SIGALRM, lambda *_: pytest.fail("the test hangs"))
+    signal.alarm(1200 if os.environ["TEST_ALL"] == "yes" else 180)
+    yield
+    signal.alarm(0)
+
+
+@pytest.fixture(scope="session")
+def cluster() -> Iterator[Cluster]:
+    programs = Path(os.environ["TEST_AMAS"]), Path(os.environ["TEST_SIMULATOR"])
+    with running_cluster(*programs, free_port_range()) as running:
+        yield running
+
+
+@pytest.fixture
+def client(cluster: Cluster) -> Iterator[amas.Client]:
+    cluster.simulate("groq")
+    with amas.Client(cluster.url, cluster.key) as connected:
+        yield connected
+
+
+@pytest.fixture
+def serve(cluster: Cluster) -> Iterator[Callable[..., str]]:
+    """Runs a function as a new agent in a worker of this process, and returns the agent's ID."""
+    with contextlib.ExitStack() as stack:
+
+        def start(function: Callable, **options: object) -> str:
+            name = unique("agent")
+            create_agent(cluster, name, name)
+            worker = amas.Worker(name, url=cluster.url, token=cluster.key, grace_seconds=0, **options)
+            worker.agent(name)(function)
+            threading.Thread(target=worker.run, daemon=True).start()
+            stack.callback(worker.stop)
+            return name
+
+        yield start
+
+
+@pytest.fixture
+def spawn(cluster: Cluster) -> Iterator[Callable[..., subprocess.Popen]]:
+    """Starts a worker process, and kills it after the test."""
+    with contextlib.ExitStack() as stack:
+
+        def start(script: Path, *arguments: str, url: str = "", token: str = "", **options: object) -> subprocess.Popen:
+            command = [*([sys.executable, "-B"] if script.suffix == ".py" else []), script, *arguments]
+            environment = {**os.environ, "AMAS_URL": url or cluster.url, "AMAS_TOKEN": token or cluster.key}
+            process = subprocess.Popen(command, env=environment, text=True, **options)
+            stack.callback(process.wait)
+            stack.callback(process.kill)
+            return process
+
+        yield start
+
+
+@pytest.fixture
+def receiver() -> Iterator[Receiver]:
+    with Receiver() as server:
+        threading.Thread(target=server.serve_forever, args=(0.02,), daemon=True).start()
+        yield server
+        server.shutdown()
+
+
+@pytest.fixture
+def fleet(cluster: Cluster, receiver: Receiver, spawn: Callable[..., subprocess.Popen]) -> "Fleet":
+    return Fleet(cluster, receiver, spawn)
+
+
+class Fleet:
+    """Processes of drill_worker.py on one new queue."""
+
+    def __init__(self, cluster: Cluster, receiver: Receiver, spawn: Callable[..., subprocess.Popen]) -> None:
+        self.queue = unique("fleet")
+        self.five_steps, self.long_step = f"{self.queue}_five", f"{self.queue}_long"
+        self.processes: dict[int, subprocess.Popen] = {}
+        self._spawn, self._receiver = spawn, receiver
+        for agent in self.five_steps, self.long_step:
+            create_agent(cluster, agent, self.queue)
+
+    def start(self, slots: int = 8, grace: int = 600, **options: object) -> subprocess.Popen:
+        arguments = self.queue, self._receiver.url, str(slots), str(grace)
+        process = self._spawn(Path(__file__).with_name("drill_worker.py"), *arguments, **options)
+        self.processes[process.pid] = process
+        return process

@@ -1,0 +1,54 @@
+"""A worker process whose agents report every computation. usage: drill_worker.py QUEUE RECEIVER SLOTS GRACE"""
+
+import json
+import logging
+import os
+import sys
+import time
+import urllib.request
+import uuid
+
+import amas
+
+logging.basicConfig(level=logging.INFO, stream=sys.stdout, format="%(asctime)s %(process)d %(message)s")
+queue, receiver, slots, grace = sys.argv[1:]
+worker = amas.Worker(queue, slots=int(slots), grace_seconds=int(grace))
+
+
+def post(path: str, body: dict) -> int:
+    with urllib.request.urlopen(receiver + path, json.dumps(body).encode()) as response:
+        return response.status
+
+
+def effect(ctx: amas.Context, step: str, seconds: float = 0) -> str:
+    """Returns a value that no other computation of this step returns."""
+    call = {"task": ctx.task_id, "step": step, "attempt": ctx.attempt, "pid": os.getpid(), "value": uuid.uuid4().hex}
+    post("/effect", call | {"key": ctx.idempotency_key})
+    # The time in which a fault separates the effect from its checkpoint.
+    time.sleep(seconds)
+    return call["value"]
+
+
+@worker.agent(f"{queue}_five")
+def five_steps(ctx: amas.Context) -> list[str]:
+    return [ctx.step("effect", effect, ctx, str(number), 0.1) for number in range(5)]
+
+
+@worker.agent(f"{queue}_long")
+def long_step(ctx: amas.Context) -> int:
+    def wait() -> None:
+        effect(ctx, "long")
+        try:
+            while post("/poll", {"task": ctx.task_id}) != 200:
+                ctx.sleep(0.2)
+        except amas.Interrupted:
+            effect(ctx, "interrupted")
+            raise
+
+    ctx.step("first", effect, ctx, "first")
+    ctx.step("long", wait)
+    ctx.step("last", effect, ctx, "last")
+    return ctx.attempt
+
+
+worker.run()

@@ -1,0 +1,63 @@
+"""Runs the workers in docs/examples, and the manual's own."""
+
+import json
+import re
+import subprocess
+
+from demo_cluster import PROJECT, eventually, request
+from support import TIMEOUT, awaited_approval, provider_calls, worker_key
+
+EXAMPLES = PROJECT / "docs/examples"
+
+
+def await_agent(cluster, name):
+    """The worker creates it."""
+    path = "/queues?limit=1000"
+    eventually(lambda: any(name in queue["agents"] for queue in cluster.api("GET", path)["queues"]), name)
+
+
+def test_the_plain_worker(cluster, client, spawn):
+    process = spawn(EXAMPLES / "worker.py")
+    await_agent(cluster, "refund")
+    task = client.submit("refund", {"order": "A-17", "prices": [1200, 350]})
+    assert awaited_approval(cluster, task.id)["parameters"] == {"cents": 1550}
+    process.kill()
+    spawn(EXAMPLES / "worker.py")
+    client.approve(task.id, request="refund")
+    assert client.wait(task.id, timeout=TIMEOUT).data.startswith("refunded 1550 cents for A-17")
+
+
+def test_the_manual_shows_the_plain_worker():
+    shown = re.search(r"```python\n(.*?)```", (PROJECT / "docs/workers.md").read_text(), re.DOTALL)[1]
+    assert (EXAMPLES / "worker.py").read_text().endswith(shown)
+    assert len([line for line in shown.splitlines() if line]) <= 15
+
+
+def test_the_shell_worker(cluster, client, spawn):
+    environment = {"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key}
+    command = [cluster.amas, "agents", "create", "--name", "word_count", "--queue", "shell"]
+    subprocess.run(command, env=environment, check=True)
+    spawn(EXAMPLES / "worker.sh", token=worker_key(cluster, "shell")["key"])
+    for text, words in ('it\'s "$three" words', 3), ("", 0):
+        assert client.run("word_count", {"text": text}, timeout=TIMEOUT).data == {"words": words}
+
+
+def test_the_openai_agent_pays_for_no_turn_twice(cluster, client, spawn):
+    lookups = [{"tool": "order_status", "arguments": {"order": order}} for order in ("A-1", "B-2")]
+    cluster.simulate("groq", replies=lookups, faults=[{"kind": "hang", "skip": 2}])
+    first = spawn(EXAMPLES / "openai_agent.py", stdout=subprocess.PIPE)
+    await_agent(cluster, "support")
+    task = client.submit("support", {"question": "Where are A-1 and B-2?"}, max_attempts=1)
+    eventually(lambda: provider_calls(cluster) == 3, "the third turn")
+    first.kill()
+    assert first.communicate()[0].splitlines() == ["looking up A-1", "looking up B-2"]
+
+    cluster.simulate("groq", replies=[{"text": "Both have shipped."}])
+    second = spawn(EXAMPLES / "openai_agent.py", stdout=subprocess.PIPE)
+    task = client.wait(task.id, timeout=TIMEOUT)
+    assert (task.error, task.data) == (None, "Both have shipped.")
+    assert provider_calls(cluster) == 1
+    sent = json.dumps(request("GET", f"{cluster.simulator_url}/control/groq/last"))
+    assert all(text in sent for text in ("Order A-1 has shipped", "Order B-2 has shipped", "Look up every order"))
+    second.kill()
+    assert second.communicate()[0] == ""
