@@ -1,0 +1,149 @@
+"""Runs a three-step Python function on AMAS and on Temporal's development server, in turns."""
+
+import argparse
+import contextlib
+import json
+import os
+import re
+import statistics
+import subprocess
+import sys
+import tempfile
+import time
+import urllib.request
+from collections import defaultdict
+from pathlib import Path
+
+from demo_cluster import Cluster, eventually, running_cluster
+from workload import QUEUE, SLOTS
+
+HERE: Path = Path(__file__).parent
+# By the suffix of their figures: the script and the agent or workflow.
+SIDES: dict[str, tuple[str, str]] = {
+    "ours": ("with_amas.py", "three_steps"),
+    "": ("with_temporal.py", "Activities"),
+    "_local_activities": ("with_temporal.py", "LocalActivities"),
+}
+# The development server keeps the default rate limits, such as 1,200 requests per second for matching.
+RATE_LIMITS: list[str] = [
+    "frontend.rps",
+    "frontend.namespaceRPS",
+    "frontend.namespaceCount",
+    "frontend.persistenceMaxQPS",
+    "history.rps",
+    "history.persistenceMaxQPS",
+    "matching.rps",
+    "matching.persistenceMaxQPS",
+    "admin.matchingNamespaceToPartitionDispatchRate",
+    "admin.matchingNamespaceTaskqueueToPartitionDispatchRate",
+]
+TEMPORAL_SETTINGS: dict[str, str] = {
+    **dict.fromkeys(RATE_LIMITS, "1000000"),
+    # One worker needs one partition, and gets its activities without a poll.
+    "matching.numTaskqueueReadPartitions": "1",
+    "matching.numTaskqueueWritePartitions": "1",
+    "system.enableActivityEagerExecution": "true",
+}
+# Lets a server finish its background work before the other one is measured.
+SETTLE_SECONDS: int = 2
+
+
+def start(stack: contextlib.ExitStack, command: list[str], environment: dict[str, str]) -> None:
+    process = subprocess.Popen(command, env=environment, stdout=subprocess.DEVNULL)
+    stack.callback(process.wait)
+    stack.callback(process.kill)
+
+
+def start_temporal(stack: contextlib.ExitStack, program: str, port: int) -> None:
+    """Its database is on the disk of AMAS's logs, and is synced at each commit like them."""
+    home = stack.enter_context(tempfile.TemporaryDirectory(prefix="amas-temporal-"))
+    environment = {"HOME": home, "TEMPORAL_VERSION_CHECK_DISABLED": "1"}
+    command = [program, "server", "start-dev", "--headless", "--ip=127.0.0.1", "--log-level=never"]
+    command += [f"--port={port}", f"--http-port={port + 1}", f"--metrics-port={port + 2}"]
+    command += [f"--db-filename={home}/db", "--sqlite-pragma=journal_mode=WAL", "--sqlite-pragma=synchronous=FULL"]
+    command += [f"--dynamic-config-value={name}={value}" for name, value in TEMPORAL_SETTINGS.items()]
+    start(stack, command, environment)
+    probe = [program, "operator", "namespace", "describe", "--namespace=default", f"--address=127.0.0.1:{port}"]
+    eventually(lambda: subprocess.run(probe, env=environment, capture_output=True).returncode == 0, "Temporal")
+
+
+def check_not_throttled(port: int) -> None:
+    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+    with opener.open(f"http://127.0.0.1:{port + 2}/metrics", timeout=60) as response:
+        metrics = response.read().decode()
+    if "service_requests" not in metrics:
+        raise RuntimeError("Temporal reports no metrics")
+    if throttled := re.search(r'.*resource_exhausted_cause="[^"]*limit".*', metrics, re.IGNORECASE):
+        raise RuntimeError(f"Temporal has throttled requests: {throttled[0]}")
+
+
+def follower_url(cluster: Cluster) -> str:
+    """Two of three nodes are followers, and a call costs one more hop there."""
+    return f"http://127.0.0.1:{cluster.port + (2 if cluster.api('GET', '/cluster')['leader'] == 'node1' else 1)}"
+
+
+def load(side: str, clients: int, seconds: float, environment: dict[str, str]) -> tuple[float, list[float]]:
+    """Returns the tasks per second, and the latencies in milliseconds."""
+    script, name = SIDES[side]
+    command = [sys.executable, "-B", str(HERE / script), "load", name, str(clients), str(seconds)]
+    result = json.loads(subprocess.check_output(command, env=environment, timeout=seconds + 120))
+    return len(result["latencies"]) / result["seconds"], sorted(1000 * latency for latency in result["latencies"])
+
+
+def measure(seconds: int, rounds: int, environment: dict[str, str]) -> dict[str, dict[str, list[float]]]:
+    figures: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))
+    for side in SIDES:
+        load(side, SLOTS, min(seconds, 2), environment)
+    for number in range(rounds):
+        print(f"▸ round {number + 1} of {rounds}", file=sys.stderr)
+        for side in SIDES:
+            time.sleep(SETTLE_SECONDS)
+            latencies = load(side, 1, seconds, environment)[1]
+            for rank in 50, 99:
+                figures[f"latency_p{rank}"][side].append(latencies[len(latencies) * rank // 100])
+            figures[f"throughput_{SLOTS}"][side].append(load(side, SLOTS, seconds, environment)[0])
+    return figures
+
+
+def report(figures: dict[str, dict[str, list[float]]], version: str) -> None:
+    for suffix in list(SIDES)[1:]:
+        for name, sides in figures.items():
+            ours, peer = statistics.median(sides["ours"]), statistics.median(sides[suffix])
+            is_latency = name.startswith("latency")
+            result = {
+                "name": f"workers_{name}{suffix}",
+                "ours": round(ours, 3),
+                "peer": round(peer, 3),
+                "peer_name": f"Temporal {version} development server (one process on SQLite)",
+                "ratio": round(peer / ours if is_latency else ours / peer, 3),
+                "unit": "ms" if is_latency else "tasks/s",
+            }
+            print(json.dumps(result, separators=(",", ":")), flush=True)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("amas", type=Path)
+    parser.add_argument("temporal")
+    for name in "port", "seconds", "rounds":
+        parser.add_argument(f"--{name}", type=int, required=True)
+    options = parser.parse_args()
+    version = subprocess.check_output([options.temporal, "--version"], text=True).split("Server ")[1].split(",")[0]
+    with running_cluster(options.amas, None, options.port) as cluster, contextlib.ExitStack() as stack:
+        temporal_port = options.port + 100
+        start_temporal(stack, options.temporal, temporal_port)
+        cluster.api("POST", "/agents", {"name": SIDES["ours"][1], "queue": QUEUE})
+        environment = os.environ | {
+            "AMAS_URL": follower_url(cluster),
+            "AMAS_TOKEN": cluster.key,
+            "TEMPORAL_ADDRESS": f"127.0.0.1:{temporal_port}",
+            "no_proxy": "127.0.0.1",
+        }
+        for script in "with_amas.py", "with_temporal.py":
+            start(stack, [sys.executable, "-B", str(HERE / script), "worker"], environment)
+        figures = measure(options.seconds, options.rounds, environment)
+        check_not_throttled(temporal_port)
+        report(figures, version)
+
+
+main()
