@@ -84,6 +84,8 @@ public struct APILimits: Sendable {
     public var maxAttempts: Int64 = 100
     public var concurrency: Int64 = 1_000_000
     public var budgetUSD: Double = 1_000_000
+    /// The name of a request, and its number.
+    public var approvalRequestBytes = 300
     public var cancelReasonBytes = 1_024
     /// How often a request asks PostgreSQL about tasks that have left the live state, while it has not caught up; with a pause
     /// before each time but the first.

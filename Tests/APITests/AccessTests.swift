@@ -28,7 +28,7 @@ struct AccessTests {
             [
                 .readTasks, .readAgents, .readAnalytics, .readProviders, .useAccount, .readContract,
                 .createTasks, .executeTasks, .cancelTasks, .deleteTasks, .useProviders, .changeAgents, .approveSteps,
-                .useSecrets, .writeSecrets, .readIntegrations, .useIntegrations, .changeIntegrations,
+                .useSecrets, .writeSecrets, .readIntegrations, .useIntegrations, .changeIntegrations, .workQueues,
             ]
         case .admin:
             [
@@ -36,7 +36,7 @@ struct AccessTests {
                 .createTasks, .executeTasks, .cancelTasks, .deleteTasks, .useProviders, .changeAgents, .approveSteps,
                 .changeProviders, .readUsers, .changeUsers, .readAudit, .monitorSystem, .readCluster, .changeCluster,
                 .backUp, .useSecrets, .writeSecrets, .changeSecrets, .readIntegrations, .useIntegrations,
-                .changeIntegrations,
+                .changeIntegrations, .workQueues,
             ]
         case .clusterAdmin: [.readCluster, .changeCluster, .monitorSystem, .useAccount, .readContract]
         }

@@ -114,6 +114,10 @@ struct WorkerTests {
         #expect(cluster.state.checkpoint("pay", of: key("a"), step: 0, isApproval: true)?.approvedBy == "olga")
         try cluster.requestApproval("pay", by: try #require(try cluster.claim()))
         #expect(cluster.state.checkpoint("pay", of: key("a"), step: 0, isApproval: true)?.approvedBy == "")
+        var repeated = other
+        repeated.request = "pay"
+        #expect(try cluster.request(.stepDecided(repeated)).rejection == .stale, "the first request is not the second")
+        #expect(try cluster.task("a").record.approval(ofStep: 0)?.requestID == "pay#2")
         #expect(try cluster.decide("a", false).assigned == ["a"], "a node ends the task")
         #expect(cluster.state.steps(of: key("a"))[0].record?.failure.reason == .rejected)
     }

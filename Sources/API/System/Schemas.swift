@@ -124,7 +124,7 @@ enum Schemas {
 
     private static let reason = text(0...limits.cancelReasonBytes)
     private static let approvalRequest: JSONValue = [
-        "type": "string", "minLength": 1, "maxLength": 256,
+        "type": "string", "minLength": 1, "maxLength": .integer(Int64(limits.approvalRequestBytes)),
         "description": "The `approval.request` that was reviewed. The decision is refused if the step awaits another one.",
     ]
     private static let stepID = text(1...limits.stepIDBytes)

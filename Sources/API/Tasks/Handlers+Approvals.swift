@@ -15,7 +15,7 @@ extension Handlers {
         var fields = try fields(of: call, known: ["step", "reason", "request"])
         let reason = fields.text("reason", 0...limits.cancelReasonBytes) ?? ""
         let step = fields.text("step", 1...limits.stepIDBytes)
-        let request = fields.text("request", 1...Limits.version1.checkpointNameBytes) ?? ""
+        let request = fields.text("request", 1...limits.approvalRequestBytes) ?? ""
         try fields.check()
         if !request.isEmpty { try cluster.state.requireWorkers(for: "request") }
         var command = StepDecided()

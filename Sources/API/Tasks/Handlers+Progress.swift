@@ -146,10 +146,15 @@ extension ApprovalRecord {
             case .unspecified, .UNRECOGNIZED: "unknown"
             }
         json.field("state", state)
-        json.field("request", request.isEmpty ? nil : request)
+        json.field("request", request.isEmpty ? nil : requestID)
         json.field("subject", subject.isEmpty ? nil : subject)
         json.name("parameters")
-        if let parameters { json.parameters(parameters) } else { json.null() }
+        switch parameters {
+        case nil: json.null()
+        // The details of a request are shown exactly.
+        case let details? where !request.isEmpty: json.raw(details)
+        case let own?: json.parameters(own)
+        }
         json.field("decided_by", decidedBy.isEmpty ? nil : decidedBy)
         json.field("reason", reason.isEmpty ? nil : reason)
         json.field("asked_at", askedWall == 0 ? nil : WallTime(unsigned: askedWall).rfc3339)

@@ -102,7 +102,8 @@ extension WorkRoutes {
         var fields = try approval.fields(["name", "subject", "details"], at: "approval")
         var request = ApprovalRequested()
         request.name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
-        request.subject = fields.text("subject", 1...Limits.version1.messageBytes) ?? request.name
+        let subject = fields.text("subject", 1...Limits.version1.messageBytes) ?? request.name
+        request.subject = redact(subject).cut(toBytes: Limits.version1.messageBytes)
         if let details = approval["details"] {
             if case .object = details.value {
             } else {

@@ -105,6 +105,7 @@ struct TaskTimeline {
             (run["tools"]?.arrayValue ?? []).map(tool) + (run["provider_attempts"]?.arrayValue ?? []).map(call)
         let failure = TaskPrinting.words(ofFailure: run["error_details"])
         if !failure.isEmpty { end.details.append(failure) }
+        if failure.isEmpty, run["status"] == "interrupted", let why = run["summary"]?.stringValue { end.details.append(why) }
         return [begin, end]
     }
 

@@ -42,7 +42,7 @@ struct AgentsCommand: ParsableCommand {
                 }
             }
             let head = [
-                "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "queue", "model",
+                "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "queue", "max_turns", "model",
                 "prompt",
             ].map { [$0, TaskPrinting.plain(agent[$0])] }.filter { !$0[1].isEmpty }
             Terminal.output(

@@ -1,5 +1,6 @@
 import ArgumentParser
 import Egress
+import FoundationEssentials
 import JSON
 import Node
 import TextEncoding
@@ -18,6 +19,9 @@ struct MCPCommand: ParsableCommand {
 
         func print(_ server: JSONValue) {
             guard options.output == .table else { return TaskPrinting.printJSON(server) }
+            guard server["listed_at"] != .null else {
+                return Terminal.output("its tools have not been listed yet: run amas mcp refresh \(name)")
+            }
             let rows = (server["tools"]?.arrayValue ?? []).map { tool in
                 let summary = TaskPrinting.plain(tool["description"]).trimmed.prefix { !$0.isNewline }
                 return [
@@ -90,7 +94,10 @@ struct MCPCommand: ParsableCommand {
             guard let found = body["tools"]?.arrayValue?.first(where: { $0["name"] == .string(tool) }) else {
                 throw CommandFailure(code: .failed, message: "\(server.name) has no tool \(tool)")
             }
-            TaskPrinting.printJSON(found)
+            guard server.options.output == .table else { return TaskPrinting.printJSON(found) }
+            let encoder = JSONEncoder()
+            encoder.outputFormatting = [.prettyPrinted, .sortedKeys, .withoutEscapingSlashes]
+            Terminal.output(String(decoding: try encoder.encode(found), as: UTF8.self))
         }
     }
 
@@ -108,11 +115,16 @@ struct MCPCommand: ParsableCommand {
     struct Policy: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Decide how a tool may be called.")
         @OptionGroup var server: Server
-        @Argument(help: "The tool's name.") var tool: String
+        @Argument(help: "The tool's name, or * for all that the server has now.") var tool: String
         @Argument(help: "approval, allowed (no approval), read_only (no approval, may be repeated) or disabled.")
         var policy: String
 
-        func run() async throws { server.print(try await server.change(tool: tool, ["policy": .string(policy)])) }
+        func run() async throws {
+            var body = try await server.options.client().request(.get, server.path).body
+            let names = tool == "*" ? body["tools"]?.arrayValue?.compactMap { $0["name"]?.stringValue } ?? [] : [tool]
+            for name in names { body = try await server.change(tool: name, ["policy": .string(policy)]) }
+            server.print(body)
+        }
     }
 
     struct Accept: AsyncParsableCommand {

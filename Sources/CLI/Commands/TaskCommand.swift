@@ -114,7 +114,7 @@ struct TaskCommand: ParsableCommand {
         @Argument(help: "Task ID.") var id: String
         @Option(help: "Step ID. Optional if only one step is awaiting approval.") var step: String?
         @Option(help: "Reason, visible to other users.") var reason: String?
-        @Option(help: "Decide only if the step awaits the request with this name.") var request: String?
+        @Option(help: "Decide only if the step awaits this request.") var request: String?
         @OptionGroup var options: ClientOptions
 
         func send(_ word: String) async throws {

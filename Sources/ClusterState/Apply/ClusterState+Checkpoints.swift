@@ -48,10 +48,12 @@ extension ClusterState {
             // It replaces an earlier request of this name, also an approved one: that was about something else.
             var request = CheckpointRecord()
             (request.value, request.subject) = (keep(command.details), command.subject)
-            putCheckpoint(
-                request, at: CheckpointKey(key, step: step, isApproval: true, name: command.name), of: &record)
+            let place = CheckpointKey(key, step: step, isApproval: true, name: command.name)
+            request.repeats = tables.checkpoints[place].map { $0.repeats &+ 1 } ?? 0
+            putCheckpoint(request, at: place, of: &record)
             touch(&record)
-            askForApproval(ofStep: step, key, &record, spec, subject: command.subject, request: command.name)
+            askForApproval(
+                ofStep: step, key, &record, spec, subject: command.subject, request: (command.name, request.repeats))
             if let job = record.jobs.firstIndex(where: { $0.step == step }) {
                 endLease(ofJob: job, key, &record, spec, isByWorker: true)
                 record.jobs.remove(at: job)
@@ -133,4 +135,9 @@ extension StepUsage {
         outputTokens = outputTokens.addingSaturated(other.outputTokens)
         costMicroUsd = costMicroUsd.addingSaturated(other.costMicroUsd)
     }
+}
+
+extension ApprovalRecord {
+    /// Tells the requests of one step apart, also those with the same name; empty unless the step made one.
+    public var requestID: String { repeats == 0 ? request : "\(request)#\(UInt64(repeats) + 1)" }
 }

@@ -58,7 +58,7 @@ extension ClusterState {
     /// - Parameter subject: what is to be decided, where it is not the step as a whole.
     mutating func askForApproval(
         ofStep step: UInt32, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec, subject: String = "",
-        request: String = ""
+        request: (name: String, repeats: UInt32) = ("", 0)
     ) {
         record.approvals.removeAll { $0.step == step }
         record.approvals.append(
@@ -67,7 +67,7 @@ extension ClusterState {
                 $0.code = .awaited
                 $0.askedWall = entry.wallTime
                 $0.subject = subject
-                $0.request = request
+                ($0.request, $0.repeats) = request
             })
         emitStep(.approvalRequired, key, record, spec, ordinal: step, .with { $0.summary = subject })
     }
@@ -91,7 +91,7 @@ extension ClusterState {
         guard !record.status.isTerminal, record.status != .cancelling,
             let place = record.approvals.firstIndex(where: { $0.step == step && $0.code == .awaited })
         else { return .rejected(.wrongState(record.status)) }
-        guard command.request.isEmpty || Bytes.equal(command.request, record.approvals[place].request) else {
+        guard command.request.isEmpty || Bytes.equal(command.request, record.approvals[place].requestID) else {
             return .rejected(.stale)
         }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }

@@ -1695,7 +1695,7 @@ public nonisolated struct StepDecided: Sendable {
   /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
   public mutating func clearIdempotency() {self._idempotency = nil}
 
-  /// The name of the request that the user saw; refused as stale if another one is awaited. Empty for any (since 11).
+  /// The ID of the request that the user saw; refused as stale if another one is awaited. Empty for any (since 11).
   public var request: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()

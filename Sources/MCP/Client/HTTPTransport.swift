@@ -83,10 +83,16 @@ extension MCPError {
         case .policyDenied(let denial):
             self = .notSent(
                 "\(denial)" + (denial.setting.map { "; an operator can allow it with \($0)" } ?? ""), mayPass: false)
-        case .invalidRequest, .tls: self = .notSent("\(error)", mayPass: false)
-        case .resolution, .connect, .overloaded: self = .notSent("\(error)", mayPass: true)
-        case .timeout, .connectionLost, .shutDown: self = .noResponse("\(error)")
-        case .tooLarge, .protocolViolation: self = .invalidResponse("\(error)")
+        case .invalidRequest(let reason): self = .notSent(reason, mayPass: false)
+        case .tls(let reason): self = .notSent("TLS failed: \(reason)", mayPass: false)
+        case .resolution: self = .notSent("its host name does not resolve", mayPass: true)
+        case .connect(let reason): self = .notSent("cannot connect: \(reason)", mayPass: true)
+        case .overloaded: self = .notSent("too many outbound requests are in flight", mayPass: true)
+        case .timeout: self = .noResponse("the request timed out")
+        case .connectionLost(let reason): self = .noResponse("the connection was lost: \(reason)")
+        case .shutDown: self = .noResponse("the node is stopping")
+        case .tooLarge: self = .invalidResponse("the request or its response is too large")
+        case .protocolViolation(let reason): self = .invalidResponse(reason)
         case .cancelled: self = .cancelled
         }
     }

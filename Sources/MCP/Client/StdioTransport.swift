@@ -121,7 +121,7 @@ final class StdioTransport: MCPTransport {
     }
 
     private static let exited = MCPError.noResponse(
-        "its process exited; run the command by hand to see its error output")
+        "its command was not found or has exited; run the command by hand to see its error output")
 
     private func wait(for event: Int32, until deadline: ContinuousClock.Instant) throws(MCPError) {
         var descriptor = pollfd(fd: socket, events: Int16(event), revents: 0)

@@ -168,7 +168,7 @@ public struct StepRunner: Sendable {
         StepReport(
             outcome: .failed, result: nil, payload: nil, summary: message.cut(toBytes: failureBytes), usage: nil,
             durationMilliseconds: milliseconds,
-            failure: failure(message), retry: retry)
+            failure: retry == .onceRequestDecided ? nil : failure(message), retry: retry)
     }
 
     /// - Parameter message: is put into other sentences, and so ends without a full stop.
