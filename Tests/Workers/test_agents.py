@@ -149,7 +149,9 @@ def test_an_approval_covers_its_details_and_cannot_be_swallowed(cluster, client,
     amount[0] = 500
     client.approve(task.id, request="pay")
     assert (awaited_approval(cluster, task.id)["parameters"], paid) == ({"amount": 500}, [])
-    client.approve(task.id, request="pay", reason="checked")
+    with pytest.raises(amas.APIError, match="another request"):
+        client.approve(task.id, request="pay")
+    client.approve(task.id, request="pay#2", reason="checked")
     assert (client.wait(task.id, timeout=TIMEOUT).data, paid) == ("checked", [500])
 
 
@@ -159,15 +161,15 @@ def test_each_request_needs_its_own_approval_and_a_rejection_fails_the_task(clus
     async def agent(ctx):
         for number in range(2):
             try:
-                ctx.request_approval("send")
+                ctx.request_approval("send", "The policy redacts the card 4111 1111 1111 1111")
             except Exception as error:
                 caught.append(error)
             passed.add(number)
 
     task = client.submit(serve(agent))
     client.approve(task.id, request=awaited_approval(cluster, task.id)["request"])
-    assert awaited_approval(cluster, task.id)["request"] == "send#2"
-    client.reject(task.id, request="send#2", reason="once is enough")
+    assert awaited_approval(cluster, task.id)["request"] == "send.2"
+    client.reject(task.id, request="send.2", reason="once is enough")
     assert (client.wait(task.id, timeout=TIMEOUT).status, passed, caught) == ("failed", {0}, [])
 
 

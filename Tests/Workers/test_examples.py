@@ -20,7 +20,7 @@ def test_the_plain_worker(cluster, client, spawn):
     process = spawn(EXAMPLES / "worker.py")
     await_agent(cluster, "refund")
     task = client.submit("refund", {"order": "A-17", "prices": [1200, 350]})
-    assert awaited_approval(cluster, task.id)["parameters"] == {"cents": 1550}
+    assert awaited_approval(cluster, task.id)["parameters"] == {"order": "A-17", "cents": 1550}
     process.kill()
     spawn(EXAMPLES / "worker.py")
     client.approve(task.id, request="refund")

@@ -25,7 +25,7 @@ RETRIED_STATUSES: frozenset[int] = frozenset({408, 429, 502, 503, 504})
 FIRST_BACKOFF_SECONDS: float = 0.05
 LONGEST_BACKOFF_SECONDS: float = 1
 CONNECT_SECONDS: float = 3
-# A request's timeout grows with its body at this rate.
+# The timeout of sendall covers the whole body, so it grows at this rate.
 SLOWEST_BYTES_PER_SECOND: int = 100_000
 
 
@@ -131,7 +131,7 @@ class Endpoint:
     ) -> http.client.HTTPResponse:
         size = len(body) if isinstance(body, bytes) else body.stat().st_size
         head = f"{method} {self._prefix}{path} HTTP/1.1\r\n{self._headers}{headers}Content-Length: {size}\r\n\r\n"
-        connection.settimeout(timeout + size / SLOWEST_BYTES_PER_SECOND)
+        connection.settimeout(timeout + (size / SLOWEST_BYTES_PER_SECOND if isinstance(body, bytes) else 0))
         # A server that rejects a large body responds and closes before it has read all of it.
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
             if isinstance(body, bytes):

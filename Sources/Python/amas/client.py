@@ -141,7 +141,7 @@ class Client:
     def approve(
         self, task_id: str, *, request: str | None = None, step: str | None = None, reason: str | None = None
     ) -> Task:
-        """Pass the name of the `request` that you have reviewed, so that a later one is not approved in its place."""
+        """Pass the `request` that you have reviewed (see the task's progress), so that no later one is approved."""
         return self._control(task_id, "approve", request=request, step=step, reason=reason)
 
     def reject(

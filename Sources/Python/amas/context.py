@@ -33,7 +33,8 @@ class Approval:
 class _Names:
     """Numbers repeated names, and puts nested ones under their checkpoint, whose replay skips them."""
 
-    def __init__(self) -> None:
+    def __init__(self, separator: str) -> None:
+        self._separator: str = separator
         self._uses: Counter[str] = Counter()
         self._lock: threading.Lock = threading.Lock()
 
@@ -42,7 +43,7 @@ class _Names:
         with self._lock:
             while self._uses[full]:
                 self._uses[base] += 1
-                full = f"{base}#{self._uses[base]}"
+                full = f"{base}{self._separator}{self._uses[base]}"
             self._uses[full] = 1
         if not name or full != clean(full, NAME_BYTES):
             raise NonRetryableError(f"the name {full[:40]!r} must be 1 to {NAME_BYTES} bytes of text")
@@ -55,8 +56,9 @@ class Context:
     def __init__(self, lease: Lease) -> None:
         job = lease.job
         self._lease: Lease = lease
-        self._steps: _Names = _Names()
-        self._requests: _Names = _Names()
+        self._steps: _Names = _Names("#")
+        # The cluster itself appends "#2" to a request that is made again with other details.
+        self._requests: _Names = _Names(".")
         self.task_id: str = job["task_id"]
         self.step_id: str = job["step"]
         self.agent: str = job["agent"]
@@ -146,18 +148,16 @@ class Context:
     def request_approval(
         self, name: str, subject: str | None = None, details: Mapping[str, object] | None = None
     ) -> Approval:
-        """Returns if a user has approved this subject with these details. A rejection fails the step.
+        """Returns if a user has approved this request with these details. A rejection fails the step.
 
         Otherwise it raises `Interrupted` and frees the slot. After the approval, the agent runs again from its start.
         """
         name = self._requests.take(name)
-        request = {"subject": subject or name, "details": dict(details or {})}
-        request = json.loads(checked_json(request, f"the approval request {name!r}"))
+        details = json.loads(checked_json(dict(details or {}), f"the approval request {name!r}"))
         granted = self._lease.job["approvals"].get(name, {})
-        approved = {key: granted.get(key) for key in request}
-        # Compared as text, because True == 1 in Python.
-        if json.dumps(approved, sort_keys=True) != json.dumps(request, sort_keys=True):
-            self._lease.suspend({"approval": {"name": name, **request}})
+        # Compared as text, because True == 1 in Python. The subject is not compared: the cluster may have redacted it.
+        if json.dumps(granted.get("details"), sort_keys=True) != json.dumps(details, sort_keys=True):
+            self._lease.suspend({"approval": {"name": name, "subject": subject or name, "details": details}})
         self._lease.check()
         return Approval(granted["approved_by"], granted["reason"])
 

@@ -27,6 +27,8 @@ MOST_SLOTS: int = 1_024
 JOBS_PER_CLAIM: int = 64
 # Below the lease, so that a dead worker's last claim ends before its leases expire.
 CLAIM_WAIT_SECONDS: int = 2
+# A load balancer gives up on a paused node after 4 s, and the claim then waits again on another.
+CLAIM_TIMEOUT_SECONDS: float = 7
 SHORTEST_LEASE_SECONDS: int = CLAIM_WAIT_SECONDS + 1
 CLAIM_BACKOFF_SECONDS: float = 0.25
 HEARTBEAT_SECONDS: float = 0.5
@@ -181,8 +183,8 @@ class Worker:
 
     def _claim(self, transport: Transport, count: int) -> list[dict[str, Any]]:
         body = encode({"queues": [self.queue], "worker": self.name, "max": count, "lease_seconds": self._lease_seconds})
-        headers, timeout = {"Prefer": f"wait={CLAIM_WAIT_SECONDS}"}, CLAIM_WAIT_SECONDS + CALL_SECONDS
-        response = transport.call("POST", "/work/claim", body, headers, timeout=timeout, retry=within(0))
+        headers = {"Prefer": f"wait={CLAIM_WAIT_SECONDS}"}
+        response = transport.call("POST", "/work/claim", body, headers, timeout=CLAIM_TIMEOUT_SECONDS, retry=within(0))
         return list(response["jobs"]) if response else []
 
     def _accept(self, lease: Lease) -> None:
@@ -250,7 +252,7 @@ class Worker:
         log.info("worker %s is stopping with %d running steps", self.name, len(self._held()))
         is_hurried = self._await_stop(lambda: bool(self._leases), self._grace_seconds)
         # The last claim would take the steps that are released here, and keep them until their leases expire.
-        is_hurried |= self._await_stop(claims.is_alive, CLAIM_WAIT_SECONDS + CALL_SECONDS)
+        is_hurried |= self._await_stop(claims.is_alive, CLAIM_TIMEOUT_SECONDS)
         if not is_hurried:
             for lease in self._held():
                 lease.should_release = True
