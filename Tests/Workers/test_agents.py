@@ -216,6 +216,8 @@ def test_a_plan_mixes_worker_and_built_in_steps(cluster, client, serve):
     task = client.wait(task.id, timeout=TIMEOUT)
     assert task.status == "completed"
     assert task["agent_results"]["last"]["data"] == ["last", 42, True]
+    reader = serve(lambda ctx: ctx.inputs[f"{task.id}/first"]["data"])
+    assert client.run(reader, depends_on=[task.id], timeout=TIMEOUT).data == 42
 
 
 def test_a_schedule_starts_a_worker_agent(cluster, serve):

@@ -37,7 +37,12 @@ def test_the_shell_worker(cluster, client, spawn):
     environment = {"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key}
     command = [cluster.amas, "agents", "create", "--name", "word_count", "--queue", "shell"]
     subprocess.run(command, env=environment, check=True)
+    task = client.submit("word_count", {"text": "two words"})
+    show = [cluster.amas, "task", "get", task.id]
+    assert "no worker for shell" in subprocess.check_output(show, env=environment, text=True)
     spawn(EXAMPLES / "worker.sh", token=worker_key(cluster, "shell")["key"])
+    client.wait(task.id, timeout=TIMEOUT)
+    assert '{"words":2}' in subprocess.check_output(show, env=environment, text=True)
     for text, words in ('it\'s "$three" words', 3), ("", 0):
         assert client.run("word_count", {"text": text}, timeout=TIMEOUT).data == {"words": words}
 

@@ -2,6 +2,7 @@
 
 import signal
 import subprocess
+import threading
 
 import amas
 import pytest
@@ -101,3 +102,17 @@ def test_a_lost_worker_is_neither_a_failure_nor_a_node_death(cluster, client, fl
     assert (after["epoch"], after["attempt"]) == (before["epoch"], before["attempt"])
     assert [call["attempt"] for call in receiver.calls if call["step"] in ("first", "last")] == [1, 2]
     client.cancel(task.id)
+
+
+def test_a_worker_reports_agents_that_it_cannot_serve(cluster, caplog):
+    name, queue = unique("agent"), unique("queue")
+    create_agent(cluster, name, name)
+    worker = amas.Worker(queue, url=cluster.url, token=cluster.key)
+    with pytest.raises(ValueError, match="sendMail"):
+        worker.agent("sendMail")(print)
+    worker.agent(name)(print)
+    threading.Thread(target=worker.run, daemon=True).start()
+    try:
+        eventually(lambda: f"{name} has the queue {name}, so a worker of {queue}" in caplog.text, "the warning")
+    finally:
+        worker.stop()

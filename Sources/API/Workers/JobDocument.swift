@@ -36,8 +36,11 @@ struct JobDocument {
         }
         for dependency in spec.dependsOn.compactMap({ TaskKey(tenant: key.tenant, id: $0) }) {
             do throws(Problem) {
-                let result = try await handlers.document(dependency, state, isStrong: true).result
-                if let result { inputs.append((dependency.id, result)) }
+                let task = try await handlers.document(dependency, state, isStrong: true)
+                if let result = task.result { inputs.append((dependency.id, result)) }
+                for step in task.currentExecutions where task.currentExecutions.count > 1 && step.status == .completed {
+                    if let result = step.result { inputs.append(("\(dependency.id)/\(step.stepID)", result)) }
+                }
             } catch {
                 guard error.code == .notFound else { throw error }
             }

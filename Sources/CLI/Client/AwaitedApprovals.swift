@@ -23,13 +23,34 @@ final class AwaitedApprovals: Sendable {
 
     /// Names what waits already: its events may be older than the subscription.
     func look() async {
-        for sentence in await sentences(besides: named.withLock { $0 }) { Terminal.error(sentence) }
+        let progress = await progress()
+        var lines = sentences(in: progress, besides: named.withLock { $0 })
+        // Other waits end by themselves.
+        if let reason = Self.reason(in: progress), reason.hasPrefix("There is no worker"),
+            named.withLock({ $0.insert(reason).inserted })
+        {
+            lines.append(reason)
+        }
+        for line in lines { Terminal.error(line) }
     }
 
-    /// What to do for each step that waits now; empty where nobody can say.
-    func sentences(besides known: Set<String> = []) async -> [String] {
+    /// What to do for each step that awaits approval, or else which queue the task waits for.
+    func sentences() async -> [String] {
+        let progress = await progress()
+        let approvals = sentences(in: progress, besides: [])
+        return approvals.isEmpty ? Self.reason(in: progress).map { [$0] } ?? [] : approvals
+    }
+
+    private func progress() async -> JSONValue? {
         let path = "/api/v1/tasks/\(taskID.percentEncoded)/progress?consistency=strong"
-        let progress = try? await client.request(.get, path, patience: Self.patience).body
+        return try? await client.request(.get, path, patience: Self.patience).body
+    }
+
+    private static func reason(in progress: JSONValue?) -> String? {
+        progress?["waiting"]?["reason"] == "worker" ? progress?["waiting"]?["message"]?.stringValue : nil
+    }
+
+    private func sentences(in progress: JSONValue?, besides known: Set<String>) -> [String] {
         let steps = (progress?["steps"]?.arrayValue ?? []).filter { $0["approval"]?["state"]?.stringValue == "awaited" }
             .filter { !known.contains(TaskPrinting.plain($0["id"])) }
         let names = steps.map { TaskPrinting.plain($0["id"]) }

@@ -76,7 +76,7 @@ enum TaskPrinting {
     }
 
     /// Whether a person has to decide before the task goes on.
-    static func isWaiting(_ task: JSONValue) -> Bool { task["status"]?.stringValue == "waiting_approval" }
+    private static func isWaiting(_ task: JSONValue) -> Bool { task["status"]?.stringValue == "waiting_approval" }
 
     /// What there is to decide on: the reports of the steps that have ended.
     private static func reports(_ task: JSONValue) -> [String] {
@@ -101,7 +101,11 @@ enum TaskPrinting {
             ])
         }
         var text = Terminal.table(rows)
-        if let output = task["output"]?.stringValue, !output.isEmpty { text += "\n\n" + PlainReport.text(output) }
+        if let output = task["output"]?.stringValue, !output.isEmpty {
+            text += "\n\n" + PlainReport.text(output)
+        } else if let data = task["result"]?["data"], data != .null {
+            text += "\n\n" + json(data)
+        }
         if isWaiting(task) { text += reports(task).map { "\n\n" + $0 }.joined() }
         return text
     }

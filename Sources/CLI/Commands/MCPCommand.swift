@@ -140,6 +140,17 @@ struct MCPCommand: ParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Delete a server and its credentials.")
         @OptionGroup var server: Server
 
-        func run() async throws { _ = try await server.options.client().request(.delete, server.path) }
+        func run() async throws {
+            let client = try server.options.client()
+            _ = try await client.request(.delete, server.path)
+            let agents = (try? await client.list("/api/v1/agents", "agents"))?["agents"]?.arrayValue ?? []
+            let users = agents.filter { agent in
+                agent["tools"]?.arrayValue?.contains { TaskPrinting.plain($0["name"]).hasPrefix("\(server.name)/") }
+                    == true
+            }
+            guard !users.isEmpty else { return }
+            let names = users.map { TaskPrinting.plain($0["agent_id"]) }.joined(separator: ", ")
+            Terminal.error("these agents use the server's tools, and fail until it is added again: \(names)")
+        }
     }
 }

@@ -39,7 +39,7 @@ struct TaskCommand: ParsableCommand {
             let client = try options.client()
             let task = try await client.request(.get, "/api/v1/tasks/\(id.percentEncoded)").body
             TaskPrinting.print(task, options.output)
-            if options.output == .table, TaskPrinting.isWaiting(task) {
+            if options.output == .table, task["completed_at"]?.stringValue == nil {
                 for sentence in await AwaitedApprovals(client: client, taskID: id).sentences() {
                     Terminal.output("\n\(sentence)")
                 }

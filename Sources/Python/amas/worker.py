@@ -5,6 +5,7 @@ import inspect
 import math
 import os
 import queue as queues
+import re
 import signal
 import socket
 import ssl
@@ -90,6 +91,8 @@ class Worker:
 
         def register(function: Agent) -> Agent:
             agent_id = first if isinstance(first, str) else function.__name__
+            if not re.fullmatch("[a-z0-9_]{1,64}", agent_id):
+                raise ValueError(f"the agent ID {agent_id!r} must be 1 to 64 characters of a-z, 0-9 and _")
             if agent_id in self._agents:
                 raise ValueError(f"the agent {agent_id} is registered twice")
             self._agents[agent_id] = function
@@ -152,6 +155,15 @@ class Worker:
                 # A worker key may not create agents, and an existing agent is left as it is.
                 if error.status not in (403, 409):
                     raise
+                if error.status == 409:
+                    self._check_queue(transport, str(definition["agent_id"]))
+
+    def _check_queue(self, transport: Transport, agent_id: str) -> None:
+        with contextlib.suppress(APIError):
+            queue = transport.call("GET", f"/agents/{agent_id}", timeout=CALL_SECONDS, retry=within(0)).get("queue")
+            if queue != self.queue:
+                has = f"the queue {queue}" if queue else "no queue"
+                log.warning("the agent %s has %s, so a worker of %s gets none of its steps", agent_id, has, self.queue)
 
     def _claim_steps(self, transport: Transport) -> None:
         has_agents, is_connected = False, True
