@@ -57,13 +57,15 @@ async def load(client: Client, name: str, clients: int, seconds: float) -> None:
 
     start = time.perf_counter()
     latencies = [latency for own in await asyncio.gather(*map(repeat, range(clients))) for latency in own]
-    print(json.dumps({"seconds": time.perf_counter() - start, "latencies": latencies}))
+    print(json.dumps({"seconds": time.perf_counter() - start, "latencies": latencies}), flush=True)
 
 
 async def main() -> None:
     client = await Client.connect(os.environ["TEMPORAL_ADDRESS"])
     if sys.argv[1] != "worker":
-        return await load(client, sys.argv[2], int(sys.argv[3]), float(sys.argv[4]))
+        await load(client, sys.argv[2], int(sys.argv[3]), float(sys.argv[4]))
+        # The SDK's native threads still run while the interpreter shuts down.
+        os._exit(0)
     await Worker(
         client,
         task_queue=QUEUE,
