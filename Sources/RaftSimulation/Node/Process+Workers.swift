@@ -7,7 +7,10 @@ import SwiftProtobuf
 // whichever node claimed them, while the leader expires some of them.
 extension Process {
     func actForWorkers() {
-        guard machine.machineVersion >= ClusterState.workersSince else { return }
+        // A worker waits for its responses. Without that, this load would outrun a slow state machine for ever.
+        guard machine.machineVersion >= ClusterState.workersSince, proposals.pending.count < 4,
+            raft.lastLog.index.rawValue < machine.index.rawValue + 16
+        else { return }
         var commands: [Command.OneOf_Body] = seenLeases.map(nextReport)
         seenLeases = machine.leasedJobs.prefix(2).map { job in
             .with { ($0.taskID, $0.leaseSha256) = (job.task.key.id, job.record.lease.sha256) }
