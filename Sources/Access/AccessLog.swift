@@ -8,6 +8,9 @@ public protocol AccessLog: Sendable {
     /// False while a restarted node replays its log: its state may lack a valid credential.
     var hasRecovered: Bool { get }
 
+    /// Waits until the state has all that any node has acknowledged, if a quorum can be reached.
+    func catchUp() async
+
     /// Returns once this node has applied the command; the state shows it then.
     ///
     /// - Parameter act: who asked for it, for the audit chain; nil for what nodes do by themselves.
@@ -16,4 +19,5 @@ public protocol AccessLog: Sendable {
 
 extension AccessLog {
     public var hasRecovered: Bool { true }
+    public func catchUp() async {}
 }

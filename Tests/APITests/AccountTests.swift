@@ -29,6 +29,26 @@ struct AccountTests {
         }
     }
 
+    @Test("a node that is behind accepts a user and tokens that another node has just created")
+    func laggingNode() async throws {
+        try await TestNode.runWithUsers { node async throws in
+            _ = try await node.newcomer("bob", .user)
+            let before = node.cluster.state
+            func fallBehind() { node.cluster.behaviour.withLock { $0.seen = before } }
+            try await node.makeUser("ann", [.user])
+            fallBehind()
+            let login = try await node.logIn("ann")
+            let token = try #require(login.json["access_token"]?.stringValue)
+            fallBehind()
+            #expect(try await node.request("GET", "/api/v1/auth/me", key: token).status == 200)
+            fallBehind()
+            _ = try await WebSocketClient.open(try await RawConnection.open(port: node.port), key: token)
+            fallBehind()
+            let body = #"{"refresh_token":"\#(try #require(login.json["refresh_token"]?.stringValue))"}"#
+            #expect(try await node.request("POST", "/api/v1/auth/refresh", body: body, key: nil).status == 200)
+        }
+    }
+
     @Test("a refresh token gives new tokens")
     func refresh() async throws {
         try await TestNode.runWithUsers { node async throws in

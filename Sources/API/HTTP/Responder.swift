@@ -44,7 +44,7 @@ struct Responder: Sendable {
             _ = try? await cluster.read(.session(lease.revision))
         }
         do {
-            switch try admit(&call, busy: busy) {
+            switch try await admit(&call, busy: busy) {
             case .answered(let early): answer = early
             case .route(let route):
                 startSpan(&call, since: start)
@@ -105,7 +105,7 @@ struct Responder: Sendable {
         case answered(Answer)
     }
 
-    private func admit(_ call: inout Call, busy: Int) throws(Problem) -> Admission {
+    private func admit(_ call: inout Call, busy: Int) async throws(Problem) -> Admission {
         let route: Route
         switch table.match(call.head.method, call.path[...]) {
         case .nothing: throw Problem(.notFound, "path not found")
@@ -122,7 +122,7 @@ struct Responder: Sendable {
             throw Problem(
                 .overloaded, "this node has reached its limit of \(limits.requestsInFlight) requests in flight")
         }
-        try identify(route, &call)
+        try await identify(route, &call)
         call.rate = rates.admit(call, to: route)
         try requireRate(call)
         try requirePermission(route, call)
@@ -160,9 +160,14 @@ struct Responder: Sendable {
     }
 
     /// Who calls, unless the route is open.
-    private func identify(_ route: Route, _ call: inout Call) throws(Problem) {
+    private func identify(_ route: Route, _ call: inout Call) async throws(Problem) {
         guard !route.access.permissions.isEmpty else { return }
-        switch access.authenticate(call.authorization(for: route), from: call.origin) {
+        var caller = access.authenticate(call.authorization(for: route), from: call.origin)
+        // Another node may have issued the credential a moment ago.
+        if case .failure(.invalid) = caller, (try? await cluster.read(.strong)) != nil {
+            caller = access.authenticate(call.authorization(for: route), from: call.origin)
+        }
+        switch caller {
         case .success(let principal): call.principal = principal
         case .failure(let refusal):
             var problem = Problem(refusal)

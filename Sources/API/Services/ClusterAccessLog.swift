@@ -13,6 +13,7 @@ public struct ClusterAccessLog: AccessLog {
 
     public var state: ClusterState { cluster.state }
     public var hasRecovered: Bool { cluster.hasRecovered }
+    public func catchUp() async { _ = try? await cluster.read(.strong) }
 
     public func propose(
         _ body: Command.OneOf_Body, tenant: String, act: Act?

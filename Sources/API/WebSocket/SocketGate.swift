@@ -16,6 +16,8 @@ final class SocketGate: Sendable {
         case known(Principal)
         /// Browsers cannot send a header. Who has the ticket is the log's to say: it is good for one socket.
         case bearer(ticket: String)
+        /// A credential that this node does not know, or not yet.
+        case unknown
     }
 
     /// What becomes of a request for a WebSocket.
@@ -63,8 +65,11 @@ final class SocketGate: Sendable {
         } catch {
             return .refused(error)
         }
-        guard case .success(let applicant) = judge(head, origin) else { return .declined }
-        return .applicant(applicant)
+        if case .success(let applicant) = judge(head, origin) { return .applicant(applicant) }
+        guard case .failure(.invalid) = access.authenticate(head.headerFields[.authorization], from: origin) else {
+            return .declined
+        }
+        return .applicant(.unknown)
     }
 
     /// Whether the client of an open socket may still do all that it could at first.
@@ -107,6 +112,10 @@ final class SocketGate: Sendable {
         switch applicant {
         case .known(let principal): known = principal
         case .bearer(let ticket): known = await redeem(ticket, from: origin)
+        case .unknown:
+            _ = try? await cluster.read(.strong)
+            guard case .success(.known(let principal)) = judge(head, origin) else { return nil }
+            known = principal
         }
         guard var principal = known, let policy else { return known }
         let path = String((head.path ?? "").prefix { $0 != "?" })

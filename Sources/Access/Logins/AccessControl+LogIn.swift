@@ -27,6 +27,8 @@ extension AccessControl {
     ) async throws(AccessFailure) -> UserView {
         guard (1...Limits.version1.identifierBytes).contains(name.utf8.count) else { throw .refused(.invalid) }
         try checkLocks(of: name, from: origin)
+        // Another node may just have created the user or changed the password.
+        await log.catchUp()
         let known = log.state.user(tenant: tenant, name: name)
         let hash = known.flatMap { PasswordHash($0.record.spec.passwordHash) } ?? nobodysPassword
         let isRight: Bool = try await compute { hash.matches(password) }

@@ -10,6 +10,7 @@ extension AccessControl {
     public func refresh(_ text: String, from origin: Origin) async throws(AccessFailure) -> TokenPair {
         guard signer.isReady else { throw .refused(.unavailable) }
         guard let token = RefreshToken(text) else { throw .refused(.invalid) }
+        if log.state.credential(tenant: tenant, id: token.loginID) == nil { await log.catchUp() }
         var hasCaughtUp = false
         for _ in 0..<Self.attempts {
             guard let login = log.state.credential(tenant: tenant, id: token.loginID),
