@@ -11,6 +11,8 @@ let settings: [SwiftSetting] = [
     // The packages are stripped anyway, and backtraces keep their function names. Passed to the frontend, because
     // SwiftPM appends its own -g to the driver's flags.
     .unsafeFlags(["-Xfrontend", "-gnone"], .when(configuration: .release)),
+    // The tests run debug builds, which check exclusive access at run time.
+    .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release)),
 ]
 
 // For large modules that are not performance-critical: they compile faster this way.
@@ -42,6 +44,10 @@ let staticRuntime: [LinkerSetting] = [
             "-use-ld=lld", "-Xlinker", "--no-export-dynamic", "-Xlinker", "-zpack-relative-relocs",
         ], .when(configuration: .release))
 ]
+
+// Configured in CPlatform/allocator.c. It must be the shared library: the symbols of an archive are hidden, so the C libraries
+// would keep glibc's malloc.
+let allocator: LinkerSetting = .linkedLibrary("jemalloc", .when(configuration: .release))
 
 func room(
     _ name: String, imports dependencies: [Target.Dependency] = [], exclude: [String] = [], resources: [Resource] = [],
@@ -152,11 +158,8 @@ let package = Package(
         room("Secrets", imports: ["COpenSSL", "ClusterState", "Egress", "TextEncoding", "Threads", protobuf]),
         room(
             "Storage",
-            imports: ["Postgres", "ClusterState", "Raft", "Telemetry", "TextEncoding", "Threads", logging, protobuf]),
-        // One thread, millions of events: the tests check exclusive access, the long runs need not.
-        room(
-            "RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState", protobuf],
-            also: [.unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))]),
+            imports: ["Postgres", "ClusterState", "JSON", "Raft", "Telemetry", "TextEncoding", "Threads", logging, protobuf]),
+        room("RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState", protobuf]),
         // Features
         room("Learning"),
         room("Graph", imports: ["Bolt", "ClusterState", "JSON", "Postgres", "Storage", "Telemetry", logging]),
@@ -236,7 +239,7 @@ let package = Package(
         // Executables
         .plugin(name: "EmbedBuildInputs", capability: .buildTool(), path: "Sources/EmbedBuildInputs"),
         .executableTarget(
-            name: "amas", dependencies: ["CLI"], swiftSettings: settings, linkerSettings: staticRuntime,
+            name: "amas", dependencies: ["CLI"], swiftSettings: settings, linkerSettings: staticRuntime + [allocator],
             plugins: ["EmbedBuildInputs"]),
         .executableTarget(
             name: "amas-bench",
