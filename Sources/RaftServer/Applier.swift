@@ -64,8 +64,9 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
         private var bytesSinceSnapshot = 0
         /// Of the last one written here.
         private var snapshotBytes = 0
-        /// The size of each snapshot that was written; 0 where that failed.
-        private let writing = Mailbox<Int>()
+        /// The size of each snapshot that was written, 0 where that failed, and how long it took.
+        private let writing = Mailbox<(size: Int, milliseconds: UInt64)>()
+        private var earlySnapshotAt: MonotonicTime
         private var isWriting = false
 
         init(
@@ -79,6 +80,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
             self.limits = limits
             self.logger = logger
             self.callbacks = callbacks
+            earlySnapshotAt = MonotonicTime.now.adding(milliseconds: limits.snapshotAfterMilliseconds)
         }
 
         /// Returns false once nothing more may be applied.
@@ -123,14 +125,16 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
 
         /// The image is immutable: it is written beside while entries go on being applied.
         private mutating func snapshotIfDue() {
-            if isWriting, let size = writing.take(until: MonotonicTime(microseconds: 0))?.last {
+            let now = MonotonicTime.now
+            if isWriting, let written = writing.take(until: MonotonicTime(microseconds: 0))?.last {
                 isWriting = false
-                snapshotBytes = size
+                snapshotBytes = written.size
+                earlySnapshotAt = now.adding(milliseconds: max(limits.snapshotAfterMilliseconds, 100 * written.milliseconds))
             }
-            guard !isWriting,
-                entriesSinceSnapshot >= limits.snapshotAfterEntries || bytesSinceSnapshot >= limits.snapshotAfterBytes,
-                bytesSinceSnapshot >= snapshotBytes / 4
-            else { return }
+            let isLong =
+                entriesSinceSnapshot >= limits.snapshotAfterEntries || bytesSinceSnapshot >= limits.snapshotAfterBytes
+            let isEarly = now >= earlySnapshotAt && entriesSinceSnapshot >= limits.snapshotAfterEntries / 10
+            guard !isWriting, isEarly || isLong && bytesSinceSnapshot >= snapshotBytes / 4 else { return }
             entriesSinceSnapshot = 0
             bytesSinceSnapshot = 0
             isWriting = true
@@ -148,7 +152,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
                     logger.error("cannot write a snapshot", metadata: ["error": "\(error)"])
                     callbacks.snapshotFailed(.save)
                 }
-                writing.post(size)
+                writing.post((size, MonotonicTime.now.milliseconds(since: now)))
             }
         }
 

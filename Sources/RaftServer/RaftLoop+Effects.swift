@@ -11,6 +11,7 @@ extension RaftLoop {
         case .send(let message): ports.send(message.encoded(), .raft, message.to)
         case .persist(let write):
             noteClusterTime(of: write.entries)
+            batching.wrote(entries: write.entries.count, at: MonotonicTime.now)
             ports.write(.write(write))
         case .apply(let entries): ports.apply(entries)
         case .readReady(let token, let index): answerRead(token, index)

@@ -10,18 +10,31 @@ extension RaftLoop {
     func submit(_ proposals: [[UInt8]]) {
         gathered.append(contentsOf: proposals)
         guard !gathered.isEmpty || !forwarded.isEmpty else { return }
+        let now = MonotonicTime.now
+        if !proposals.isEmpty { lastArrival = now }
         if hasLostMajority, !gathered.isEmpty {
             gathered = []
             ports.failAll(.noQuorum)
-        } else if raft.standing.role == .leader, raft.durableIndex < raft.lastLog.index {
-            let now = MonotonicTime.now
-            let end = gatheringEnd ?? now.adding(milliseconds: limits.gatheringMilliseconds)
-            gatheringEnd = end
-            if now < end, gatheredBytes < limits.gatheredBytes { return }
+        } else if let end = endOfGathering(since: gatheringStart ?? now, now), now < end,
+            gatheredBytes < limits.gatheredBytes
+        {
+            (gatheringStart, gatheringEnd) = (gatheringStart ?? now, end)
+            return
         }
         let proposals = gathered
         gathered = []
         forwardOrPropose(proposals)
+    }
+
+    /// Nil if there is no reason to wait.
+    private func endOfGathering(since start: MonotonicTime, _ now: MonotonicTime) -> MonotonicTime? {
+        let isLeader = raft.standing.role == .leader
+        let latest = start.adding(milliseconds: limits.gatheringMilliseconds)
+        if isLeader, raft.durableIndex < raft.lastLog.index { return latest }
+        guard limits.batchGapMilliseconds > 0, batching.isActive(at: now),
+            forwarded.reduce(gathered.count, { $0 + $1.proposals.count }) < limits.batchProposals
+        else { return nil }
+        return min(latest, (isLeader ? lastArrival : start).adding(milliseconds: limits.batchGapMilliseconds))
     }
 
     private var gatheredBytes: Int {
@@ -40,7 +53,7 @@ extension RaftLoop {
     func forwardOrPropose(_ proposals: [[UInt8]]) {
         var frames: [ForwardedFrame] = []
         swap(&frames, &forwarded)
-        if gathered.isEmpty { gatheringEnd = nil }
+        if gathered.isEmpty { (gatheringStart, gatheringEnd) = (nil, nil) }
         guard let leader = raft.standing.leader else { return }
         if leader == raft.id {
             propose(&frames, proposals)
@@ -103,6 +116,7 @@ extension RaftLoop {
         // A node that does not lead stays silent: the sender asks again as soon as it knows who does.
         guard raft.standing.role == .leader else { return }
         forwarded.append(ForwardedFrame(peer: peer, bytes: frame, proposals: ranges))
+        lastArrival = MonotonicTime.now
     }
 
     func refuse(_ tokens: [UInt64], _ reason: RejectionReason) {

@@ -99,6 +99,9 @@ final class RaftLoop {
     var forwarded: [ForwardedFrame] = []
     /// When they set out whatever the log does.
     var gatheringEnd: MonotonicTime?
+    var gatheringStart: MonotonicTime?
+    var lastArrival = MonotonicTime(microseconds: 0)
+    var batching = LoadBatching()
 
     private let haltAtStart: StateMachineHalt?
     let origin: MonotonicTime
@@ -334,6 +337,7 @@ final class RaftLoop {
                 StateMachineHalt(reason: "\(damage): this node must be replaced, not wiped", isOfFolder: true))
         }
         watchMajority(now)
+        if limits.batchGapMilliseconds > 0 { batching.sample(at: now, LoadBatching.ThreadTimes.current) }
         watchdog.turn(applied: raft.appliedIndex, applicable: min(raft.commitIndex, raft.durableIndex))
         // What is overdue behind a backlog is most likely in it, and a copy would only make that longer.
         if raft.standing.leader != nil, !hasApplyBacklog { forwardOrPropose(ports.unanswered(true)) }

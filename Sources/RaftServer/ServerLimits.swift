@@ -24,6 +24,8 @@ public struct ServerLimits: Sendable {
     /// again. A large state waits until the log has brought a quarter of its size, or writing it would cost more than it saves.
     public var snapshotAfterEntries: UInt64 = 20_000
     public var snapshotAfterBytes = 64 << 20
+    /// A tenth of those entries is enough after this long, if writing snapshots stays below 1 % of the time.
+    public var snapshotAfterMilliseconds: UInt64 = 30_000
     /// Kept in the log behind a snapshot, and in memory, so that a member that lags a little needs no snapshot. Whichever is
     /// less.
     public var retainedEntries: UInt64 = 20_000
@@ -38,6 +40,11 @@ public struct ServerLimits: Sendable {
     /// Proposals that a leader lets gather while its log is being synced.
     public var gatheredBytes = 256 << 10
     public var gatheringMilliseconds: UInt64 = 10
+    /// While the cores are saturated (`LoadBatching`), a leader also waits until no proposal has come for this long, and a
+    /// follower forwards once per this interval. 0: never.
+    public var batchGapMilliseconds: UInt64 = 0
+    /// A batch of this size waits for no more.
+    public var batchProposals = 32
     /// Proposals forwarded to the leader in one frame.
     public var forwardedBytes = 1 << 20
     /// A thread that has work and finishes none of it for this long is taken to hang: `ServerStatus.stalledThread`.

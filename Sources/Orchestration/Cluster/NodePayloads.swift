@@ -1,24 +1,26 @@
 import ClusterState
-import RaftServer
+import Threads
 import WriteAheadLog
 
 /// The payloads of this node, as its state asks for them.
 final class NodePayloads: PayloadSource {
-    private let reader: PayloadReader
+    /// Each caller waits for its read, so the callers bound the queue.
+    private static let threads = BlockingThreads(name: "amas-payloads", threads: 4, waiting: .max)
+    private let store: PayloadStore
 
     init(_ store: PayloadStore) {
-        reader = PayloadReader(store)
+        self.store = store
     }
 
     func put(_ payload: BroughtPayload) {
-        reader.store.put(Self.id(payload.digest), payload.bytes)
+        store.put(Self.id(payload.digest), payload.bytes)
     }
 
-    func resident(_ digest: StateHash) -> [UInt8]? { reader.store.resident(Self.id(digest)) }
+    func resident(_ digest: StateHash) -> [UInt8]? { store.resident(Self.id(digest)) }
 
     func read(_ digest: StateHash) throws(PayloadError) -> [UInt8] {
         do throws(PayloadStoreError) {
-            return try reader.store.read(Self.id(digest))
+            return try store.read(Self.id(digest))
         } catch {
             switch error {
             case .missing: throw .gone
@@ -27,9 +29,9 @@ final class NodePayloads: PayloadSource {
         }
     }
 
-    func perform(_ body: @escaping @Sendable () -> Void) { reader.perform(body) }
+    func perform(_ body: @escaping @Sendable () -> Void) { Self.threads.enqueue { _ in body() } }
 
-    func pinned() -> any PayloadSource { NodePayloads(reader.store.pinned()) }
+    func pinned() -> any PayloadSource { NodePayloads(store.pinned()) }
 
     static func id(_ digest: StateHash) -> PayloadID {
         guard let id = PayloadID(bytes: digest.bytes) else { preconditionFailure("both are SHA-256") }
