@@ -103,17 +103,17 @@ extension ClusterState {
     @discardableResult
     private mutating func forget<Held: TableRow>(_ row: Held?) -> UInt64 where Held.Record: PayloadBearing {
         guard let row else { return 0 }
-        let parts = row.record.payloadParts
+        let parts = row.mayNamePayloads ? row.record.payloadParts : []
         indexes.payloadsChanged(from: parts, to: [])
         return parts.reduce(UInt64(row.byteCount)) { $0 + $1.length }
     }
 
-    /// What has ended and is in PostgreSQL is hardly read before it is evicted: until then its rows are held as bytes,
-    /// which is half of what the task takes in memory.
-    mutating func packRows(of key: TaskKey) {
-        tables.specs.hold(key, packed: true)
-        for step in stepRows(of: key).map(\.key) { tables.steps.hold(step, packed: true) }
-        tables.results.hold(key, packed: true)
+    /// What has ended and is in PostgreSQL is hardly read before it is evicted: until then its rows are compressed.
+    mutating func packRows(of keys: [TaskKey]) {
+        let steps = keys.flatMap { stepRows(of: $0).map { $0.key } }
+        tables.specs.pack(keys)
+        tables.steps.pack(steps)
+        tables.results.pack(keys)
     }
 }
 

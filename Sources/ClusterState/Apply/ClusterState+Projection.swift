@@ -10,7 +10,9 @@ extension ClusterState {
             return .rejected(.invalid(field: "through_revision"))
         }
         var removed: UInt64 = 0
-        for item in command.tasks where markPersisted(item) || markDeletionPersisted(item) { removed += 1 }
+        var retained: [TaskKey] = []
+        for item in command.tasks where markPersisted(item, &retained) || markDeletionPersisted(item) { removed += 1 }
+        packRows(of: retained)
         if command.throughRevision > projectedThrough.rawValue {
             changeCluster { $0.projectedThrough = command.throughRevision }
         }
@@ -19,7 +21,7 @@ extension ClusterState {
     }
 
     /// True if the task has left the outbox.
-    private mutating func markPersisted(_ item: PersistedTask) -> Bool {
+    private mutating func markPersisted(_ item: PersistedTask, _ retained: inout [TaskKey]) -> Bool {
         guard let named = TaskKey(tenant: item.tenant, id: item.taskID),
             case (let key, var record)? = tables.tasks.find(named),
             item.revision > record.persistedRevision, item.revision <= record.revision
@@ -32,7 +34,7 @@ extension ClusterState {
             }
         }
         putTask(record, at: key)
-        if record.isRetained { packRows(of: key) }
+        if record.isRetained { retained.append(key) }
         return record.isProjected
     }
 

@@ -130,6 +130,11 @@ extension ClusterState {
         return resultLimit(for: spec) * results
     }
 
+    /// Whether admission has room for this many tasks of one step, with the default result limit.
+    public func hasRoom(forTasks count: Int) -> Bool {
+        admissionRejection(reserving: UInt64(count) * (indexes.settings.resultLimitBytes + Indexes.taskOverheadBytes)) == nil
+    }
+
     /// What can neither be evicted nor refused counts: tasks that live or that PostgreSQL has not taken, and the results
     /// that live ones may still bring.
     func admissionRejection(reserving bytes: UInt64) -> Rejection? {

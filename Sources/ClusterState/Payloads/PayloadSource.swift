@@ -84,8 +84,16 @@ extension ClusterState {
     }
 
     /// Runs `body`, which reads payloads, where nobody else has to wait for the disk.
+    ///
+    /// It first runs on the caller's thread with the payloads that are in memory, and again on a thread that may block only
+    /// if it needed another. So it must have no side effects.
     public func reading<Value: Sendable>(_ body: @escaping @Sendable (ClusterState) -> Value) async -> Value {
         guard let payloadSource, !indexes.payloads.isEmpty else { return body(self) }
+        let resident = ResidentPayloads(payloadSource)
+        var inMemory = self
+        inMemory.payloadSource = resident
+        let value = body(inMemory)
+        guard resident.hasMissed else { return value }
         return await withCheckedContinuation { continuation in
             payloadSource.perform { continuation.resume(returning: body(self)) }
         }

@@ -116,7 +116,7 @@ extension ClusterState {
 
     /// So that they are held as they are where the log was applied.
     mutating func packRetainedTasks() {
-        for (key, row) in tables.tasks.rows where row.record.isRetained { packRows(of: key) }
+        packRows(of: tables.tasks.rows.compactMap { $0.value.record.isRetained ? $0.key : nil })
     }
 
     private mutating func restorePayloads(of record: some PayloadBearing) -> Bool {

@@ -82,7 +82,7 @@ private protocol RowSource: Sendable {
 private struct TableRows<Key: TableKey, Held: TableRow>: RowSource {
     let id: TableID
     var rows: OrderedMap<Key, Held>.Iterator
-    private var encoder = CanonicalEncoder()
+    private var encoder = RowEncoder()
 
     init(id: TableID, rows: OrderedMap<Key, Held>.Iterator) {
         self.id = id

@@ -86,10 +86,30 @@ struct Table<Key: TableKey, Held: TableRow>: Sendable {
     }
 }
 
-extension Table where Held: PackableRow {
-    /// Changes how a record is held, and nothing that is replicated.
-    mutating func hold(_ key: Key, packed: Bool) {
-        guard let row = rows[key], row.isPacked != packed else { return }
-        rows.updateValue(row.turned, forKey: key)
+// These change how records are held, and nothing that is replicated.
+extension Table {
+    mutating func pack<Value>(_ keys: [Key]) where Held == TaskRow<Value> {
+        var (encoder, bytes) = (RowEncoder(), [UInt8]())
+        var members: [(key: Key, range: Range<UInt32>, namesPayloads: Bool)] = []
+        for (place, key) in keys.enumerated() {
+            if case .open(let row)? = rows[key] {
+                let start = UInt32(bytes.count)
+                bytes += row.encoded(with: &encoder)
+                members.append((key, start..<UInt32(bytes.count), !row.record.payloadParts.isEmpty))
+            }
+            guard !members.isEmpty, bytes.count >= RowBlock.targetBytes || place == keys.count - 1 else { continue }
+            let block = RowBlock(bytes)
+            for (key, range, namesPayloads) in members {
+                rows.updateValue(.packed(block, range, namesPayloads: namesPayloads), forKey: key)
+            }
+            bytes.removeAll(keepingCapacity: true)
+            members.removeAll(keepingCapacity: true)
+        }
+    }
+
+    mutating func unpack<Value>(_ key: Key) where Held == TaskRow<Value> {
+        guard let row = rows[key], row.isPacked else { return }
+        var encoder = RowEncoder()
+        rows.updateValue(Held(row.record, encoded: row.encoded(with: &encoder)), forKey: key)
     }
 }

@@ -11,16 +11,19 @@ protocol TableRow: Sendable {
     /// Bytes of the canonical encoding.
     var byteCount: Int { get }
     /// The canonical bytes. The encoder is lent, so that a walk over many rows does with one buffer.
-    func encoded(with encoder: inout CanonicalEncoder) -> [UInt8]
+    func encoded(with encoder: inout RowEncoder) -> ArraySlice<UInt8>
+    /// False if it is known, without decoding the record, that it names no payload.
+    var mayNamePayloads: Bool { get }
 }
 
 extension TableRow {
-    func encoded(with encoder: inout CanonicalEncoder) -> [UInt8] {
-        encoder.clear()
-        encoder.append(record)
-        precondition(encoder.bytes.count == byteCount, "a record encodes the same each time")
-        return encoder.bytes
+    func encoded(with encoder: inout RowEncoder) -> ArraySlice<UInt8> {
+        let bytes = encoder.bytes(of: record)
+        precondition(bytes.count == byteCount, "a record encodes the same each time")
+        return bytes
     }
+
+    var mayNamePayloads: Bool { true }
 }
 
 /// The record itself: for what is read often.
@@ -56,56 +59,7 @@ struct PackedRow<Record: SwiftProtobuf.Message & Sendable>: TableRow {
     }
 
     var byteCount: Int { bytes.count }
-    func encoded(with encoder: inout CanonicalEncoder) -> [UInt8] { bytes }
-}
-
-/// A row that can be held either way.
-protocol PackableRow: TableRow {
-    var isPacked: Bool { get }
-    /// The same record, held the other way.
-    var turned: Self { get }
-}
-
-/// A row that belongs to a task: the record while the task lives, its bytes once it has ended and PostgreSQL has it.
-enum TaskRow<Record: SwiftProtobuf.Message & Sendable>: PackableRow {
-    case open(Row<Record>)
-    case packed(PackedRow<Record>)
-
-    init(_ record: Record, encoded: ArraySlice<UInt8>) {
-        self = .open(Row(record, encoded: encoded))
-    }
-
-    var record: Record {
-        switch self {
-        case .open(let row): row.record
-        case .packed(let row): row.record
-        }
-    }
-
-    var byteCount: Int {
-        switch self {
-        case .open(let row): row.byteCount
-        case .packed(let row): row.byteCount
-        }
-    }
-
-    func encoded(with encoder: inout CanonicalEncoder) -> [UInt8] {
-        switch self {
-        case .open(let row): row.encoded(with: &encoder)
-        case .packed(let row): row.encoded(with: &encoder)
-        }
-    }
-
-    var isPacked: Bool { if case .packed = self { true } else { false } }
-
-    var turned: TaskRow {
-        switch self {
-        case .open(let row):
-            var encoder = CanonicalEncoder()
-            return .packed(PackedRow(row.record, encoded: row.encoded(with: &encoder)[...]))
-        case .packed(let row): return .open(Row(row.record, encoded: row.bytes[...]))
-        }
-    }
+    func encoded(with encoder: inout RowEncoder) -> ArraySlice<UInt8> { bytes[...] }
 }
 
 /// A tombstone in the place of a reference to one: there may be hundreds of thousands.
