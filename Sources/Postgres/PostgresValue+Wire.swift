@@ -16,6 +16,7 @@ enum TypeNumber {
     static let float4: Oid = 700
     static let float8: Oid = 701
     static let unknown: Oid = 705
+    static let byteaArray: Oid = 1001
     static let int4Array: Oid = 1007
     static let textArray: Oid = 1009
     static let varcharArray: Oid = 1015
@@ -23,6 +24,7 @@ enum TypeNumber {
     static let bpchar: Oid = 1042
     static let varchar: Oid = 1043
     static let timestamptz: Oid = 1184
+    static let timestamptzArray: Oid = 1185
     static let uuid: Oid = 2950
     static let jsonb: Oid = 3802
     /// Types made by users (enums, extensions' types) are numbered from here.
@@ -43,6 +45,7 @@ extension PostgresValue {
         case .timestamptz: TypeNumber.timestamptz
         case .textArray: TypeNumber.textArray
         case .int8Array: TypeNumber.int8Array
+        case .array(let element, _): element.types.array
         }
     }
 
@@ -50,7 +53,7 @@ extension PostgresValue {
     var isBinary: Bool {
         switch self {
         case .null, .text, .json, .jsonb: false
-        case .bool, .int8, .float8, .bytea, .timestamptz, .textArray, .int8Array: true
+        case .bool, .int8, .float8, .bytea, .timestamptz, .textArray, .int8Array, .array: true
         }
     }
 
@@ -60,6 +63,7 @@ extension PostgresValue {
         case .text(let text), .json(let text), .jsonb(let text): !text.containsZeroByte
         case .timestamptz(let time): time.wireMicroseconds != nil
         case .textArray(let texts): !texts.contains(where: \.containsZeroByte)
+        case .array(_, let values): values.allSatisfy { $0.isEncodable }
         }
     }
 
@@ -72,6 +76,7 @@ extension PostgresValue {
         case .bytea(let bytes): bytes.count
         case .textArray(let texts): texts.reduce(ArrayHeader.bytes) { $0 + 4 + $1.utf8.count }
         case .int8Array(let numbers): ArrayHeader.bytes + 12 * numbers.count
+        case .array(_, let values): values.reduce(ArrayHeader.bytes) { $0 + 4 + $1.payloadBytes }
         }
     }
 
@@ -101,11 +106,32 @@ extension PostgresValue {
                 buffer.appendBigEndian(Int32(8))
                 buffer.appendBigEndian(number)
             }
+        case .array(let element, let values):
+            ArrayHeader(elementType: element.types.element, count: values.count).append(to: &buffer)
+            for value in values {
+                if case .null = value {
+                    buffer.appendBigEndian(Int32(-1))
+                    continue
+                }
+                buffer.appendBigEndian(Int32(value.payloadBytes))
+                if case .text(let text) = value { buffer.append(contentsOf: text.utf8) } else { value.append(to: &buffer) }
+            }
         }
     }
 }
 
-/// What stands before the elements of a one-dimensional array without NULLs.
+extension PostgresValue.Element {
+    fileprivate var types: (element: Oid, array: Oid) {
+        switch self {
+        case .text: (TypeNumber.text, TypeNumber.textArray)
+        case .int8: (TypeNumber.int8, TypeNumber.int8Array)
+        case .bytea: (TypeNumber.bytea, TypeNumber.byteaArray)
+        case .timestamptz: (TypeNumber.timestamptz, TypeNumber.timestamptzArray)
+        }
+    }
+}
+
+/// What stands before the elements of a one-dimensional array. The server finds NULLs without the flag.
 private struct ArrayHeader {
     static let bytes = 20
     var elementType: Oid

@@ -19,6 +19,13 @@ public enum PostgresValue: Sendable, Equatable {
     case timestamptz(PostgresTimestamp)
     case textArray([String])
     case int8Array([Int64])
+    /// An array whose elements are `null` or of the case that `Element` names.
+    case array(Element, [PostgresValue])
+
+    /// The raw values are PostgreSQL's type names.
+    public enum Element: String, Sendable {
+        case text, int8, bytea, timestamptz
+    }
 }
 
 extension PostgresValue: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, ExpressibleByFloatLiteral,

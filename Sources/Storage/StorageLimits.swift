@@ -14,7 +14,7 @@
 public struct StorageLimits: Sendable, Equatable {
     /// Tasks of one projection transaction.
     public var batchTasks = 400
-    /// Statements of one projection transaction: one for each task, one for each of its executions. PostgreSQL's pool
+    /// Statements of one projection transaction, if each task and each execution needs its own. PostgreSQL's pool
     /// takes 1,000 in a round trip, of which two lock and advance the projection and three write the history.
     public var batchStatements = 995
     /// Values of one projection transaction, in bytes.

@@ -111,6 +111,26 @@ struct BatchTests {
         }
     }
 
+    @Test("several tasks take two statements, whatever their texts contain")
+    func setBased() async throws {
+        var log = try LoggedState()
+        let names = [#"a"b"#, #"c\d"#, "{e,f}", "NULL", "g h", "ü'"]
+        for (place, name) in names.enumerated() {
+            try log.submit("t\(place)", steps: 2) { ($0.title, $0.steps[0].id, $0.steps[1].agent) = (name, name, name) }
+        }
+        try log.start("t0")
+        try log.complete("t0", step: 0)
+        try log.complete("t0", step: 1, finish: .completed)
+        #expect(try BatchPlan(log.outbox, of: log.state, limits: StorageLimits()).parts(StorageLimits()).map(\.count) == [2])
+        try await Database.with { database in
+            #expect(try await database.project(log).flatMap(\.reduced).isEmpty)
+            let cluster = try #require(ClusterIdentity(log.state))
+            for id in names.indices.map({ "t\($0)" }) {
+                #expect(try await database.queries.task(key(id), of: cluster) == (try log.stored(id)))
+            }
+        }
+    }
+
     @Test("a step that has not changed is not written again")
     func unchangedExecution() async throws {
         var log = try LoggedState()

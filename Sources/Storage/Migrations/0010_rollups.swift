@@ -181,7 +181,7 @@ extension StorageSchema {
 
     // Both are part of the migration's text, so they never change.
 
-    private static func taskChange(_ row: String) -> String {
+    static func taskChange(_ row: String) -> String {
         """
         false, \(row).tenant, \(row).created_at, \(row).task_type, \(row).assigned_agents, \(row).status, \
         \(row).duration_milliseconds, \(row).quality_ppm, (\(row).execution_metadata -> 'tokens' ->> 'input')::bigint, \
@@ -190,7 +190,7 @@ extension StorageSchema {
         """
     }
 
-    private static func executionChange(_ row: String) -> String {
+    static func executionChange(_ row: String) -> String {
         """
         true, \(row).tenant, \(row).completed_at, t.task_type, ARRAY[\(row).agent], \(row).status, \
         \(row).duration_milliseconds, \(row).quality_ppm, \(row).input_tokens, \(row).output_tokens, \(row).cost_micro_usd

@@ -19,6 +19,9 @@ struct BatchPlan {
     private var deletions: [(item: OutboxItem, actor: String)] = []
     /// Bytes of the tasks' JSON and specs.
     private(set) var bytes = 0
+    /// Each task and execution has a statement of its own, so that an error names its task. A single task always has,
+    /// because it may need several round trips.
+    private var isSeparate = false
 
     init(_ items: [OutboxItem], of state: ClusterState, limits: StorageLimits) throws(PayloadError) {
         precondition(
@@ -48,6 +51,12 @@ struct BatchPlan {
             }
             through = state.isLastOfRevision(item) ? item.revision : item.revision.predecessor
         }
+    }
+
+    /// False if the statements were separate already.
+    mutating func separate() -> Bool {
+        defer { isSeparate = true }
+        return !isSeparate && entries.count > 1
     }
 
     var written: [OutboxItem] {
@@ -82,6 +91,14 @@ struct BatchPlan {
 
     /// The statements, each part small enough for one round trip. Always at least one part.
     func parts(_ limits: StorageLimits) -> [[PostgresStatement]] {
+        let deleting = deletions.isEmpty ? [] : [DeletionSQL.delete(deletions)]
+        if !isSeparate, entries.count > 1 {
+            let executions = entries.flatMap { entry in
+                entry.task.executions.map { ExecutionRow.row($0, of: entry.task.key, entry.task.revision.stored) }
+            }
+            let tasks = TaskRow.statement(entries.map { ($0.task, $0.archive) })
+            return [[tasks] + (executions.isEmpty ? [] : [ExecutionRow.statement(executions)]) + deleting]
+        }
         var parts: [[PostgresStatement]] = [[]]
         var partBytes = 0
         func add(_ statement: PostgresStatement, bytes: Int) {
@@ -99,14 +116,14 @@ struct BatchPlan {
             let own =
                 (entry.task.parameters?.count ?? 0) + (entry.task.result?.count ?? 0)
                 + (entry.archive?.spec.count ?? 0)
-            add(TaskRow.statement(entry.task, revision, entry.archive), bytes: own)
+            add(TaskRow.statement([(entry.task, entry.archive)]), bytes: own)
             for execution in entry.task.executions {
                 add(
-                    ExecutionRow.statement(execution, of: entry.task.key, revision),
+                    ExecutionRow.statement([ExecutionRow.row(execution, of: entry.task.key, revision)]),
                     bytes: execution.result?.count ?? 0)
             }
         }
-        if !deletions.isEmpty { add(DeletionSQL.delete(deletions), bytes: 0) }
+        for statement in deleting { add(statement, bytes: 0) }
         return parts
     }
 }

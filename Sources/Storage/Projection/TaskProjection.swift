@@ -126,6 +126,7 @@ public struct TaskProjection: Sendable {
 
     /// Makes the next attempt one without the JSON of the task that PostgreSQL refuses: no task may hold up those behind.
     private func reduce(_ plan: inout BatchPlan, after error: PostgresError) throws(StorageError) {
+        if error.refusedStatement != nil, plan.separate() { return }
         guard let index = error.refusedStatement, let key = plan.task(ofStatement: index) else {
             throw StorageError(error)
         }

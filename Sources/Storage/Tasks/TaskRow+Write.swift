@@ -1,22 +1,35 @@
 import ClusterState
+import JSON
 import Postgres
 import Telemetry
 
 /// The row of a task.
 enum TaskRow {
-    /// Writes a task unless PostgreSQL has it from the same or a later revision.
-    static let upsert = upsert(columns: "", values: "", updates: "")
+    private static let rows = RowSet(columns: [
+        "tenant": .text, "task_id": .text, "revision": .int8, "title": .text, "description": .text, "task_type": .text,
+        "target": .text, "parameters": .text, "priority": .int8, "status": .text, "strategy": .text, "step_ids": .text,
+        "step_agents": .text, "step_needs": .text, "depends_on": .text, "assigned_agents": .text, "result": .text,
+        "output": .text, "summary": .text, "quality_ppm": .int8, "success_ppm": .int8, "duration": .int8, "node": .text,
+        "attempt": .int8, "run_attempt": .int8, "epoch": .int8, "providers": .text, "input_tokens": .int8,
+        "output_tokens": .int8, "cost": .int8, "late_cost": .int8, "reason": .text, "message": .text, "subject": .text,
+        "created_at": .timestamptz, "updated_at": .timestamptz, "started_at": .timestamptz, "completed_at": .timestamptz,
+        "created_by": .text, "words": .text, "content_bytes": .int8, "selection": .text, "spec": .bytea,
+        "created_revision": .int8,
+    ])
+
+    /// Writes each task unless PostgreSQL has it from the same or a later revision.
+    private static let upsert = upsert(columns: "", updates: "")
 
     /// The same, with what the task needs to run again. Once written that stays.
-    static let upsertWithArchive = upsert(
-        columns: ", spec, created_revision", values: ", $42::bytea, $43::bigint",
+    private static let upsertWithArchive = upsert(
+        columns: ", spec, created_revision",
         updates: """
             ,
                 spec = coalesce(t.spec, EXCLUDED.spec),
                 created_revision = coalesce(t.created_revision, EXCLUDED.created_revision)
             """)
 
-    private static func upsert(columns: String, values: String, updates: String) -> String {
+    private static func upsert(columns: String, updates: String) -> String {
         #"""
         INSERT INTO tasks AS t (
             tenant, task_id, revision, title, description, task_type, target, parameters, priority, status, strategy,
@@ -24,20 +37,21 @@ enum TaskRow {
             duration_milliseconds, execution_metadata, error_details,
             created_at, updated_at, started_at, completed_at, created_by, search, content_bytes\#(columns))
         SELECT
-            $1, $2, $3, $4, $5, $6, $7::text, $8::json, $9::smallint, $10, $11,
+            tenant, task_id, revision, title, description, task_type, target, parameters::json, priority, status, strategy,
             (SELECT json_agg(json_build_object(
                     'id', s.id, 'agent', s.agent, 'needs', string_to_array(s.needs, ' ')::int[]) ORDER BY s.place)
-                FROM unnest($12::text[], $13::text[], $14::text[]) WITH ORDINALITY AS s (id, agent, needs, place)),
-            $15, $16, $17::json, json_text($17::json, 'output'), $18::text, $19::integer, $20::integer, $21::bigint,
+                FROM unnest(step_ids::text[], step_agents::text[], step_needs::text[])
+                    WITH ORDINALITY AS s (id, agent, needs, place)),
+            depends_on::text[], assigned_agents::text[], result::json, output, summary, quality_ppm, success_ppm, duration,
             jsonb_build_object(
-                'node', $22::text, 'attempt', $23::bigint, 'run_attempt', $24::bigint, 'epoch', $25::bigint,
-                'providers', $26::text[], 'tokens', jsonb_build_object('input', $27::bigint, 'output', $28::bigint),
-                'cost_usd', round($29::bigint / 1000000.0, 6), 'cost_micro_usd', $29::bigint,
-                'late_cost_micro_usd', $30::bigint, 'selection', $41::text),
-            CASE WHEN $31::text IS NOT NULL
-                THEN jsonb_build_object('reason', $31::text, 'message', $32::text, 'subject', $33::text) END,
-            $34::timestamptz, $35::timestamptz, $36::timestamptz, $37::timestamptz, $38,
-            array_to_tsvector($39), $40::bigint\#(values)
+                'node', node, 'attempt', attempt, 'run_attempt', run_attempt, 'epoch', epoch,
+                'providers', providers::text[], 'tokens', jsonb_build_object('input', input_tokens, 'output', output_tokens),
+                'cost_usd', round(cost / 1000000.0, 6), 'cost_micro_usd', cost,
+                'late_cost_micro_usd', late_cost, 'selection', selection),
+            CASE WHEN reason IS NOT NULL THEN jsonb_build_object('reason', reason, 'message', message, 'subject', subject) END,
+            created_at, updated_at, started_at, completed_at, created_by,
+            array_to_tsvector(words::text[]), content_bytes\#(columns)
+        FROM \#(rows.source)
         ON CONFLICT ON CONSTRAINT tasks_task_id DO UPDATE SET
             revision = EXCLUDED.revision, status = EXCLUDED.status, result = EXCLUDED.result,
             output = EXCLUDED.output, summary = EXCLUDED.summary, quality_ppm = EXCLUDED.quality_ppm,
@@ -61,48 +75,63 @@ enum TaskRow {
         }
     }
 
-    /// - Parameter archive: nil leaves what is there.
-    static func statement(_ task: StoredTask, _ revision: Int64, _ archive: Archive?) -> PostgresStatement {
+    /// - Parameter tasks: each task once. A nil archive leaves what is there.
+    static func statement(_ tasks: [(task: StoredTask, archive: Archive?)]) -> PostgresStatement {
+        PostgresStatement(
+            tasks.contains { $0.archive != nil } ? upsertWithArchive : upsert, rows.values(tasks.map(row)))
+    }
+
+    private static func row(_ task: StoredTask, _ archive: Archive?) -> [PostgresValue] {
         let run = task.execution
-        let kept: [PostgresValue] = archive.map { [.bytea($0.spec), .int8($0.createdRevision.rawValue)] } ?? []
-        return PostgresStatement(
-            archive == nil ? upsert : upsertWithArchive,
-            [
-                .text(task.key.tenant.storable), .text(task.key.id), .int8(revision), .text(task.title.storable),
-                .text(task.description.storable), .text(task.taskType.storable), .text(task.target),
-                .json(task.parameters), .int8(Int64(task.priority)), .text(task.status.name), .text(task.strategy),
-                .textArray(task.plan.map(\.id.storable)), .textArray(task.plan.map(\.agent.storable)),
-                .textArray(task.plan.map { $0.needs.map { "\($0)" }.joined(separator: " ") }),
-                .textArray(task.dependsOn.map(\.storable)), .textArray(task.assignedAgents.map(\.storable)),
-                .json(task.result), .text(task.summary), .int8(task.qualityPpm), .int8(task.successPpm),
-                .int8(task.durationMilliseconds),
-                .text(run.node), .int8(run.attempt), .int8(run.runAttempt), .int8(run.epoch),
-                .textArray(run.providers.map(\.storable)), .int8(run.inputTokens), .int8(run.outputTokens),
-                .int8(run.costMicroUSD), .int8(run.lateCostMicroUSD),
-                .text(task.failure?.reason), .text(task.failure?.message), .text(task.failure?.subject),
-                .timestamptz(task.createdAt), .timestamptz(task.updatedAt), .timestamptz(task.startedAt),
-                .timestamptz(task.completedAt), .text(task.createdBy.storable),
-                .textArray(SearchText.words(of: [task.title, task.description])), .int8(Int64(task.contentBytes)),
-                .text(run.selection.flatMap { String(validating: $0, as: UTF8.self) }),
-            ] + kept)
+        return [
+            .text(task.key.tenant.storable), .text(task.key.id), .int8(task.revision.stored), .text(task.title.storable),
+            .text(task.description.storable), .text(task.taskType.storable), .text(task.target),
+            .json(task.parameters), .int8(Int64(task.priority)), .text(task.status.name), .text(task.strategy),
+            .arrayLiteral(task.plan.map { $0.id }), .arrayLiteral(task.plan.map { $0.agent }),
+            .arrayLiteral(task.plan.map { $0.needs.map { "\($0)" }.joined(separator: " ") }),
+            .arrayLiteral(task.dependsOn), .arrayLiteral(task.assignedAgents),
+            .json(task.result), output(of: task.result), .text(task.summary), .int8(task.qualityPpm), .int8(task.successPpm),
+            .int8(task.durationMilliseconds),
+            .text(run.node), .int8(run.attempt), .int8(run.runAttempt), .int8(run.epoch),
+            .arrayLiteral(run.providers), .int8(run.inputTokens), .int8(run.outputTokens),
+            .int8(run.costMicroUSD), .int8(run.lateCostMicroUSD),
+            .text(task.failure?.reason), .text(task.failure?.message), .text(task.failure?.subject),
+            .timestamptz(task.createdAt), .timestamptz(task.updatedAt), .timestamptz(task.startedAt),
+            .timestamptz(task.completedAt), .text(task.createdBy.storable),
+            .arrayLiteral(SearchText.words(of: [task.title, task.description])), .int8(Int64(task.contentBytes)),
+            .json(run.selection), archive.map { .bytea($0.spec) } ?? .null, .int8(archive?.createdRevision.rawValue),
+        ]
+    }
+
+    /// The report, as the API takes it from the result. Null if `text` cannot hold it.
+    private static func output(of result: [UInt8]?) -> PostgresValue {
+        let text = result.flatMap { RawJSON.member("output", of: $0) }.flatMap { JSONValue.read(Array($0))?.stringValue }
+        return text.flatMap { $0.containsZeroByte ? nil : .text($0) } ?? .null
     }
 }
 
 /// The row of one attempt at one step.
 enum ExecutionRow {
+    private static let rows = RowSet(columns: [
+        "tenant": .text, "task_id": .text, "step": .int8, "attempt": .int8, "revision": .int8, "step_id": .text,
+        "agent": .text, "status": .text, "epoch": .int8, "node": .text, "result": .text, "summary": .text,
+        "provider": .text, "model": .text, "input_tokens": .int8, "output_tokens": .int8, "cost": .int8,
+        "started_at": .timestamptz, "completed_at": .timestamptz, "duration": .int8, "quality_ppm": .int8,
+        "reason": .text, "message": .text, "subject": .text,
+    ])
+
     /// Writes an execution unless PostgreSQL has it from the same or a later revision. One that has not changed since an
     /// earlier revision of its task is left alone: rewriting it would write its result again each time.
-    static let upsert = #"""
+    private static let upsert = #"""
         INSERT INTO task_executions AS e (
             tenant, task_id, step, attempt, revision, step_id, agent, status, epoch, node, result, summary, provider,
             model, input_tokens, output_tokens, cost_micro_usd, started_at, completed_at, duration_milliseconds,
             quality_ppm, error_details)
         SELECT
-            $1, $2, $3::integer, $4::bigint, $5::bigint, $6, $7, $8, $9::bigint, $10::text, $11::json, $12::text,
-            $13::text, $14::text, $15::bigint, $16::bigint, $17::bigint, $18::timestamptz, $19::timestamptz,
-            $20::bigint, $21::integer,
-            CASE WHEN $22::text IS NOT NULL
-                THEN jsonb_build_object('reason', $22::text, 'message', $23::text, 'subject', $24::text) END
+            tenant, task_id, step, attempt, revision, step_id, agent, status, epoch, node, result::json, summary, provider,
+            model, input_tokens, output_tokens, cost, started_at, completed_at, duration, quality_ppm,
+            CASE WHEN reason IS NOT NULL THEN jsonb_build_object('reason', reason, 'message', message, 'subject', subject) END
+        FROM \#(rows.source)
         ON CONFLICT (tenant, task_id, step, attempt) DO UPDATE SET
             revision = EXCLUDED.revision, status = EXCLUDED.status, epoch = EXCLUDED.epoch, node = EXCLUDED.node,
             result = EXCLUDED.result, summary = EXCLUDED.summary, provider = EXCLUDED.provider,
@@ -115,9 +144,11 @@ enum ExecutionRow {
                 (EXCLUDED.status, EXCLUDED.epoch, EXCLUDED.completed_at)
         """#
 
-    static func statement(_ execution: StoredExecution, of key: TaskKey, _ revision: Int64) -> PostgresStatement {
-        PostgresStatement(
-            upsert,
+    static func statement(_ rows: [[PostgresValue]]) -> PostgresStatement {
+        PostgresStatement(upsert, Self.rows.values(rows))
+    }
+
+    static func row(_ execution: StoredExecution, of key: TaskKey, _ revision: Int64) -> [PostgresValue] {
             [
                 .text(key.tenant.storable), .text(key.id), .int8(execution.step), .int8(execution.attempt),
                 .int8(revision), .text(execution.stepID.storable), .text(execution.agent.storable),
@@ -127,7 +158,7 @@ enum ExecutionRow {
                 .timestamptz(execution.startedAt), .timestamptz(execution.completedAt),
                 .int8(execution.durationMilliseconds), .int8(execution.qualityPpm),
                 .text(execution.failure?.reason), .text(execution.failure?.message), .text(execution.failure?.subject),
-            ])
+            ]
     }
 }
 
@@ -136,9 +167,9 @@ extension PostgresValue {
         text.map { .text($0.storable) } ?? .null
     }
 
-    /// Null also for bytes that are not UTF-8, which no JSON is.
+    /// As text, which the statement casts. Null also for bytes that are not UTF-8, which no JSON is.
     fileprivate static func json(_ bytes: [UInt8]?) -> PostgresValue {
-        bytes.flatMap { String(validating: $0, as: UTF8.self) }.map { .json($0.storable) } ?? .null
+        bytes.flatMap { String(validating: $0, as: UTF8.self) }.map { .text($0.storable) } ?? .null
     }
 
     fileprivate static func int8(_ number: (some BinaryInteger)?) -> PostgresValue {
