@@ -77,6 +77,12 @@ public struct APILimits: Sendable {
     public var descriptionCharacters = 10_000
     public var targetBytes = 4_096
     public var taskTypeBytes = 64
+    public var batchTasks = 5_000
+    public var batchBytes = 4 << 20
+    /// Tasks of one batch that are being submitted at once.
+    public var batchWindow = 96
+    /// Submissions that may wait for the log for longer than a burst; see `SubmissionGate`.
+    public var pendingSubmissions = 512
     public var planSteps = 64
     public var stepIDBytes = 64
     public var dependencies = 64

@@ -52,6 +52,7 @@ public struct APIServices: Sendable {
     /// The node keeps it current.
     public var learner = Learner()
     public var workspace: Workspace
+    public var paths = PathResolver(cacheLifetime: .seconds(1))
     /// The policy in force for the targets of tasks; the default one where those who run tasks have no other.
     public var egress: @Sendable () -> EgressPolicy = { EgressPolicy() }
     public var router: ProviderRouter
@@ -143,12 +144,13 @@ public final class APIServer: Sendable {
             auditStore: services.auditStore, store: services.store, history: services.history, cache: services.cache,
             files: services.files,
             automation: services.automation, allowsSecretFiles: services.allowsSecretFiles,
-            catalog: services.catalog, learner: services.learner, sizes: TargetSizes(services.workspace),
+            catalog: services.catalog, learner: services.learner, sizes: TargetSizes(services.workspace, paths: services.paths),
             workspace: services.workspace,
             egress: services.egress, router: services.router, catalogue: services.catalogue,
             components: services.components,
             registry: services.registry, spans: services.tracer?.spans, limits: limits, metrics: metrics,
-            condition: condition, progress: progress, workers: WorkerPresence(cluster: services.cluster), mcp: services.mcp, waits: waits, streamWaits: streamWaits, sockets: gate,
+            condition: condition, progress: progress, workers: WorkerPresence(cluster: services.cluster), mcp: services.mcp,
+            submissions: SubmissionGate(limit: limits.pendingSubmissions), waits: waits, streamWaits: streamWaits, sockets: gate,
             version: configuration.version, clock: services.clock, logger: logger)
         rates = RateLimiter(
             configuration.rates, capacity: limits.countedRequests, cluster: services.cluster, loop: group.next())
@@ -174,7 +176,7 @@ public final class APIServer: Sendable {
             version: configuration.version)
         let extensions: [Route] = work.routes + queues.routes + MCPServerRoutes(handlers: handlers).routes + [endpoint.route]
         let routes: [Route] =
-            core + extensions + sessions.routes + dashboard.routes + AutomationRoutes(handlers: handlers).routes
+            [BatchRoute(handlers: handlers, rates: rates).route] + core + extensions + sessions.routes + dashboard.routes + AutomationRoutes(handlers: handlers).routes
             + UploadRoutes(services, limits: limits).routes + SecretRoutes(services, limits: limits).routes
             + GraphRoutes(services, handlers: handlers).routes
             + ModelRoutes(services, sizes: handlers.sizes, limits: limits).routes + [

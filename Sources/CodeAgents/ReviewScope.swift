@@ -54,9 +54,9 @@ public struct ReviewScope {
         guard isReviewed(file) else { return false }
         let parts = relativePath(of: file).split(separator: "/")
         guard let name = parts.last else { return true }
-        if Self.toolFiles.contains(name) || name.contains(".config.") || name.contains(".conf.")
-            || name.hasSuffix(".gemspec") || name.hasSuffix(".rake") || name.contains("Benchmark")
-            || name.contains(".stories.")
+        let bytes = Array(name.utf8)
+        if Self.toolFiles.contains(name) || name.hasSuffix(".gemspec") || name.hasSuffix(".rake")
+            || [".config.", ".conf.", "Benchmark", ".stories."].contains(where: { ByteSearch.contains($0, in: bytes) })
         {
             return false
         }

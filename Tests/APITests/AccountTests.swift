@@ -1,10 +1,10 @@
+@testable import API
 import Access
 import ClusterState
 import JSON
 import LoopbackClient
+import Synchronization
 import Testing
-
-@testable import API
 
 /// Users, keys and tokens as a client sees them.
 @Suite("Accounts")

@@ -78,7 +78,7 @@ backend nodes
   stick-table type integer size 1 store conn_cur
   http-request track-sc0 int(1) if METH_POST { path /api/v1/tasks } !waits
   http-request return status 503 content-type application/problem+json string '$shed' hdr Retry-After 1 if { sc0_conn_cur gt $submissions }
-  http-request set-timeout server 70s if { path_beg /api/v1/uploads } or { path_end /findings /sarif }
+  http-request set-timeout server 70s if { path_beg /api/v1/uploads } or { path_end /findings /sarif } or { path /api/v1/tasks/batch }
   # Nodes de-duplicate webhooks, so these are retried too, within the 3 s that Slack waits if they fit the buffer.
   http-request set-timeout server 2s if { path_beg /api/v1/integrations/webhooks/ } { req.hdr(Content-Length) -m int le 90000 }
   http-request set-timeout server 130s if { path_beg /v1/ } or { path_reg ^/api/v1/integrations/[^/]+/test$ }

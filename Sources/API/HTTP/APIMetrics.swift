@@ -40,7 +40,7 @@ struct APIMetrics: Sendable {
             "amas_audit_verify_failures_total", help: "Audit verifications that found the chain broken.")
         refusals = registry.counters(
             "amas_admission_rejections_total", help: "Requests rejected because of overload.",
-            labels: [.known("reason", ["in_flight", "budget", "idempotency_table", "window", "sockets", "rate"])])
+            labels: [.known("reason", ["in_flight", "backlog", "budget", "idempotency_table", "window", "sockets", "rate"])])
         policyDecisions = registry.counters(
             "amas_policy_decisions_total",
             help: "Policy agent decisions on requests that the roles allow, and on each item of a list.",

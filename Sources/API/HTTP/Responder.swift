@@ -115,7 +115,7 @@ struct Responder: Sendable {
         call.operation = route.operation
         call.template = route.path
         call.deprecation = route.deprecation
-        let waits = route.asksModels || route.path == MCPEndpoint.path || (try? call.wait(limits: limits)) != nil
+        let waits = route.asksModels || route.isBatch || route.path == MCPEndpoint.path || (try? call.wait(limits: limits)) != nil
         call.requestClass = route.isProbe ? .probe : waits ? .waiting : .immediate
         guard busy <= limits.requestsInFlight || route.isProbe else {
             metrics.refusals.with("in_flight").increment()
@@ -208,7 +208,7 @@ struct Responder: Sendable {
         }
         guard case .json(_, let isOptional) = route.body else { return }
         let length = call.header(.contentLength).flatMap { Int($0) }
-        let limit = route.asksModels ? limits.promptBytes : limits.bodyBytes
+        let limit = route.asksModels ? limits.promptBytes : route.isBatch ? limits.batchBytes : limits.bodyBytes
         guard length ?? 0 <= limit else { throw bodyTooLarge(limit) }
         try await invite(bodyOf: call, writer)
         var body: [UInt8] = []
@@ -219,7 +219,8 @@ struct Responder: Sendable {
         }
         call.body = body
         if body.isEmpty && isOptional { return }
-        let type = (call.header(.contentType) ?? "").lowercased().filter { $0 != " " && $0 != "\"" }
+        var type = call.header(.contentType) ?? ""
+        if type != "application/json" { type = type.lowercased().filter { $0 != " " && $0 != "\"" } }
         guard ["application/json", "application/json;charset=utf-8"].contains(type) else {
             throw Problem(.unsupportedMediaType, "Content-Type must be application/json, in UTF-8")
         }
@@ -309,7 +310,7 @@ struct Responder: Sendable {
     /// probes come by the thousand.
     private static func level(of call: Call, _ answer: Answer) -> Logger.Level {
         // Who asks for too much would fill the log as well.
-        if answer.problem == .rateLimited { return .debug }
+        if answer.problem == .rateLimited || answer.problem == .overloaded { return .debug }
         switch call.head.method {
         case .get, .head, .options,
             _ where call.template.hasPrefix("/v1/") || call.template.hasPrefix(WorkRoutes.prefix):

@@ -64,6 +64,8 @@ struct Route: Sendable {
     var asksModels = false
     /// A call of a worker: as frequent as steps, so it has no rate limit and no log line, and it ends with its client.
     var isOfWorker = false
+    /// Its body is larger, and it takes as long as that needs.
+    var isBatch = false
     /// Another server writes its query, and may say more there than anybody here knows.
     var takesOtherQuery = false
     /// Unique, for generated clients.

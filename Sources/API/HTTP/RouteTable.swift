@@ -25,6 +25,8 @@ struct RouteTable: Sendable {
 
     let routes: [Route]
     private let places: [Place]
+    /// The places without parameters that no earlier one matches.
+    private let literals: [Substring: Int]
 
     /// - Precondition: no method of a path is declared twice.
     init(_ routes: [Route]) {
@@ -44,20 +46,32 @@ struct RouteTable: Sendable {
             }
         }
         self.places = places
+        literals = Dictionary(
+            uniqueKeysWithValues: places.indices.compactMap { index in
+                let path = places[index].routes[0].path[...]
+                let parts = Self.split(path)
+                let first = places.firstIndex { Self.parameters(of: $0.segments, in: parts, of: path) != nil }
+                return first == index && !path.contains("{") ? (path, index) : nil
+            })
     }
 
     /// HEAD is answered like GET; the responder leaves the body away.
     func match(_ method: HTTPRequest.Method, _ path: Substring) -> Match {
+        if let index = literals[path] { return Self.match(method, at: places[index], parameters: []) }
         let parts = Self.split(path)
         for place in places {
             guard let parameters = Self.parameters(of: place.segments, in: parts, of: path) else { continue }
-            let wanted = method == .head ? .get : method
-            guard let route = place.routes.first(where: { $0.method == wanted }) else {
-                return .otherMethods(Self.allowed(place.routes))
-            }
-            return .route(route, parameters: parameters)
+            return Self.match(method, at: place, parameters: parameters)
         }
         return .nothing
+    }
+
+    private static func match(_ method: HTTPRequest.Method, at place: Place, parameters: [String]) -> Match {
+        let wanted = method == .head ? .get : method
+        guard let route = place.routes.first(where: { $0.method == wanted }) else {
+            return .otherMethods(allowed(place.routes))
+        }
+        return .route(route, parameters: parameters)
     }
 
     private static func split(_ path: Substring) -> [Substring] {

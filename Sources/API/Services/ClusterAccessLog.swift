@@ -1,5 +1,6 @@
 public import Access
 public import ClusterState
+import Orchestration
 import Raft
 public import RaftServer
 

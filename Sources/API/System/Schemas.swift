@@ -7,7 +7,7 @@ import Orchestration
 enum Schemas {
     static let all: [(name: String, schema: JSONValue)] = [
         general, models, providers, agents, deadLetters, accounts, audit, events, analytics, notifications,
-        sessions, serviceLevels, providerChecks, learning, inputs, automation, graph, workers, mcp,
+        sessions, serviceLevels, providerChecks, learning, inputs, automation, graph, workers, mcp, BatchRoute.schemas,
     ].flatMap { $0 }
 
     private static let general: [(name: String, schema: JSONValue)] = [

@@ -12,10 +12,7 @@ extension Handlers {
     /// `POST /api/v1/tasks`: answered after a quorum has the task on disk and this node has applied it.
     func submitTask(_ call: Call) async throws(Problem) -> Answer {
         let wait = try call.wait(limits: limits)
-        let idempotency = try idempotency(call)
-        var submission = try await submission(call).command
-        if let idempotency { submission.idempotency = idempotency }
-        let accepted = try await propose(Provable(.submit(submission)), call)
+        let accepted = try await submit(call, under: try idempotency(call))
         var isWaitApplied = false
         if let wait { isWaitApplied = await waitUntilTerminal(accepted.key, seconds: wait) }
         let state = cluster.state
@@ -25,6 +22,19 @@ extension Handlers {
         if accepted.isReplayed { answer.headers[.idempotencyReplayed] = "true" }
         if let wait, isWaitApplied { answer.headers[.preferenceApplied] = "wait=\(wait)" }
         return answer
+    }
+
+    func submit(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem) -> Accepted {
+        // A repeated request takes no room, and gets its first outcome under any load.
+        let isGated = idempotency.map { !cluster.state.knows($0, tenant: call.tenant) } ?? true
+        if isGated, let refusal = submissions.enter(hasRoom: { cluster.state.hasRoom(forTasks: $0) }) {
+            metrics.refusals.with(refusal.rawValue).increment()
+            throw Problem(.overloaded(retryAfterSeconds: Limits.version1.overloadRetrySeconds))
+        }
+        defer { if isGated { submissions.leave() } }
+        var submission = try await submission(call).command
+        if let idempotency { submission.idempotency = idempotency }
+        return try await propose(Provable(.submit(submission)), call)
     }
 
     /// The checked task of a request's body, and whether it downloads a repository or a file.
@@ -93,13 +103,14 @@ extension Handlers {
                 learnsBuiltInTypes: state.settings.learnedSelection > 0, seed: seed, uploadBytes: uploadBytes)
             return try await TaskDraft.read(
                 call.body, agents: KnownAgents(catalog, in: state, tenant: call.caller.tenant), selecting: context,
-                workspace: workspace, egress: egress(), limits: limits)
+                egress: egress(), limits: limits)
         }
         let seen = cluster.state
         do throws(Problem) {
             return try await read(in: seen)
         } catch {
-            guard let fresh = try? await cluster.read(.strong), fresh.revision > seen.revision else { throw error }
+            guard error.code != .notReady, let fresh = try? await cluster.read(.strong), fresh.revision > seen.revision
+            else { throw error }
             return try await read(in: fresh)
         }
     }

@@ -51,6 +51,7 @@ struct Handlers: Sendable {
     let workers: WorkerPresence
     /// Nil: the node has no MCP client.
     let mcp: MCPServers?
+    let submissions: SubmissionGate
     let waits: Waits
     /// Clients of event streams, while nothing happens.
     let streamWaits: Waits

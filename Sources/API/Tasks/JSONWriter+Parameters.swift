@@ -1,11 +1,14 @@
 import AgentRuntime
+import AnalysisKit
 import JSON
 
 extension JSONWriter {
     /// The parameters of a task or a step as their client wrote them, but for `secret`: others read tasks too.
     mutating func parameters(_ bytes: [UInt8]) {
         // A name can be spelled with escapes.
-        guard bytes.contains("secret".utf8) || bytes.contains(#"\u00"#.utf8) else { return raw(bytes) }
+        guard ByteSearch.contains("secret", in: bytes) || ByteSearch.contains(#"\u00"#, in: bytes) else {
+            return raw(bytes)
+        }
         guard var members = (try? AgentJSON.decode(JSONValue.self, from: bytes))?.objectValue else {
             return object { _ in }
         }

@@ -34,7 +34,7 @@ extension TaskDraft {
             refuse(field, "must be an object, not \(value.typeName)")
             return nil
         }
-        let names = Self.textNames(of: agents ?? catalog.declarations)
+        let names = agents?.textParameters ?? catalog.textParameters
         let texts = members.map { names.contains($0.name) ? writtenText($0.value) : nil }
         let bytes = texts.allSatisfy { $0 == nil } ? source(of: value) : object(members, texts)[...]
         guard bytes.count <= limits.parametersBytes else {
@@ -46,15 +46,6 @@ extension TaskDraft {
             (member.name, text.map { JSONValue.string($0) } ?? JSONValue(member.value))
         }
         return (Payload(bytes: bytes), Dictionary(values) { $1 })
-    }
-
-    /// Parameters that are texts to every agent that takes them.
-    private static func textNames(of agents: [AgentDeclaration]) -> Set<String> {
-        var (texts, others): (Set<String>, Set<String>) = ([], [])
-        for parameter in agents.flatMap(\.parameters) {
-            if case .text = parameter.type { texts.insert(parameter.name) } else { others.insert(parameter.name) }
-        }
-        return texts.subtracting(others)
     }
 
     /// A value's JSON as the client has written it; nil for a string, and for null, which is no text.

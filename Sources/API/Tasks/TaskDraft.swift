@@ -41,10 +41,9 @@ struct TaskDraft {
         var namesSecretFile: Bool
     }
 
-    /// Reads and checks a body. Asks the file system about the target: not for event loops.
+    /// Reads and checks a body.
     static func read(
-        _ text: [UInt8], agents: KnownAgents, selecting context: SelectionContext, workspace: Workspace,
-        egress: EgressPolicy,
+        _ text: [UInt8], agents: KnownAgents, selecting context: SelectionContext, egress: EgressPolicy,
         limits: APILimits
     ) async throws(Problem) -> Accepted {
         let members = try JSONNode.body(text, limits).members
@@ -55,9 +54,13 @@ struct TaskDraft {
         for member in members { draft.take(member.name, member.value) }
         draft.requireFields(members)
         draft.checkAutomation(egress)
+        guard let workspace = await context.sizes.workspace(for: draft.spec.target) else {
+            throw Problem(.notReady, "the workspace's file system is not responding")
+        }
         var conditions = context.conditions
         conditions.inputBytes =
-            draft.spec.parameters.length &+ context.uploadBytes &+ (await context.sizes.bytes(of: draft.spec.target))
+            draft.spec.parameters.length &+ context.uploadBytes 
+            &+ (await context.sizes.bytes(of: draft.spec.target, in: workspace))
         draft.spec.conditions = conditions
         draft.select(agents, workspace, egress, context)
         draft.choosePlan(agents)

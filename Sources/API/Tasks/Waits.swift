@@ -29,7 +29,7 @@ final class Waits: Sendable {
             return state.next
         }
         guard let number else { return nil }
-        let task = Task { await body() }
+        let task = Task(executorPreference: LoopExecutor.current) { await body() }
         let isClosed = state.withLock { state in
             state.waiting[number]?.end = { task.cancel() }
             return state.isClosed

@@ -19,7 +19,11 @@ public struct Agent: Sendable {
     /// - Throws: `invalidInput`, `outsideWorkspace`, `targetNotFound`, `cancelled`, `deadlineExceeded`, `shutDown`.
     public func run(_ input: AgentInput, in context: AgentContext) async throws(AgentError) -> AgentResult {
         let started = ContinuousClock.now
-        let problems = declaration.validate(input, in: context.workspace, limits: context.limits)
+        guard let workspace = await Self.paths.prepare(context.workspace, for: input.target) else {
+            try Self.checkTime(context.deadline)
+            throw .unavailable(reason: "the workspace's file system is not responding", mayPass: true)
+        }
+        let problems = declaration.validate(input, in: workspace, limits: context.limits)
         guard problems.isEmpty else { throw .invalidInput(problems) }
 
         var gathered = try await gather(input, in: context)
@@ -30,6 +34,8 @@ public struct Agent: Sendable {
         context.progress(AgentProgress(percent: 100, step: "done"))
         return result.redacted(by: context.redact).fitted(to: context.limits)
     }
+
+    private static let paths = PathResolver()
 
     private struct Gathered {
         var evidence: [Evidence] = []

@@ -8,6 +8,9 @@ public struct AgentCatalog: Sendable {
     private let routes: [TaskType: [AgentID]]
     /// The first declaration that has the tool, and the tool's place in it.
     private let toolPlaces: [ToolName: (declaration: Int, tool: Int)]
+    let customAgents = CustomAgents()
+    /// The parameters that are texts to every agent that takes them.
+    public let textParameters: Set<String>
 
     /// - Precondition: no two declarations have the same id. Ids that clients choose are checked before they come here.
     public init(_ declarations: [AgentDeclaration]) {
@@ -23,6 +26,7 @@ public struct AgentCatalog: Sendable {
                 toolPlaces[tool.name] = (position, place)
             }
         }
+        textParameters = declarations.textParameters
         self.positions = positions
         self.routes = routes
         self.toolPlaces = toolPlaces
@@ -51,5 +55,16 @@ public struct AgentCatalog: Sendable {
     /// Every task type that some agent takes, sorted.
     public var taskTypes: [TaskType] {
         routes.keys.sorted { $0.rawValue.utf8.lexicographicallyPrecedes($1.rawValue.utf8) }
+    }
+}
+
+extension [AgentDeclaration] {
+    /// The parameters that are texts to every agent that takes them.
+    public var textParameters: Set<String> {
+        var (texts, others): (Set<String>, Set<String>) = ([], [])
+        for parameter in flatMap(\.parameters) {
+            if case .text = parameter.type { texts.insert(parameter.name) } else { others.insert(parameter.name) }
+        }
+        return texts.subtracting(others)
     }
 }

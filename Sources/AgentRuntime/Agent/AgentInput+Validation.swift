@@ -6,8 +6,7 @@ import TextEncoding
 extension AgentDeclaration {
     /// What is wrong with an input, unknown parameters up to a bound, or nothing. Used before a task is accepted, and again when it runs.
     ///
-    /// Asks the file system for the target's real path (a few system calls), so call it where that is no harm: not on an
-    /// event loop.
+    /// Blocks on the file system, unless a `PathResolver` has prepared the workspace for the target.
     public func validate(_ input: AgentInput, in workspace: Workspace, limits: Limits = Limits()) -> [FieldError] {
         var errors: [FieldError] = []
         let known = Set(parameters.map(\.name))

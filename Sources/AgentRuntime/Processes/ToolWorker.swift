@@ -38,7 +38,7 @@ public struct ToolWorker: Sendable {
                 }
             case .run(let names, let arguments, let secondsLeft, let fetched):
                 let deadline = secondsLeft.map { ContinuousClock.now + .seconds($0) }
-                run = Task { [worker] in
+                run = Task(executorPreference: try? worker.get().tools.threads) { [worker] in
                     line.send(await answer(names, arguments, worker, deadline, fetched, line, limits))
                 }
             case .notice(let notice): line.answered(.success(notice))

@@ -33,7 +33,7 @@ struct Report {
 
     private var glance: String {
         let lines = evidence.filter { !$0.headline.isEmpty }.map {
-            "- **\(SafeMarkdown.text($0.tool.rawValue.replacing("_", with: " ").capitalisedFirst))**: "
+            "- **\(SafeMarkdown.text(String($0.tool.rawValue.map { $0 == "_" ? " " : $0 }).capitalisedFirst))**: "
                 + SafeMarkdown.text($0.headline)
         }
         return lines.isEmpty ? "" : "## Overview\n\n" + lines.joined(separator: "\n")

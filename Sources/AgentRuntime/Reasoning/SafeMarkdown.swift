@@ -2,6 +2,7 @@
 public enum SafeMarkdown {
     /// Plain text on one line: signs with a meaning in Markdown or HTML lose it.
     public static func text(_ text: String) -> String {
+        if text.utf8.allSatisfy(isPlain) { return text }
         var safe = ""
         safe.reserveCapacity(text.utf8.count)
         for scalar in text.unicodeScalars {
@@ -15,6 +16,13 @@ public enum SafeMarkdown {
             }
         }
         return safe
+    }
+
+    private static func isPlain(_ byte: UInt8) -> Bool {
+        switch Unicode.Scalar(byte) {
+        case "<", ">", "&", "\\", "`", "*", "[", "]", "|", "~": false
+        default: (32..<127).contains(byte)
+        }
     }
 
     /// Text in code marks, on one line, also where it contains code marks itself.

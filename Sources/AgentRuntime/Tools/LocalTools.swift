@@ -5,7 +5,7 @@ public import JSON
 /// Runs tools in this process.
 public struct LocalTools: ToolHost {
     private let workspace: Workspace
-    private let threads: ToolThreads
+    let threads: ToolThreads
     private let client: EgressClient
     private let limits: Limits
 

@@ -31,6 +31,9 @@ public final class ToolThreads: Sendable {
         _ body: @escaping @Sendable (Interrupt) throws(AgentError) -> Value
     ) async throws(AgentError) -> Value {
         let interrupt = Interrupt(deadline: deadline)
+        if withUnsafeCurrentTask(body: { $0?.unownedTaskExecutor == asUnownedTaskExecutor() }) {
+            return try await runInPlace(body, interrupt).get()
+        }
         let job = Job<Value>(interrupt: interrupt, body: body)
         let result = await withTaskCancellationHandler {
             await withCheckedContinuation { (continuation: CheckedContinuation<Result<Value, AgentError>, Never>) in
@@ -46,12 +49,43 @@ public final class ToolThreads: Sendable {
         return try result.get()
     }
 
+    /// For a task that is on one of the threads already.
+    private func runInPlace<Value: Sendable>(
+        _ body: (Interrupt) throws(AgentError) -> Value, _ interrupt: Interrupt
+    ) async -> Result<Value, AgentError> {
+        await withTaskCancellationHandler {
+            Result { () throws(AgentError) in
+                try interrupt.check()
+                return try body(interrupt)
+            }
+        } onCancel: {
+            interrupt.cancel()
+        }
+    }
+
     /// Jobs that wait for a thread, for metrics.
     public var waitingJobs: Int { shared.waitingJobs }
 
     /// Takes no more jobs, answers the waiting ones with `shutDown`, and lets the threads end after the jobs they are
     /// running. Returns at once; may be called twice.
     public func shutDown() { shared.shutDown() }
+}
+
+/// A task that prefers these threads calls `run` without a thread switch.
+extension ToolThreads: TaskExecutor {
+    private struct Turn: QueuedJob {
+        let job: UnownedJob
+        let executor: ToolThreads
+
+        func run() { job.runSynchronously(on: executor.asUnownedTaskExecutor()) }
+        /// A task cannot be refused. It continues on the caller's thread.
+        func refuse(_ error: AgentError) { run() }
+    }
+
+    public func enqueue(_ job: consuming ExecutorJob) {
+        let turn = Turn(job: UnownedJob(job), executor: self)
+        if let refusal = shared.enqueue(turn, isBounded: false) { turn.refuse(refusal) }
+    }
 }
 
 extension ToolThreads {
@@ -70,10 +104,10 @@ extension ToolThreads {
         init(queueLimit: Int) { self.queueLimit = queueLimit }
 
         /// Returns why the job was refused, or nil.
-        func enqueue(_ job: any QueuedJob) -> AgentError? {
+        func enqueue(_ job: any QueuedJob, isBounded: Bool = true) -> AgentError? {
             let refusal: AgentError? = state.withLock { state in
                 if state.isShutDown { return .shutDown }
-                if state.queue.count >= queueLimit { return .overloaded }
+                if isBounded, state.queue.count >= queueLimit { return .overloaded }
                 state.queue.append(job)
                 return nil
             }

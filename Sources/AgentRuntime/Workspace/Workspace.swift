@@ -12,6 +12,8 @@ public struct Workspace: Sendable, Hashable {
     private var fetched: [String] = []
     /// Real paths in the roots that nobody gets to.
     private let closed: [String]
+    /// What a `PathResolver` has found, by absolute path.
+    var realPaths: [String: RealPath] = [:]
 
     /// Resolves and checks the roots; does a few system calls.
     /// - Parameter closed: files and folders that agents never read, such as those with the node's own secrets. One that
@@ -48,19 +50,39 @@ public struct Workspace: Sendable, Hashable {
     /// - Throws: `outsideWorkspace`, `targetNotFound`, `unreadable`; each names the path as it was written.
     public func resolve(_ target: String) throws(AgentError) -> WorkspacePath {
         guard !target.isEmpty, !target.utf8.contains(0) else { throw .targetNotFound(path: target) }
-        let written = target.hasPrefix("/") ? target : roots[0] + "/" + target
+        let written = joined(target)
         // Asked before the file system, so that an answer never tells what exists outside.
         guard let plain = Self.withoutDots(written), root(of: plain) != nil || target.hasPrefix("/") else {
             throw .outsideWorkspace(path: target)
         }
-        guard let real = Self.realPath(written) else {
-            let error = errno
+        let real: String
+        switch realPaths[written] ?? RealPath(of: written) {
+        case .found(let path, _): real = path
+        case .failed(let error):
             guard root(of: plain) != nil else { throw .outsideWorkspace(path: target) }
             if error == ENOENT || error == ENOTDIR { throw .targetNotFound(path: target) }
             throw .unreadable(path: target, reason: SystemError.message(error))
         }
         guard let root = root(of: real) else { throw .outsideWorkspace(path: target) }
         return WorkspacePath(root: root, real: real, isInFirstRoot: root == roots[0])
+    }
+
+    private func joined(_ target: String) -> String { target.hasPrefix("/") ? target : roots[0] + "/" + target }
+
+    /// What `resolve` passes to the file system; nil for a URL, and for what it rejects without asking.
+    func absolutePath(of target: String) -> String? {
+        guard !target.isEmpty, !target.utf8.contains(0), !ByteSearch.contains("://", in: Array(target.utf8)),
+            let plain = Self.withoutDots(joined(target)), root(of: plain) != nil || target.hasPrefix("/")
+        else { return nil }
+        return joined(target)
+    }
+
+    /// The result of `PathResolver.prepare` for a target that lies in the workspace. Never blocks.
+    public func prepared(_ target: String) -> RealPath? {
+        guard let found = realPaths[joined(target)], case .found(let real, _) = found, root(of: real) != nil else {
+            return nil
+        }
+        return found
     }
 
     /// The root that holds a real path.

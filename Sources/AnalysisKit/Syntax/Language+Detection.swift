@@ -39,7 +39,7 @@ extension Language {
 
     /// SQL begins with a statement. In the strings of other languages there are statements as well.
     private static func beginsAsSQL(_ sample: ArraySlice<UInt8>) -> Bool {
-        let lines = String(decoding: sample.prefix(1_024), as: UTF8.self).split(separator: "\n").map(\.trimmed)
+        let lines = sample.prefix(1_024).split(separator: Ascii.newline).lazy.map { String(decoding: $0, as: UTF8.self).trimmed }
         let word = lines.first { !$0.isEmpty && !$0.hasPrefix("--") }?.split(separator: " ").first?.lowercased() ?? ""
         return ["select", "insert", "update", "create", "alter", "drop"].contains(word)
     }

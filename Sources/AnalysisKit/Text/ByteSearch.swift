@@ -1,23 +1,37 @@
+import Glibc
+
 /// Plain search in bytes. The needles are a few bytes and the haystacks small, so the plain way is the fast one.
 public enum ByteSearch {
     /// The position of the first occurrence of `needle`, or nil.
+    @inlinable
     public static func first(
         _ needle: [UInt8], in haystack: some RandomAccessCollection<UInt8>
     ) -> Int? {
-        let found = haystack.withContiguousStorageIfAvailable { bytes -> Int? in
-            guard let head = needle.first, bytes.count >= needle.count else { return nil }
-            for start in 0...(bytes.count - needle.count) where bytes[start] == head {
-                var index = 1
-                while index < needle.count, bytes[start + index] == needle[index] { index += 1 }
-                if index == needle.count { return start }
-            }
-            return nil
+        needle.withUnsafeBufferPointer { needle in
+            haystack.withContiguousStorageIfAvailable { position(of: needle, in: $0) } ?? nil
         }
-        return found ?? nil
     }
 
     /// True where `text` occurs, byte by byte.
+    @inlinable
     public static func contains(_ text: String, in haystack: some RandomAccessCollection<UInt8>) -> Bool {
-        first(Array(text.utf8), in: haystack) != nil
+        var text = text
+        return text.withUTF8 { needle in
+            haystack.withContiguousStorageIfAvailable { position(of: needle, in: $0) != nil } ?? false
+        }
+    }
+
+    @usableFromInline
+    static func position(of needle: UnsafeBufferPointer<UInt8>, in bytes: UnsafeBufferPointer<UInt8>) -> Int? {
+        guard let head = needle.first, let wanted = needle.baseAddress, let base = bytes.baseAddress else { return nil }
+        var start = 0
+        while start + needle.count <= bytes.count,
+            let found = memchr(base + start, Int32(head), bytes.count - needle.count - start + 1)
+        {
+            start = UnsafeRawPointer(found) - UnsafeRawPointer(base)
+            if memcmp(found, wanted, needle.count) == 0 { return start }
+            start += 1
+        }
+        return nil
     }
 }

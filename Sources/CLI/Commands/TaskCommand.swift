@@ -7,7 +7,7 @@ struct TaskCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "task", abstract: "Submit tasks and follow them.",
         subcommands: [
-            Submit.self, Execute.self, Get.self, Watch.self, Explain.self, List.self, Approve.self, Reject.self,
+            Submit.self, Batch.self, Execute.self, Get.self, Watch.self, Explain.self, List.self, Approve.self, Reject.self,
             Cancel.self, Delete.self, Feedback.self, Findings.self,
         ])
 

@@ -19,6 +19,10 @@ public final class Executor: Sendable {
         var running: [TaskKey: Running] = [:]
         /// Cancellations that are being acknowledged.
         var acknowledging: [TaskKey: Epoch] = [:]
+        /// Tasks whose assignment to this node has changed since the last look.
+        var changed: [TaskKey] = []
+        /// When all assignments are compared with what runs; nil for the next look.
+        var nextScan: ContinuousClock.Instant?
         var token: ObserverToken?
         var loop: Task<Void, Never>?
         var isStopping = false
@@ -52,17 +56,23 @@ public final class Executor: Sendable {
         // A notice says only that something has changed: many that come at once are one.
         let (notices, continuation) = AsyncStream<Void>.makeStream(bufferingPolicy: .bufferingNewest(1))
         let identity = cluster.identity
-        let token = cluster.observe { batch in
-            let concernsThis =
-                batch.isRestored
-                || batch.applied.lazy.flatMap(\.assignments).contains { change in
+        let token = cluster.observe { [weak self] batch in
+            var changed: [TaskKey] = []
+            for applied in batch.applied {
+                for change in applied.assignments {
                     switch change {
-                    case .assigned(_, let assignment), .released(_, let assignment),
-                        .cancelRequested(_, let assignment):
-                        assignment.node == identity.node && assignment.boot == identity.boot
+                    case .assigned(let key, let assignment), .released(let key, let assignment),
+                        .cancelRequested(let key, let assignment):
+                        if assignment.node == identity.node && assignment.boot == identity.boot { changed.append(key) }
                     }
                 }
-            if concernsThis { continuation.yield() }
+            }
+            guard batch.isRestored || !changed.isEmpty else { return }
+            self?.state.withLock { state in
+                state.changed += changed
+                if batch.isRestored { state.nextScan = nil }
+            }
+            continuation.yield()
         }
         continuation.yield()
         let loop = Task { [weak self] in
@@ -97,19 +107,30 @@ public final class Executor: Sendable {
 
     /// What runs comes to be what the state says should run.
     private func follow() {
+        let (identity, now) = (cluster.identity, ContinuousClock.now)
+        var (keys, scansAll) = state.withLock { state in
+            defer { state.changed = [] }
+            guard state.nextScan ?? now <= now else { return (state.changed, false) }
+            state.nextScan = now + Self.scanInterval
+            return (Array(state.running.keys), true)
+        }
         let current = cluster.state
-        let assigned = current.assignments(of: cluster.identity.node, boot: cluster.identity.boot)
-        for key in assigned {
-            guard let view = current.task(key), let assignment = view.assignment else { continue }
+        if scansAll { keys += current.assignments(of: identity.node, boot: identity.boot) }
+        for key in keys {
+            guard let view = current.task(key), let assignment = view.assignment, assignment.node == identity.node,
+                assignment.boot == identity.boot
+            else {
+                state.withLock { $0.running[key]?.task }?.cancel()
+                continue
+            }
             if view.status == .cancelling { cancel(key, assignment.epoch) } else { begin(key, assignment.epoch) }
         }
-        let wanted = Set(assigned)
-        let lost = state.withLock { state in state.running.filter { !wanted.contains($0.key) }.map(\.value.task) }
-        for task in lost { task.cancel() }
     }
 
+    /// A scan also restarts a run that gave up while its task was still assigned here.
+    private static let scanInterval = Duration.seconds(1)
+
     private func begin(_ key: TaskKey, _ epoch: Epoch) {
-        // Each notice comes by all that runs here.
         if state.withLock({ $0.running[key]?.epoch == epoch }) { return }
         let run = TaskRun(
             key: key, epoch: epoch, cluster: cluster, runner: runner, reporter: reporter, counters: counters,

@@ -3,9 +3,15 @@ import Synchronization
 /// Tells the steps that run here when this node may have been replaced. One look is for all of them: a timer for each would
 /// cost more than a small step does.
 final class FenceWatch: Sendable {
+    /// Unchecked, because it is only used under the lock, and removed before its task ends.
+    private struct Watched: @unchecked Sendable {
+        let task: UnsafeCurrentTask?
+        var wasFenced = false
+    }
+
     private struct State {
         var next: UInt64 = 0
-        var waiting: [UInt64: CheckedContinuation<Void, Never>] = [:]
+        var waiting: [UInt64: Watched] = [:]
         var isLooking = false
     }
 
@@ -16,31 +22,20 @@ final class FenceWatch: Sendable {
         self.isFenced = isFenced
     }
 
-    /// Returns once the node is fenced, or the task that waits is cancelled.
-    func wait() async {
-        let number = state.withLock { state in
-            state.next += 1
-            return state.next
-        }
-        await withTaskCancellationHandler {
-            await withCheckedContinuation { (continuation: CheckedContinuation<Void, Never>) in
-                let beginsToLook = state.withLock { state in
-                    state.waiting[number] = continuation
-                    defer { state.isLooking = true }
-                    return !state.isLooking
-                }
-                if beginsToLook { look() }
-                // A cancellation that came before found nobody to answer.
-                if Task.isCancelled { release(number) }
+    /// Runs `body`, and cancels the current task if the node is fenced meanwhile.
+    func watching<Value>(_ body: () async -> Value) async -> (value: Value, wasFenced: Bool) {
+        await withUnsafeCurrentTask { task in
+            let watched = Watched(task: task)
+            let (number, beginsToLook) = state.withLock { state in
+                state.next += 1
+                state.waiting[state.next] = watched
+                defer { state.isLooking = true }
+                return (state.next, !state.isLooking)
             }
-        } onCancel: {
-            release(number)
+            if beginsToLook { look() }
+            let value = await body()
+            return (value, state.withLock { $0.waiting.removeValue(forKey: number)?.wasFenced == true })
         }
-    }
-
-    private func release(_ number: UInt64) {
-        let waiting = state.withLock { $0.waiting.removeValue(forKey: number) }
-        waiting?.resume()
     }
 
     /// Until nobody waits any more.
@@ -48,11 +43,12 @@ final class FenceWatch: Sendable {
         Task {
             while await isNeeded() {
                 guard isFenced() else { continue }
-                let waiting = state.withLock { state in
-                    defer { state.waiting = [:] }
-                    return state.waiting.values
+                state.withLock { state in
+                    for (number, watched) in state.waiting where !watched.wasFenced {
+                        state.waiting[number]?.wasFenced = true
+                        watched.task?.cancel()
+                    }
                 }
-                for continuation in waiting { continuation.resume() }
             }
         }
     }

@@ -129,8 +129,7 @@ public struct StepRunner: Sendable {
     ) throws(AgentError) -> AgentInput {
         var parameters: [String: JSONValue] = [:]
         for payload in [spec.parameters, step.parameters] where !payload.isEmpty {
-            guard let bytes = try? payload.decoded(),
-                case .object(let object)? = try? AgentJSON.decode(JSONValue.self, from: bytes)
+            guard let bytes = try? payload.decoded(), case .object(let object)? = JSONValue.read(bytes)
             else { throw .invalidInput([FieldError(field: "parameters", message: "cannot be read")]) }
             parameters.merge(object.dictionary) { $1 }
         }

@@ -8,20 +8,13 @@ import TextEncoding
 // Running steps, and what their ends mean for the plan.
 extension TaskRun {
     /// Runs one step until it has ended, was cancelled, or this node must let go of it. Nothing of it is left running.
+    ///
+    /// Call it in a task of its own: fencing cancels that task.
     func runStep(_ ordinal: UInt32, of view: TaskView) async -> StepEnd {
-        await withTaskGroup(of: StepEnd.self) { group in
-            group.addTask { await work(ordinal, of: view) }
-            group.addTask { await waitForFence() }
-            let first = await group.next() ?? .cancelled
-            group.cancelAll()
-            switch first {
-            case .reported, .decided, .cancelled: return first
-            case .fenced:
-                // It may have ended in the same moment: a result that is there is kept, and committed as soon as that can be.
-                if case .reported(let report)? = await group.next() { return .reported(report) }
-                return .fenced
-            }
-        }
+        let (end, wasFenced) = await fence.watching { await work(ordinal, of: view) }
+        // It may have ended in the same moment: a result that is there is kept, and committed as soon as that can be.
+        if case .reported = end { return end }
+        return wasFenced ? .fenced : end
     }
 
     private func work(_ ordinal: UInt32, of view: TaskView) async -> StepEnd {
@@ -70,7 +63,7 @@ extension TaskRun {
             resultLimitBytes: view.record.resultLimitBytes,
             deadline: deadline(of: view),
             inputs: runner.inputs.map { StepInputs(run: self, spec: view.spec, services: $0) }
-        ) { progress in
+        ) { [self] progress in
             let done = cluster.state.task(key)?.progressPercent ?? 0
             reporter.tell(
                 key, attempt: view.record.attempt, percent: min(99, done + progress.percent / steps.count),
@@ -97,11 +90,6 @@ extension TaskRun {
     }
 
     private static let longestReserve = Duration.seconds(1)
-
-    private func waitForFence() async -> StepEnd {
-        if !cluster.isFenced { await fence.wait() }
-        return Task.isCancelled ? .cancelled : .fenced
-    }
 
     // MARK: Ends
 

@@ -12,8 +12,9 @@ import Tracing
 /// successor begins where this one was lost. What is to be done next is read off the state each time, never remembered: a run
 /// that begins in the middle does the same as one that began at the start.
 ///
-/// `TaskRun+Steps` runs and completes steps, `TaskRun+Commit` speaks to the log.
-struct TaskRun: Sendable {
+/// `TaskRun+Steps` runs and completes steps, `TaskRun+Commit` speaks to the log. It is a class, because every async
+/// frame of a waiting task would hold a copy of a struct.
+final class TaskRun: Sendable {
     let key: TaskKey
     let epoch: Epoch
     let cluster: Cluster
@@ -26,6 +27,15 @@ struct TaskRun: Sendable {
     /// The node gives up what runs: nobody waits for the outcome of a proposal any more.
     let isStopping: @Sendable () -> Bool
     let expenses = TaskExpenses()
+
+    init(
+        key: TaskKey, epoch: Epoch, cluster: Cluster, runner: StepRunner, reporter: ProgressReporter,
+        counters: ExecutionCounters, fence: FenceWatch, archive: TaskArchiveReader?, logger: Logger,
+        isStopping: @escaping @Sendable () -> Bool
+    ) {
+        (self.key, self.epoch, self.cluster, self.runner, self.reporter) = (key, epoch, cluster, runner, reporter)
+        (self.counters, self.fence, self.archive, self.logger, self.isStopping) = (counters, fence, archive, logger, isStopping)
+    }
 
     /// How often a node without a leader looks again.
     static let fencePause = Duration.milliseconds(50)
@@ -102,7 +112,7 @@ struct TaskRun: Sendable {
             func watch() {
                 // Read before the state is searched for work, so that no change falls between the two.
                 let before = Self.outsideChanges(cluster.state.task(key))
-                group.addTask { (.max, await waitForChange(from: before)) }
+                group.addTask { [self] in (.max, await waitForChange(from: before)) }
             }
             if awaitsDecisions { watch() }
             while await mayGoOn() {
@@ -110,7 +120,7 @@ struct TaskRun: Sendable {
                 guard let steps = await begin(besides: inFlight) else { break }
                 for ordinal in steps {
                     inFlight.insert(ordinal)
-                    group.addTask { (ordinal, await runStep(ordinal, of: view)) }
+                    group.addTask { [self] in (ordinal, await runStep(ordinal, of: view)) }
                 }
                 guard !inFlight.isEmpty, let (ordinal, end) = await group.next() else {
                     if !Task.isCancelled { await park() }

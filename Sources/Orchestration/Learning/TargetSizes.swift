@@ -11,17 +11,23 @@ public final class TargetSizes: Sendable {
     private static let threads = BlockingThreads(name: "amas-sizes", threads: 1, waiting: 16)
 
     private let workspace: Workspace
+    private let paths: PathResolver
     private let cache = Mutex<[String: (bytes: UInt64, until: ContinuousClock.Instant)]>([:])
 
-    public init(_ workspace: Workspace) { self.workspace = workspace }
+    public init(_ workspace: Workspace, paths: PathResolver) { (self.workspace, self.paths) = (workspace, paths) }
+
+    /// The workspace in which the target can be validated without blocking; nil if its file system does not respond.
+    public func workspace(for target: String) async -> Workspace? { await paths.prepare(workspace, for: target) }
+
+    public func bytes(of target: String) async -> UInt64 {
+        guard let workspace = await workspace(for: target) else { return 0 }
+        return await bytes(of: target, in: workspace)
+    }
 
     /// 0 for anything that is not in the workspace, and when too many measurements are waiting.
-    public func bytes(of target: String) async -> UInt64 {
-        guard !target.isEmpty else { return 0 }
-        if let cached = cached(target) { return cached }
-        var status = stat()
-        guard let path = try? workspace.resolve(target).real, lstat(path, &status) == 0 else { return 0 }
-        guard status.st_mode & S_IFMT == S_IFDIR else { return UInt64(clamping: status.st_size) }
+    public func bytes(of target: String, in prepared: Workspace) async -> UInt64 {
+        guard case .found(let path, let fileBytes)? = prepared.prepared(target) else { return 0 }
+        if let bytes = fileBytes ?? cached(target) { return bytes }
         return await Self.threads.run {
             self.cached(target) ?? self.remember(Self.size(ofDirectory: path), for: target)
         } ?? 0

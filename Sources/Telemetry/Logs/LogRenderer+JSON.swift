@@ -90,6 +90,8 @@ extension Logger.MetadataValue {
     /// A number, or a truth value, as JSON has it; nil for everything else, and for what is a number in a string.
     fileprivate var jsonNumber: String? {
         guard case .stringConvertible(let value) = self else { return nil }
+        // Much cheaper than the cast to a protocol below.
+        if type(of: value) == Int.self || type(of: value) == UInt64.self || type(of: value) == UInt32.self { return value.description }
         switch value {
         case let integer as any BinaryInteger: return "\(integer)"
         case let number as Double: return number.isFinite ? "\(number)" : nil

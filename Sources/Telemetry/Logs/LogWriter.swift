@@ -1,3 +1,4 @@
+import Glibc
 import Logging
 import Threads
 
@@ -28,8 +29,13 @@ final class LogWriter: Sendable {
             }
             if batch.dropped > 0 { renderer.append(dropNote(batch.dropped), to: &chunk) }
             flush(&chunk, &unwritten)
+            // Under load, the next lines then share one wake-up and one write.
+            if batch.records.count < Self.largeBatch { usleep(Self.pauseMicroseconds) }
         }
     }
+
+    private static let pauseMicroseconds: UInt32 = 10_000
+    private static let largeBatch: Int = 256
 
     private func flush(_ chunk: inout [UInt8], _ records: inout Int) {
         if !chunk.isEmpty { sink.write(chunk) }

@@ -1,7 +1,8 @@
 import Access
+import AgentRuntime
 import Egress
-import Graph
 import Foundation
+import Graph
 import JSON
 import Logging
 import LoopbackServer
@@ -13,6 +14,8 @@ struct OtherServers {
     var identityProvider: IdentityProvider?
     var policy: PolicyAgent?
     var graph: GraphService?
+    /// Stands for the workspace's file system.
+    var paths = PathResolver()
     /// Whether tasks may name servers on loopback.
     var allowsLoopback = false
 

@@ -79,6 +79,7 @@ final class TestNode: Sendable {
         if others.allowsLoopback { services.egress = { client.policy } }
         services.policy = others.policy
         services.graph = others.graph
+        services.paths = others.paths
         server = APIServer(configuration, services, logger: logger)
     }
 

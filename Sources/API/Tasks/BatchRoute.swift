@@ -1,0 +1,140 @@
+import Access
+import ClusterState
+import HTTPTypes
+import JSON
+import Telemetry
+
+/// `POST /api/v1/tasks/batch`. Each task is a submission of its own, with the policy, rate limit and audit record of
+/// `POST /api/v1/tasks`.
+struct BatchRoute: Sendable {
+    private typealias Outcome = Result<Handlers.Accepted, Problem>
+
+    static let schemas: [(name: String, schema: JSONValue)] = [
+        (
+            "NewTasks",
+            Schemas.object(
+                [
+                    "tasks": [
+                        "type": "array", "minItems": 1, "maxItems": .integer(Int64(APILimits().batchTasks)),
+                        "items": ["description": "A body of POST /api/v1/tasks. An invalid one fails alone."],
+                    ]
+                ], required: ["tasks"], isClosed: true)
+        ),
+        (
+            "SubmittedTasks",
+            Schemas.record([
+                "accepted": Schemas.integer, "failed": Schemas.integer,
+                "tasks": Schemas.list(
+                    of: Schemas.record([
+                        "task_id": Schemas.nullable(Schemas.string), "replayed": Schemas.boolean,
+                        "error": ["anyOf": [Schemas.reference("Problem"), ["type": "null"]]],
+                    ])),
+            ])
+        ),
+    ]
+
+    let handlers: Handlers
+    let rates: RateLimiter
+
+    var route: Route {
+        Route(
+            method: .post, path: "/api/v1/tasks/batch", access: .needs(.createTasks), isBatch: true,
+            operation: "create_tasks", summary: "Create many tasks. Each is accepted or fails by itself.",
+            headers: ["Idempotency-Key"], body: .json(schema: "NewTasks", isOptional: false),
+            responses: [.init(200, "The outcome of each task, in the order of the request.", schema: "SubmittedTasks")],
+            handler: respond)
+    }
+
+    /// Stands for the single route in the checks; its handler does nothing.
+    private static let single: Route = Route(
+        method: .post, path: "/api/v1/tasks", access: .needs(.createTasks), operation: "create_task", summary: "",
+        responses: [], handler: { _ in Answer(status: 204) })
+
+    private func respond(_ call: Call) async throws(Problem) -> Answer {
+        let bodies: [ArraySlice<UInt8>] = try tasks(in: call.body)
+        let key: String? = try call.idempotencyKey(limits: handlers.limits)
+        var item: Call = call
+        (item.path, item.template, item.operation) = (Self.single.path, Self.single.path, Self.single.operation)
+        // One trace must not get the spans of thousands of tasks.
+        (item.body, item.trace) = ([], call.trace.sampled(false))
+        _ = try await handlers.guarded(Self.single).handler(item)
+        let outcomes: [Outcome] = await LogContext.with(trace: item.trace) { await submit(bodies, as: item, key: key) }
+        return .json(document(outcomes, call))
+    }
+
+    private func tasks(in body: [UInt8]) throws(Problem) -> [ArraySlice<UInt8>] {
+        var limits: APILimits = handlers.limits
+        (limits.jsonValues, limits.jsonDepth) = (limits.batchBytes, limits.jsonDepth + 2)
+        let (node, members) = try JSONNode.body(body, limits, takesNUL: true)
+        if let other = members.first(where: { $0.name != "tasks" }) {
+            throw .invalid(other.name, "unknown field; valid fields: tasks")
+        }
+        guard case .array(let elements)? = node["tasks"]?.value, (1...limits.batchTasks).contains(elements.count) else {
+            throw .invalid("tasks", "must be an array of 1 to \(limits.batchTasks) tasks")
+        }
+        return elements.map { body[$0.range] }
+    }
+
+    /// After a failure that is not a task's own, the tasks that have not started get the same error.
+    private func submit(_ bodies: [ArraySlice<UInt8>], as item: Call, key: String?) async -> [Outcome] {
+        await withTaskGroup(of: (Int, Outcome).self) { group in
+            var outcomes: [Outcome?] = [Outcome?](repeating: nil, count: bodies.count)
+            var (next, running): (Int, Int) = (0, 0)
+            var stop: Problem?
+            while true {
+                while next < bodies.count, running < handlers.limits.batchWindow, stop == nil {
+                    group.addTask { [next] in (next, await submit(bodies[next], at: next, as: item, key: key)) }
+                    (next, running) = (next + 1, running + 1)
+                }
+                guard let (index, outcome) = await group.next() else { break }
+                (outcomes[index], running) = (outcome, running - 1)
+                if case .failure(let problem) = outcome, problem.code.status >= 500 || problem.code == .rateLimited {
+                    stop = stop ?? problem
+                }
+            }
+            return outcomes.map { $0 ?? .failure(stop ?? Problem(.internal)) }
+        }
+    }
+
+    private func submit(_ body: ArraySlice<UInt8>, at index: Int, as template: Call, key: String?) async -> Outcome {
+        guard body.count <= handlers.limits.bodyBytes else {
+            return .failure(Problem(.tooLarge, "the limit for one task is \(handlers.limits.bodyBytes) bytes"))
+        }
+        var item: Call = template
+        item.body = Array(body)
+        var idempotency: IdempotencyKey? = key.map { IdempotencyKey($0, of: item) }
+        idempotency?.route += "/batch#\(index)"
+        // Otherwise a batch above the rate limit would use it up again with each repetition, and never finish.
+        let isRepeated: Bool = idempotency.map { handlers.cluster.state.knows($0, tenant: item.tenant) } ?? false
+        if !isRepeated, let rate = rates.admit(item, to: Self.single), !rate.isAdmitted {
+            handlers.metrics.refusals.with("rate").increment()
+            return .failure(rate.problem)
+        }
+        do throws(Problem) {
+            return .success(try await handlers.submit(item, under: idempotency))
+        } catch {
+            return .failure(error)
+        }
+    }
+
+    private func document(_ outcomes: [Outcome], _ call: Call) -> [UInt8] {
+        let accepted: Int = outcomes.count { (try? $0.get()) != nil }
+        return JSONWriter.document { json in
+            json.object { json in
+                json.field("accepted", accepted)
+                json.field("failed", outcomes.count - accepted)
+                json.name("tasks")
+                json.array(of: outcomes) { json, outcome in
+                    json.object { json in
+                        let task: Handlers.Accepted? = try? outcome.get()
+                        json.field("task_id", task?.key.id)
+                        json.field("replayed", task?.isReplayed ?? false)
+                        json.name("error")
+                        guard case .failure(let problem) = outcome else { return json.null() }
+                        json.raw(problem.document(instance: call.path, requestID: call.requestID.rawValue))
+                    }
+                }
+            }
+        }
+    }
+}

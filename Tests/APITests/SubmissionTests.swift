@@ -1,0 +1,131 @@
+import Access
+import AgentRuntime
+import ClusterState
+import Dispatch
+import JSON
+import LoopbackClient
+import Synchronization
+import Testing
+
+@testable import API
+
+@Suite("Submissions under load")
+struct SubmissionTests {
+    private static func task(_ title: String, _ more: String = #""parameters":{"code":"let x = 1"}"#) -> String {
+        #"{"title":"\#(title)","task_type":"code_analysis",\#(more)}"#
+    }
+
+    private static func batch(_ tasks: [String]) -> String { #"{"tasks":[\#(tasks.joined(separator: ","))]}"# }
+
+    private static func ids(_ reply: HTTPReply) -> [String?] {
+        (reply.json["tasks"]?.array ?? []).map { $0["task_id"]?.stringValue }
+    }
+
+    @Test("a batch accepts each valid task once, and reports the others in their places")
+    func acceptsEachOnce() async throws {
+        try await TestNode.runWithUsers { node async throws in
+            var tasks = (0..<200).map { Self.task("task \($0)") }
+            (tasks[1], tasks[150]) = (Self.task("bad", #""priority":99"#), "7")
+            let first = try await node.post("/api/v1/tasks/batch", Self.batch(tasks), ["Idempotency-Key": "k"])
+            #expect(first.status == 200 && first.json["accepted"]?.integer == 198 && first.json["failed"]?.integer == 2)
+            let error = first.json["tasks"]?.array?[1]["error"]
+            #expect(
+                error?["status"]?.integer == 422 && error?["errors"]?.array?.first?["field"]?.stringValue == "priority")
+            for (index, id) in Self.ids(first).enumerated() {
+                let title = id.flatMap { TaskKey(tenant: "default", id: $0) }.flatMap(node.cluster.state.task)?.spec
+                    .title
+                #expect(title == ([1, 150].contains(index) ? nil : "task \(index)"))
+            }
+            #expect(node.auditRecords.count { $0["action"]?.stringValue == "task.create" } == 198)
+
+            (tasks[1], tasks[2]) = (Self.task("corrected"), Self.task("changed"))
+            let second = try await node.post("/api/v1/tasks/batch", Self.batch(tasks), ["Idempotency-Key": "k"])
+            #expect(Self.ids(second)[3...] == Self.ids(first)[3...] && Self.ids(second)[1] != nil)
+            #expect(second.json["tasks"]?.array?[2]["error"]?["status"]?.integer == 422)
+            #expect(try await node.get("/api/v1/tasks?limit=1").json["total"]?.integer == 199)
+        }
+    }
+
+    @Test(
+        "a body that is no batch submits nothing",
+        arguments: [
+            "{}", #"{"tasks":[]}"#, #"{"tasks":{}}"#, #"{"tasks":[{}],"wait":true}"#,
+            batch(Array(repeating: "{}", count: 5_001)),
+        ])
+    func noBatch(body: String) async throws {
+        try await TestNode.run { node async throws in
+            #expect(try await node.post("/api/v1/tasks/batch", body).status == 422)
+            #expect(node.cluster.proposals.isEmpty)
+        }
+    }
+
+    @Test("each task of a batch counts against the rate limit of single submissions, and a repeated one does not")
+    func batchRate() async throws {
+        try await TestNode.runWithUsers(configure: { $0.rates.routes = ["create_task": 3] }) { node async throws in
+            let token = try await node.newcomer("ann", .user)
+            let body = Self.batch((0..<5).map { Self.task("task \($0)") })
+            let first = try await node.request(
+                "POST", "/api/v1/tasks/batch", ["Idempotency-Key": "k"], body: body, key: token)
+            #expect(first.json["accepted"]?.integer == 3)
+            #expect(first.json["tasks"]?.array?.compactMap { $0["error"]?["status"]?.integer } == [429, 429])
+            let second = try await node.request(
+                "POST", "/api/v1/tasks/batch", ["Idempotency-Key": "k"], body: body, key: token)
+            #expect(Self.ids(second) == Self.ids(first))
+        }
+    }
+
+    @Test("a hung mount fails the submissions that name a path, and no other request")
+    func hungMount() async throws {
+        let (mount, hasStarted) = (DispatchSemaphore(value: 0), AsyncStream<Void>.makeStream())
+        defer { mount.signal() }
+        var others = OtherServers()
+        others.paths = PathResolver(timeout: .seconds(2)) { path in
+            hasStarted.continuation.yield()
+            mount.wait()
+            return RealPath(of: path)
+        }
+        try await TestNode.run(others: others, configure: { $0.eventLoops = 1 }) { node async throws in
+            async let hung = node.post("/api/v1/tasks", Self.task("path", #""target":"one.swift""#))
+            for await _ in hasStarted.stream { break }
+            #expect(try await node.post("/api/v1/tasks", Self.task("inline")).status == 201)
+            let reply = try await hung
+            #expect(reply.status == 503 && reply.json["detail"]?.stringValue?.contains("file system") == true)
+        }
+    }
+
+    @Test("a burst and an election are accepted, and a lasting backlog is rejected")
+    func backlog() {
+        let (gate, start) = (SubmissionGate(limit: 10), ContinuousClock.now)
+        func enter(_ milliseconds: Int) -> SubmissionGate.Refusal? {
+            gate.enter(at: start + .milliseconds(milliseconds)) { _ in true }
+        }
+        func leave(_ milliseconds: Int) { gate.leave(at: start + .milliseconds(milliseconds)) }
+        // Nothing is committed for two seconds, and then everything is.
+        for time in stride(from: 0, through: 2_000, by: 50) { #expect(enter(time) == nil) }
+        leave(2_001)
+        #expect(enter(2_002) == nil)
+        for _ in 0..<41 { leave(2_100) }
+
+        for _ in 0..<20 { #expect(enter(2_200) == nil) }
+        let verdicts = [2_300, 2_400, 2_500, 2_600].map { time in
+            leave(time)
+            return enter(time)
+        }
+        #expect(verdicts == [nil, nil, .backlog, .backlog])
+        for _ in 0..<9 { leave(2_650) }
+        #expect(enter(2_650) == .backlog, "the queue stays short while the overload lasts")
+        for _ in 0..<8 { leave(2_700) }
+        #expect((0..<2).map { _ in enter(2_700) } == [nil, .backlog])
+        leave(3_700)
+        #expect((0..<20).allSatisfy { _ in enter(3_700) == nil })
+    }
+
+    @Test("without room in the budget, one submission at a time reaches the log")
+    func budget() {
+        let gate = SubmissionGate(limit: 10)
+        #expect((0..<4).map { _ in gate.enter { $0 <= 2 } } == [nil, nil, .budget, .budget])
+        gate.leave()
+        gate.leave()
+        #expect((0..<2).map { _ in gate.enter { _ in false } } == [nil, .budget])
+    }
+}
