@@ -7,6 +7,7 @@ struct TasksLoad: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "tasks", abstract: "Measures tasks from their submission to their result.")
     @Option(help: "URL of an AMAS node.") var ours: String
+    @Option(help: "The cluster directory.") var data: String
     @Option(help: "Its API key.") var key: String
     @Option(help: "A task type handled by an agent with the `markers` tool.") var type: String
     @Option(help: "Runs cluster/lib/queues.py.") var queues: String
@@ -76,6 +77,9 @@ struct TasksLoad: AsyncParsableCommand {
                 try Figure("tasks_p99_\(clients)", own.median(\.p99), "ms").print()
             }
         }
+        let before = try ClusterCPU(data: data)
+        let tasks = try await submit(clients: Self.many, seconds: seconds * rounds).requests
+        try ClusterCPU(data: data).printFigures(since: before, tasks: tasks)
         try await ResidentMemory(name: "tasks", url: ours, key: key) {
             try await submit(clients: Self.many, seconds: 10).requests
         }.measure(requests: requests)

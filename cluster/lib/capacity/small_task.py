@@ -1,0 +1,79 @@
+"""The task of `bench tasks`, and what the capacity benchmarks read of a cluster."""
+
+import argparse
+import json
+import os
+import sys
+import urllib.request
+from pathlib import Path
+
+from demo_cluster import Cluster
+
+NODES: tuple[int, ...] = (1, 2, 3)
+CODE: str = """// What the things in the basket cost.
+func total(_ items: [Item]) -> Int {
+    // TODO: discounts
+    var sum = 0
+    for item in items {
+        // FIXME: many expensive things overflow
+        sum += item.price * item.count
+    }
+    return sum
+}"""
+TASK: dict[str, object] = {"title": "Notes for later", "task_type": "notes", "parameters": {"code": CODE}}
+
+
+def arguments(*numbers: str) -> argparse.ArgumentParser:
+    parser = argparse.ArgumentParser()
+    parser.add_argument("amas", type=Path)
+    for name in "port", *numbers:
+        parser.add_argument(f"--{name}", type=int, required=True)
+    return parser
+
+
+def report(name: str, value: float, unit: str) -> None:
+    figure = {"name": name, "ours": round(value, 3), "peer": None, "peer_name": None, "ratio": None, "unit": unit}
+    print(json.dumps(figure, separators=(",", ":")), flush=True)
+
+
+def say(line: str) -> None:
+    print(f"▸ {line}", file=sys.stderr, flush=True)
+
+
+def create_agent(cluster: Cluster) -> None:
+    agent = {"name": "Notes for later", "prompt": "What is left?", "tools": ["markers"], "task_types": ["notes"]}
+    cluster.api("POST", "/agents", agent)
+
+
+def submit_batches(cluster: Cluster, count: int, size: int) -> None:
+    for start in range(0, count, size):
+        reply = cluster.api("POST", "/tasks/batch", {"tasks": [TASK] * min(size, count - start)})
+        if reply["failed"]:
+            raise RuntimeError(f"a task was rejected: {next(task['error'] for task in reply['tasks'] if task['error'])}")
+
+
+def metric(cluster: Cluster, name: str, label: str = "", node: int = 1) -> float:
+    """The sum of the series that have this label."""
+    url = f"http://127.0.0.1:{cluster.port + node}/metrics"
+    lines = text(url, cluster.key).splitlines()
+    return sum(float(line.split()[-1]) for line in lines if line.startswith((f"{name}{{", f"{name} ")) and label in line)
+
+
+def text(url: str, key: str) -> str:
+    sent = urllib.request.Request(url, headers={"Authorization": f"Bearer {key}"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(sent, timeout=60) as response:
+        return str(response.read().decode())
+
+
+def finished(cluster: Cluster, status: str = "completed") -> float:
+    return sum(metric(cluster, "amas_task_executions_total", f'status="{status}"', node) for node in NODES)
+
+
+def node_usage(cluster: Cluster) -> tuple[float, float]:
+    """Resident bytes and CPU seconds of all nodes together."""
+    resident, ticks = 0, 0
+    for node in NODES:
+        pid = (cluster.data / f"nodes/node{node}/pid").read_text().strip()
+        fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
+        resident, ticks = resident + int(fields[21]), ticks + int(fields[11]) + int(fields[12])
+    return resident * os.sysconf("SC_PAGE_SIZE"), ticks / os.sysconf("SC_CLK_TCK")
