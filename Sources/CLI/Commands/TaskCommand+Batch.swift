@@ -80,7 +80,7 @@ extension TaskCommand {
                     return try JSONReader.read(
                         bytes, limits: JSONLimits(stringBytes: .max, values: .max, takesNUL: true))
                 } catch {
-                    throw CommandFailure(code: .usage, message: "\(name) is not valid JSON: \(error)")
+                    throw CommandFailure(code: .usage, message: "\(name) is not valid JSON: \(error.explanation)")
                 }
             }
             let bytes: [UInt8] = Array(text.utf8)

@@ -26,7 +26,9 @@ class OpenLoad:
     def __init__(self, cluster: Cluster, rate: float) -> None:
         body = json.dumps(TASK)
         head = f"POST /api/v1/tasks HTTP/1.1\r\nHost: 127.0.0.1\r\nAuthorization: Bearer {cluster.key}\r\n"
-        self._request: bytes = f"{head}Content-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
+        self._request: bytes = (
+            f"{head}Content-Type: application/json\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode()
+        )
         self._rate: float = rate
         self._poll: select.epoll = select.epoll()
         self._sockets: dict[int, socket.socket] = {}
@@ -39,7 +41,7 @@ class OpenLoad:
             self._poll.register(connection, select.EPOLLIN)
 
     def run(self, seconds: float) -> Latencies:
-        """Returns the seconds until each response, by status. Status 0 counts requests that found no free connection."""
+        """Returns the seconds until each response, by status. Status 0 stands for no free connection."""
         latencies: Latencies = defaultdict(list)
         start, sent, total = time.monotonic(), 0, int(seconds * self._rate)
         while sent < total:
@@ -78,10 +80,20 @@ class OpenLoad:
 
 def peak(cluster: Cluster) -> float:
     url = f"http://127.0.0.1:{cluster.port + 1}/api/v1/tasks"
-    script = ["-s", str(PROJECT / "cluster/lib/post.lua"), url, "--", cluster.key, json.dumps(TASK), '"status":"completed"']
+    script = [
+        "-s",
+        str(PROJECT / "cluster/lib/post.lua"),
+        url,
+        "--",
+        cluster.key,
+        json.dumps(TASK),
+        '"status":"completed"',
+    ]
     rates = []
     for seconds in 3, PEAK_SECONDS:
-        output = subprocess.check_output(["wrk", "-t1", "-c64", f"-d{seconds}s", "--timeout", "30s", *script], text=True)
+        output = subprocess.check_output(
+            ["wrk", "-t1", "-c64", f"-d{seconds}s", "--timeout", "30s", *script], text=True
+        )
         rates.append(float(output.rpartition("measured ")[2].split()[0]))
     return rates[-1]
 
@@ -90,7 +102,11 @@ def summarize(phase: str, latencies: Latencies, seconds: float, goodput: float, 
     report(f"overload_{phase}_seconds", seconds, "s")
     report(f"overload_{phase}_goodput", 100 * goodput / capacity, "% of the peak")
     names = {201: "accepted", 503: "rejected"}
-    report(f"overload_{phase}_failed", sum(len(times) for status, times in latencies.items() if status not in names), "requests")
+    report(
+        f"overload_{phase}_failed",
+        sum(len(times) for status, times in latencies.items() if status not in names),
+        "requests",
+    )
     for status, name in names.items():
         report(f"overload_{phase}_{name}", len(latencies[status]) / seconds, "requests/s")
         if len(latencies[status]) > 1:

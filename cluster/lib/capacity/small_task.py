@@ -49,14 +49,18 @@ def submit_batches(cluster: Cluster, count: int, size: int) -> None:
     for start in range(0, count, size):
         reply = cluster.api("POST", "/tasks/batch", {"tasks": [TASK] * min(size, count - start)})
         if reply["failed"]:
-            raise RuntimeError(f"a task was rejected: {next(task['error'] for task in reply['tasks'] if task['error'])}")
+            raise RuntimeError(
+                f"a task was rejected: {next(task['error'] for task in reply['tasks'] if task['error'])}"
+            )
 
 
 def metric(cluster: Cluster, name: str, label: str = "", node: int = 1) -> float:
     """The sum of the series that have this label."""
     url = f"http://127.0.0.1:{cluster.port + node}/metrics"
     lines = text(url, cluster.key).splitlines()
-    return sum(float(line.split()[-1]) for line in lines if line.startswith((f"{name}{{", f"{name} ")) and label in line)
+    return sum(
+        float(line.split()[-1]) for line in lines if line.startswith((f"{name}{{", f"{name} ")) and label in line
+    )
 
 
 def text(url: str, key: str) -> str:

@@ -31,7 +31,9 @@ def main() -> None:
     with running_cluster(options.amas, options.simulator, options.port, **SETTINGS) as cluster:
 
         def calls() -> int:
-            return sum(request("GET", f"{cluster.simulator_url}/control/{name}")["calls"] for name in ("groq", "openai"))
+            return sum(
+                request("GET", f"{cluster.simulator_url}/control/{name}")["calls"] for name in ("groq", "openai")
+            )
 
         create_agent(cluster)
         for provider in "groq", "openai":

@@ -1582,9 +1582,28 @@ export interface Schemas {
     "jsonrpc": "2.0";
     "result"?: Record<string, unknown>;
   };
+  "NewTasks": {
+    "tasks": Array<unknown>;
+  };
+  "SubmittedTasks": {
+    "accepted": number;
+    "failed": number;
+    "tasks": Array<{
+      "error": Schemas["Problem"] | null;
+      "replayed": boolean;
+      "task_id": string | null;
+    }>;
+  };
 }
 
 export interface Operations {
+  "POST /api/v1/tasks/batch": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewTasks"];
+    };
+    "response": Schemas["SubmittedTasks"];
+  };
   "GET /api/v1/ready": {
     "options": Record<string, unknown>;
     "response": Schemas["Status"];
