@@ -138,7 +138,8 @@ struct RescueTests {
 
     @Test("nodes that skip the entry agree, and nothing moves before they are a majority")
     func majority() async throws {
-        try await TestCluster.run(3) { cluster in
+        // A proposal that is sent again is in the log twice, and each copy would have to be skipped.
+        try await TestCluster.run(3, configure: { $0.limits.resubmitAfterMilliseconds = 60_000 }) { cluster in
             var accepted: [String: Ledger.Outcome] = [:]
             for value in ["a", "b", "poison"] { accepted[value] = try await cluster.propose(value, at: 1) }
             try await cluster.expectAgreement(on: accepted)
