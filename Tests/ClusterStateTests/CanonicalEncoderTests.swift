@@ -54,7 +54,7 @@ struct CanonicalEncoderTests {
         for row in tables.tasks.rows { try expectProtobuf(row.value.record, "task, \(context)") }
         for row in tables.steps.rows { try expectProtobuf(row.value.record, "step, \(context)") }
         for row in tables.results.rows { try expectProtobuf(row.value.record, "result, \(context)") }
-        for row in tables.events.rows { try expectProtobuf(row.value.record, "event, \(context)") }
+        for row in tables.events { try expectProtobuf(row.value.record, "event, \(context)") }
         for row in tables.totals.rows { try expectProtobuf(row.value.record, "totals, \(context)") }
         try expectProtobuf(state.snapshotHeader, "header, \(context)")
         #expect(tables.events.count > 5, "\(context)")

@@ -38,13 +38,11 @@ struct CopyTests {
         let tables = state.tables
         return NodeCensus(tables.specs.rows).nodes
             .union(NodeCensus(tables.tasks.rows).nodes)
-            .union(NodeCensus(tables.events.rows).nodes)
             .union(NodeCensus(tables.outcomes.rows).nodes)
             .union(NodeCensus(tables.flows.rows).nodes)
             .union(NodeCensus(state.indexes.created.members).nodes)
             .union(NodeCensus(state.indexes.outbox.members).nodes)
             .union(NodeCensus(state.indexes.queue.members).nodes)
             .union(NodeCensus(state.indexes.flows.members).nodes)
-            .union(NodeCensus(state.position.recentHashes).nodes)
     }
 }

@@ -173,8 +173,7 @@ struct VersionTests {
         let noop = cluster.state.applyInternal(index: index, term: cluster.term)
         hashes[index] = noop.hash
         #expect(Set(hashes.values).count == 6)
-        for (index, hash) in hashes { #expect(cluster.state.hash(at: index) == hash) }
-        #expect(cluster.state.hash(at: index.next) == nil)
+        #expect(cluster.state.hash == noop.hash)
     }
 
     /// If this fails, the encoding of changes has changed: nodes of both builds in one cluster would disagree. Such a

@@ -20,6 +20,7 @@ public struct AuditLine: Sendable {
 
     public var text: String {
         var text = "{\"number\":\(number),\"time_us\":\(wallMicroseconds),\"revision\":\(revision)"
+        text.reserveCapacity(384)
         Self.append("tenant", tenant, to: &text)
         Self.append("actor", act.actor, to: &text)
         Self.append("action", act.action, to: &text)
@@ -33,7 +34,9 @@ public struct AuditLine: Sendable {
     }
 
     private static func append(_ name: String, _ value: String, to text: inout String) {
-        text += ",\"\(name)\":\""
+        text += ",\""
+        text += name
+        text += "\":\""
         defer { text += "\"" }
         // Nearly every value is written as it is.
         if value.utf8.allSatisfy({ 0x20..<0x7F ~= $0 && $0 != 0x22 && $0 != 0x5C }) {

@@ -179,10 +179,6 @@ extension ClusterState {
         if let totals = entry.totals { tables.totals.put(totals, at: SingleKey(), &entry.changes) }
         trimEvents()
         position.hash = entry.changes.hash()
-        position.recentHashes.updateValue(position.hash, forKey: position.index.rawValue)
-        if position.recentHashes.count > limits.hashWindow, let oldest = position.recentHashes.first {
-            position.recentHashes.removeValue(forKey: oldest.key)
-        }
         let applied = Applied(
             index: position.index, session: envelope?.session, sequence: envelope?.sequence ?? 0, outcome: outcome,
             isDuplicate: isDuplicate, events: entry.events, assignments: entry.assignments,

@@ -70,7 +70,7 @@ extension ClusterState {
             ).text
         chain.hash = Data(AuditPlace.hash(of: record.line, after: chain.hash).bytes)
         record.hash = chain.hash
-        chain.byteCount += UInt64(tables.audit.put(record, at: NumberKey(chain.number), &entry.changes))
+        chain.byteCount += UInt64(tables.audit.append(record, at: NumberKey(chain.number), &entry.changes))
         tables.auditChain.put(chain, at: SingleKey(), &entry.changes)
         // A chain without a store, or with one that is away for long, must not keep anybody from locking a thief out: the
         // oldest record goes, and verification tells from where on there are any.
@@ -84,11 +84,11 @@ extension ClusterState {
         else { return }
         let before = chain
         chain.persistedNumber = number
-        while let first = tables.audit.rows.first?.key, first.value <= number,
+        while let first = tables.audit.firstKey, first.value <= number,
             number - first.value >= limits.auditGraceRecords, entry.forgottenLeft > 0
         {
             entry.forgottenLeft -= 1
-            chain.byteCount -= UInt64(tables.audit.remove(first, &entry.changes)?.byteCount ?? 0)
+            chain.byteCount -= UInt64(tables.audit.removeFirst(&entry.changes))
         }
         if chain != before { tables.auditChain.put(chain, at: SingleKey(), &entry.changes) }
     }

@@ -20,7 +20,7 @@ extension ClusterState {
 
     private mutating func append(_ record: EventRecord, result: Payload? = nil) {
         let offset = EventOffset(index: position.index, ordinal: UInt32(entry.events.count))
-        indexes.eventAdded(byteCount: tables.events.put(record, at: offset, &entry.changes))
+        indexes.eventAdded(byteCount: tables.events.append(record, at: offset, &entry.changes))
         entry.events.append(Event(offset: offset, record: record, result: result))
         queueTaskEvent(record, at: offset)
     }
@@ -123,10 +123,9 @@ extension ClusterState {
         let settings = settings
         while UInt64(tables.events.count) > settings.eventWindowCount || indexes.eventBytes > settings.eventWindowBytes
         {
-            guard entry.forgottenLeft > 0, let oldest = tables.events.rows.first?.key else { return }
+            guard entry.forgottenLeft > 0, let oldest = tables.events.firstKey else { return }
             entry.forgottenLeft -= 1
-            guard let row = tables.events.remove(oldest, &entry.changes) else { return }
-            indexes.eventRemoved(byteCount: row.byteCount)
+            indexes.eventRemoved(byteCount: tables.events.removeFirst(&entry.changes))
             precondition(position.windowFloor < oldest || position.windowFloor == .zero, "the window moves forward")
             position.windowFloor = oldest
         }

@@ -34,7 +34,7 @@ extension ClusterState {
         let needed = reservation(for: spec) + (isLive ? 0 : entry.bodyBytes + Indexes.taskOverheadBytes)
         if let rejection = admissionRejection(reserving: needed) { return .rejected(rejection) }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
-        if isLive { tables.specs.unpack(key) } else { revive(key, &record, spec) }
+        if isLive { tables.specs.unpack([key]) } else { revive(key, &record, spec) }
         if isHeld { record.held = false } else { beginAnew(&record, at: key) }
         removeDeadLetter(key)
         touch(&record)

@@ -35,11 +35,11 @@ extension ClusterState {
     private mutating func append(_ example: ExampleRecord) {
         var example = example
         (example.revision, example.recordedWall) = (currentRevision.rawValue, entry.wallTime)
-        tables.examples.put(example, at: NumberKey(lastExample + 1), &entry.changes)
-        guard tables.examples.count > limits.examples, let number = tables.examples.rows.first?.key,
-            let oldest = tables.examples.remove(number, &entry.changes), !tables.feedback.isEmpty,
-            case let record = oldest.record, record.kindCode == .feedback,
-            let key = TaskKey(tenant: record.tenant, id: record.taskID)
+        tables.examples.append(example, at: NumberKey(lastExample + 1), &entry.changes)
+        guard tables.examples.count > limits.examples else { return }
+        let oldest = tables.feedback.isEmpty ? nil : tables.examples.first?.value.record
+        tables.examples.removeFirst(&entry.changes)
+        guard let oldest, oldest.kindCode == .feedback, let key = TaskKey(tenant: oldest.tenant, id: oldest.taskID)
         else { return }
         forgetFeedback(on: key)
     }
@@ -47,7 +47,7 @@ extension ClusterState {
     /// Removes a task's feedback once both the task and the feedback's examples have left the state.
     mutating func forgetFeedback(on key: TaskKey) {
         guard let feedback = tables.feedback[key], tables.tasks[key] == nil,
-            tables.examples.rows[NumberKey(feedback.example)] == nil
+            !tables.examples.contains(NumberKey(feedback.example))
         else { return }
         tables.feedback.remove(key, &entry.changes)
     }

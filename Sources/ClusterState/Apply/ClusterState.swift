@@ -15,9 +15,9 @@ public struct ClusterState: Sendable {
     public let supportedVersion: UInt32
     /// Where the bytes of payloads are that do not lie in the tables. Apply never asks. Not replicated.
     public var payloadSource: (any PayloadSource)?
-    let limits: Limits
+    @Boxed private(set) var limits: Limits
     var tables = Tables()
-    var indexes = Indexes()
+    @Boxed var indexes = Indexes()
     var position = Position()
     var entry = EntryScratch()
 
@@ -32,8 +32,6 @@ public struct ClusterState: Sendable {
         var windowFloor = EventOffset.zero
         /// The first entry of the term, if it was applied here. Not replicated.
         var termBegan = LogIndex.zero
-        /// Of the last entries, for comparison with members that are ahead or behind. Not replicated.
-        var recentHashes = OrderedMap<UInt64, StateHash>()
     }
 
     /// The state before the first entry of a log.
@@ -55,8 +53,6 @@ public struct ClusterState: Sendable {
     public var termBegan: LogIndex { position.termBegan }
     /// The chain's hash after that entry.
     public var hash: StateHash { position.hash }
-    /// The chain's hash after an earlier entry; nil if it is no longer known here (the last 1,024 are).
-    public func hash(at index: LogIndex) -> StateHash? { position.recentHashes[index.rawValue] }
     /// Cluster time of the last entry.
     public var now: ClusterTime { position.now }
     /// Wall time of the last entry, microseconds since 1970, for display.

@@ -83,18 +83,19 @@ extension Command {
     public init(decoding envelope: Envelope, limits: Limits = .version1) throws(CommandDecodingError) {
         let length = Int(envelope.decodedBodyLength)
         guard length <= limits.commandBytes else { throw .tooLarge }
-        let bytes: [UInt8]
+        let bytes: ArraySlice<UInt8>
         switch envelope.codec {
         case .raw:
             guard envelope.body.count == length else { throw .malformed }
-            bytes = [UInt8](envelope.body)
+            bytes = envelope.body
         case .lz4Block:
             guard let decoded = envelope.body.withUnsafeBytes({ LZ4Block.decompress($0, length: length) })
             else { throw .malformed }
-            bytes = decoded
+            bytes = decoded[...]
         }
-        guard let command = try? Command(serializedBytes: bytes) else { throw .malformed }
-        guard !UnknownFields.exist(in: command) else { throw .unknownFields }
+        guard let command: Command = CanonicalDecoder.read(bytes) else {
+            throw (try? Command(serializedBytes: [UInt8](bytes))) == nil ? .malformed : .unknownFields
+        }
         guard command.body != nil else { throw .malformed }
         self = command
     }

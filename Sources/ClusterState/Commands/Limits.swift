@@ -27,8 +27,6 @@ public struct Limits: Sendable {
     public var formerMembers = 256
     /// Sequences of a session above its floor (`design/state.md` 10).
     public var sessionWindow: UInt64 = 65_536
-    /// Hashes kept for comparison with other members.
-    public var hashWindow = 1_024
     public var evictionBuckets: UInt64 = 4_096
 
     // MARK: Sizes in a command, in bytes unless the name says otherwise

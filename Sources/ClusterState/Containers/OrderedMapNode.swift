@@ -57,8 +57,10 @@ final class OrderedMapNode<Key: Comparable & Sendable, Value: Sendable>: @unchec
     /// The child of a branch in which `key` is or would be.
     func childIndex(for key: Key) -> Int {
         let keys = keys
+        // Task ids, revisions and due times grow, so most keys belong to the last child.
+        guard let last = keys.last, key < last else { return keys.count }
         var low = 0
-        var high = keys.count
+        var high = keys.count - 1
         while low < high {
             let middle = (low + high) / 2
             if key < keys[middle] { high = middle } else { low = middle + 1 }
@@ -86,7 +88,7 @@ final class OrderedMapNode<Key: Comparable & Sendable, Value: Sendable>: @unchec
     }
 
     private func insertIntoLeaf(_ value: Value, forKey key: Key) -> (old: Value?, split: Split?) {
-        let (index, isFound) = position(of: key)
+        let (index, isFound) = keys.last.map({ $0 < key }) == true ? (keys.count, false) : position(of: key)
         if isFound {
             let old = values[index]
             values[index] = value

@@ -20,6 +20,15 @@ enum Bytes {
         return left.count < right.count
     }
 
+    /// An array's own `==` compares byte by byte.
+    static func equal(_ left: [UInt8], _ right: [UInt8]) -> Bool {
+        left.count == right.count && (left.isEmpty || memcmp(left, right, left.count) == 0)
+    }
+
+    static func isUTF8(_ bytes: UnsafeRawBufferPointer) -> Bool {
+        bytes.reduce(0, |) < 0x80 || String(decoding: bytes, as: UTF8.self).utf8.elementsEqual(bytes)
+    }
+
     static func equal(_ left: some Collection<UInt8>, _ right: some Collection<UInt8>) -> Bool {
         left.count == right.count && left.elementsEqual(right)
     }

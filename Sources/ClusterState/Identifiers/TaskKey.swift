@@ -24,12 +24,15 @@ public struct TaskKey: Comparable, Hashable, Sendable, CustomStringConvertible {
 
     /// The key in the form that `bytes` has; nil if these are not the bytes of a key.
     init?(bytes: ArraySlice<UInt8>) {
-        guard let length = bytes.first, bytes.count > 1 + Int(length) else { return nil }
-        let start = bytes.startIndex + 1
-        guard let tenant = String(validating: bytes[start..<(start + Int(length))], as: UTF8.self),
-            let id = String(validating: bytes[(start + Int(length))...], as: UTF8.self)
-        else { return nil }
-        self.init(tenant: tenant, id: id)
+        let isValid: Bool = bytes.withUnsafeBytes { bytes in
+            guard let length = bytes.first.map(Int.init), (1...Self.maximumTenantBytes).contains(length),
+                (1...Self.maximumIDBytes).contains(bytes.count - 1 - length)
+            else { return false }
+            return Bytes.isUTF8(UnsafeRawBufferPointer(rebasing: bytes[1...length]))
+                && bytes[(1 + length)...].allSatisfy { (0x21...0x7E).contains($0) }
+        }
+        guard isValid else { return nil }
+        self.bytes = bytes.withUnsafeBufferPointer { [UInt8]($0) }
     }
 
     /// Sorts before every task of the tenant; not the key of a task.
@@ -61,4 +64,6 @@ public struct TaskKey: Comparable, Hashable, Sendable, CustomStringConvertible {
     }
 
     public static func < (left: TaskKey, right: TaskKey) -> Bool { Bytes.precedes(left.bytes, right.bytes) }
+    public static func == (left: TaskKey, right: TaskKey) -> Bool { Bytes.equal(left.bytes, right.bytes) }
+    public func hash(into hasher: inout Hasher) { bytes.withUnsafeBytes { hasher.combine(bytes: $0) } }
 }

@@ -106,6 +106,6 @@ extension ClusterState {
 
     /// Records that PostgreSQL may not have, from a number on, in order.
     public func auditRecords(from number: UInt64, limit: Int) -> [(number: UInt64, record: AuditRecord)] {
-        tables.audit.rows.from(NumberKey(number)).prefix(limit).map { ($0.key.value, $0.value.record) }
+        tables.audit.from(NumberKey(number)).prefix(limit).map { ($0.key.value, $0.value.record) }
     }
 }

@@ -19,7 +19,7 @@ extension ClusterState {
         var next = offset
         var looked = 0
         let cutoff = max(tasksExpiredWall, eventsExpiredWall)
-        for (key, row) in tables.events.rows.from(offset) where key > offset {
+        for (key, row) in tables.events.from(offset) where key > offset {
             guard events.count < limit, looked < scanLimit else { return .page(events, next: next) }
             looked += 1
             next = key
@@ -43,7 +43,7 @@ extension ClusterState {
     }
 
     /// Of the newest event; nil if the window is empty.
-    public var lastEventOffset: EventOffset? { tables.events.rows.last?.key }
+    public var lastEventOffset: EventOffset? { tables.events.lastKey }
 
     /// The bytes that an event names, if the task still has exactly these.
     private func result(of event: EventRecord) -> Payload? {
@@ -74,7 +74,7 @@ extension TaskKey {
     }
 }
 
-extension PackedRow<EventRecord> {
+extension RingTable<EventOffset, EventRecord>.Entry {
     /// Before the tenant come only the kind and the time, each with its field's number.
     private static var greatestPlaceOfTenant: Int { 13 }
 

@@ -7,7 +7,7 @@ extension ClusterState {
     public func eventRecords(after mark: Revision, limit: Int) -> [(offset: EventOffset, record: EventRecord)] {
         let start = mark.generation == generation ? EventOffset.end(of: mark.index) : .zero
         var events: [(offset: EventOffset, record: EventRecord)] = []
-        for (key, row) in tables.events.rows.from(start) {
+        for (key, row) in tables.events.from(start) {
             // A recovered cluster goes on at an index that the former one may have passed.
             guard mark.generation == generation || row.record.revision > mark.rawValue else { continue }
             guard events.count < limit || events.last?.offset.index == key.index else { break }
@@ -22,7 +22,7 @@ extension ClusterState {
         guard floor > .zero else { return nil }
         let isForgotten =
             mark.generation == generation
-            ? floor.index > mark.index : (tables.events.rows.first?.value.record.revision ?? 0) > mark.rawValue
+            ? floor.index > mark.index : (tables.events.first?.value.record.revision ?? 0) > mark.rawValue
         return isForgotten ? Revision(generation: generation, index: floor.index) : nil
     }
 }

@@ -16,11 +16,11 @@ public struct EarlierStep: Sendable {
 
 extension ClusterState {
     /// 0 before the first.
-    public var lastExample: UInt64 { tables.examples.rows.last?.key.value ?? 0 }
+    public var lastExample: UInt64 { tables.examples.lastKey?.value ?? 0 }
 
     /// Oldest first. Numbers are missing at the start if those examples have left the state.
     public func examples(after number: UInt64, limit: Int = .max) -> [NumberedExample] {
-        tables.examples.rows.from(NumberKey(number + 1)).prefix(limit)
+        tables.examples.from(NumberKey(number + 1)).prefix(limit)
             .map { NumberedExample(number: $0.key.value, record: $0.value.record) }
     }
 

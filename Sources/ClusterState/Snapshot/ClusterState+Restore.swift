@@ -1,9 +1,19 @@
 import Raft
 
+/// What a restore keeps between rows. Specs, steps and results are most of a snapshot, and stay encoded.
+struct Restoration: Sendable {
+    var specs: RowPacker<TaskKey> = RowPacker()
+    var steps: RowPacker<StepKey> = RowPacker()
+    var results: RowPacker<TaskKey> = RowPacker()
+    var plannedSteps: [TaskKey: Int] = [:]
+}
+
 /// Rows of a snapshot go back into their tables, and the indexes are computed from them again.
 extension ClusterState {
     /// False if the bytes are not those of a row that a state can have.
-    mutating func restore(_ table: TableID, key: ArraySlice<UInt8>, record: ArraySlice<UInt8>) -> Bool {
+    mutating func restore(
+        _ table: TableID, key: ArraySlice<UInt8>, record: ArraySlice<UInt8>, _ restoration: inout Restoration
+    ) -> Bool {
         switch table {
         case .cluster:
             guard let (_, record) = tables.cluster.restore(key: key, record: record) else { return false }
@@ -25,7 +35,9 @@ extension ClusterState {
             indexes.idempotencyChanged(key, from: nil, to: record)
             return true
         case .specs:
-            guard let (_, record) = tables.specs.restore(key: key, record: record) else { return false }
+            guard let (key, record) = tables.specs.restore(key: key, record: record, through: &restoration.specs)
+            else { return false }
+            restoration.plannedSteps[key] = record.steps.count
             return restorePayloads(of: record)
         case .tasks:
             guard let (key, record) = tables.tasks.restore(key: key, record: record), record.isSound else {
@@ -34,10 +46,12 @@ extension ClusterState {
             indexes.taskChanged(key, from: nil, to: record)
             return true
         case .steps:
-            guard let (_, record) = tables.steps.restore(key: key, record: record) else { return false }
+            guard let (_, record) = tables.steps.restore(key: key, record: record, through: &restoration.steps)
+            else { return false }
             return record.isSound && restorePayloads(of: record)
         case .results:
-            guard let (_, record) = tables.results.restore(key: key, record: record) else { return false }
+            guard let (_, record) = tables.results.restore(key: key, record: record, through: &restoration.results)
+            else { return false }
             return restorePayloads(of: record)
         case .tombstones:
             guard let (key, record) = tables.tombstones.restore(key: key, record: record), record.isSound else {
@@ -114,9 +128,16 @@ extension ClusterState {
         }
     }
 
-    /// So that they are held as they are where the log was applied.
-    mutating func packRetainedTasks() {
-        packRows(of: tables.tasks.rows.compactMap { $0.value.record.isRetained ? $0.key : nil })
+    /// Stores the last packed rows, and decodes those that are open where the log was applied.
+    mutating func complete(_ restoration: inout Restoration) {
+        tables.specs.store(&restoration.specs)
+        tables.steps.store(&restoration.steps)
+        tables.results.store(&restoration.results)
+        let open: [TaskKey] = tables.tasks.rows.compactMap { $0.value.record.isRetained ? nil : $0.key }
+        let steps: [StepKey] = open.flatMap { stepRows(of: $0).map { $0.key } }
+        tables.specs.unpack(open)
+        tables.steps.unpack(steps)
+        tables.results.unpack(open)
     }
 
     private mutating func restorePayloads(of record: some PayloadBearing) -> Bool {
@@ -131,25 +152,25 @@ extension ClusterState {
     }
 
     private mutating func restoreEvent(key: ArraySlice<UInt8>, record bytes: ArraySlice<UInt8>) -> Bool {
-        guard let (_, record) = tables.events.restore(key: key, record: bytes), record.isSound else { return false }
+        guard tables.events.restore(key: key, record: bytes)?.isSound == true else { return false }
         indexes.eventAdded(byteCount: bytes.count)
         return true
     }
 
     /// What apply relies on between the tables, checked once so that a snapshot of a faulty writer is refused here and
     /// does not trap later. Nil if all is well.
-    func inconsistentTable() -> TableID? {
+    func inconsistentTable(plannedSteps: (TaskKey) -> Int?) -> TableID? {
         if tables.specs.count != tables.tasks.count { return .specs }
         if tables.nodes.count > limits.nodes { return .nodes }
         for (key, row) in tables.tasks.rows {
-            guard let spec = tables.specs[key] else { return .specs }
-            if row.record.stepsCompleted > spec.steps.count { return .tasks }
-            if row.record.approvals.contains(where: { $0.step >= spec.steps.count }) { return .tasks }
-            if row.record.jobs.contains(where: { $0.step >= spec.steps.count }) { return .tasks }
-            if row.record.effects.contains(where: { $0.step >= spec.steps.count }) { return .tasks }
+            guard let steps = plannedSteps(key) else { return .specs }
+            if row.record.stepsCompleted > steps { return .tasks }
+            if row.record.approvals.contains(where: { $0.step >= steps }) { return .tasks }
+            if row.record.jobs.contains(where: { $0.step >= steps }) { return .tasks }
+            if row.record.effects.contains(where: { $0.step >= steps }) { return .tasks }
         }
         for (key, _) in tables.steps.rows {
-            guard let spec = tables.specs[key.task], key.step < spec.steps.count else { return .steps }
+            guard let steps = plannedSteps(key.task), key.step < steps else { return .steps }
         }
         for (key, row) in tables.uploads.rows {
             guard let task = tables.tasks[key.task], task.isOnNode, task.epoch == row.record.epoch else {
@@ -166,13 +187,14 @@ extension ClusterState {
                 return .checkpoints
             }
         }
-        for (key, _) in tables.results.rows where tables.tasks[key] == nil { return .results }
+        for (key, _) in tables.results.rows where !tables.tasks.rows.contains(key) { return .results }
         for (_, row) in tables.providers.rows where row.record.hasProbe && !isPresent(row.record.probe) {
             return .providers
         }
         let chain = tables.auditChain[SingleKey()] ?? AuditChainRecord()
-        if tables.audit.rows.last.map({ $0.key.value > chain.number }) == true { return .audit }
-        if tables.audit.rows.reduce(0, { $0 + UInt64($1.value.byteCount) }) != chain.byteCount { return .audit }
+        if tables.audit.lastKey.map({ $0.value > chain.number }) == true { return .audit }
+        if tables.audit.reduce(0, { $0 + UInt64($1.value.bytes.count) }) != chain.byteCount { return .audit }
+        if tables.events.lastKey.map({ $0.index > position.index }) == true { return .events }
         if machineVersion < Self.providersSince {
             if !tables.providers.isEmpty { return .providers }
             if !tables.spending.isEmpty { return .spending }

@@ -3,102 +3,86 @@
 struct RowCursor: Sendable {
     private let tables: Tables
     private var remaining = ArraySlice(TableID.allCases)
-    private var current: AnyRows?
+    /// The key at which the current table continues; nil at its start.
+    private var nextKey: (any TableKey)?
+    private var encoder = RowEncoder()
 
     init(_ tables: Tables) {
         self.tables = tables
     }
 
-    /// Appends the next row in the form of the snapshot; false at the end.
-    mutating func appendNext(to bytes: inout [UInt8]) -> Bool {
-        while true {
-            if var rows = current {
-                current = nil
-                let found = rows.appendNext(to: &bytes)
-                if found {
-                    current = rows
-                    return true
-                }
-            }
-            guard let table = remaining.popFirst() else { return false }
-            current = rows(of: table)
+    /// Appends rows in the form of the snapshot until there are `limit` bytes or no more rows.
+    mutating func fill(_ bytes: inout [UInt8], to limit: Int) {
+        while bytes.count < limit, let table = remaining.first {
+            nextKey = append(table, to: &bytes, limit)
+            if nextKey == nil { remaining.removeFirst() }
         }
     }
 
-    private func rows(of table: TableID) -> AnyRows {
+    /// Returns the key of the first row that was left out.
+    private mutating func append(_ table: TableID, to bytes: inout [UInt8], _ limit: Int) -> (any TableKey)? {
         switch table {
-        case .cluster: AnyRows(tables.cluster)
-        case .nodes: AnyRows(tables.nodes)
-        case .sessions: AnyRows(tables.sessions)
-        case .outcomes: AnyRows(tables.outcomes)
-        case .idempotency: AnyRows(tables.idempotency)
-        case .specs: AnyRows(tables.specs)
-        case .tasks: AnyRows(tables.tasks)
-        case .steps: AnyRows(tables.steps)
-        case .results: AnyRows(tables.results)
-        case .tombstones: AnyRows(tables.tombstones)
-        case .buckets: AnyRows(tables.buckets)
-        case .events: AnyRows(tables.events)
-        case .flows: AnyRows(tables.flows)
-        case .priorities: AnyRows(tables.priorities)
-        case .work: AnyRows(tables.work)
-        case .totals: AnyRows(tables.totals)
-        case .members: AnyRows(tables.members)
-        case .uploads: AnyRows(tables.uploads)
-        case .providers: AnyRows(tables.providers)
-        case .spending: AnyRows(tables.spending)
-        case .agents: AnyRows(tables.agents)
-        case .deadLetters: AnyRows(tables.deadLetters)
-        case .users: AnyRows(tables.users)
-        case .credentials: AnyRows(tables.credentials)
-        case .audit: AnyRows(tables.audit)
-        case .auditChain: AnyRows(tables.auditChain)
-        case .examples: AnyRows(tables.examples)
-        case .feedback: AnyRows(tables.feedback)
-        case .models: AnyRows(tables.models)
-        case .secrets: AnyRows(tables.secrets)
-        case .documents: AnyRows(tables.documents)
-        case .deletions: AnyRows(tables.deletions)
-        case .checkpoints: AnyRows(tables.checkpoints)
+        case .cluster: append(tables.cluster, to: &bytes, limit)
+        case .nodes: append(tables.nodes, to: &bytes, limit)
+        case .sessions: append(tables.sessions, to: &bytes, limit)
+        case .outcomes: append(tables.outcomes, to: &bytes, limit)
+        case .idempotency: append(tables.idempotency, to: &bytes, limit)
+        case .specs: append(tables.specs, to: &bytes, limit)
+        case .tasks: append(tables.tasks, to: &bytes, limit)
+        case .steps: append(tables.steps, to: &bytes, limit)
+        case .results: append(tables.results, to: &bytes, limit)
+        case .tombstones: append(tables.tombstones, to: &bytes, limit)
+        case .buckets: append(tables.buckets, to: &bytes, limit)
+        case .events: append(tables.events, to: &bytes, limit)
+        case .flows: append(tables.flows, to: &bytes, limit)
+        case .priorities: append(tables.priorities, to: &bytes, limit)
+        case .work: append(tables.work, to: &bytes, limit)
+        case .totals: append(tables.totals, to: &bytes, limit)
+        case .members: append(tables.members, to: &bytes, limit)
+        case .uploads: append(tables.uploads, to: &bytes, limit)
+        case .providers: append(tables.providers, to: &bytes, limit)
+        case .spending: append(tables.spending, to: &bytes, limit)
+        case .agents: append(tables.agents, to: &bytes, limit)
+        case .deadLetters: append(tables.deadLetters, to: &bytes, limit)
+        case .users: append(tables.users, to: &bytes, limit)
+        case .credentials: append(tables.credentials, to: &bytes, limit)
+        case .audit: append(tables.audit, to: &bytes, limit)
+        case .auditChain: append(tables.auditChain, to: &bytes, limit)
+        case .examples: append(tables.examples, to: &bytes, limit)
+        case .feedback: append(tables.feedback, to: &bytes, limit)
+        case .models: append(tables.models, to: &bytes, limit)
+        case .secrets: append(tables.secrets, to: &bytes, limit)
+        case .documents: append(tables.documents, to: &bytes, limit)
+        case .deletions: append(tables.deletions, to: &bytes, limit)
+        case .checkpoints: append(tables.checkpoints, to: &bytes, limit)
         }
     }
-}
 
-/// The rows of one table, whatever its types.
-private struct AnyRows: Sendable {
-    private var source: any RowSource
-
-    init<Key, Held>(_ table: Table<Key, Held>) {
-        source = TableRows(id: table.id, rows: table.rows.makeIterator())
+    private mutating func append<Key, Held>(_ table: Table<Key, Held>, to bytes: inout [UInt8], _ limit: Int) -> (any TableKey)? {
+        var rows = (nextKey as? Key).map { table.rows.from($0).makeIterator() } ?? table.rows.makeIterator()
+        while let (key, row) = rows.next() {
+            guard bytes.count < limit else { return key }
+            Self.append(table.id, key, row.encoded(with: &encoder), to: &bytes)
+        }
+        return nil
     }
 
-    mutating func appendNext(to bytes: inout [UInt8]) -> Bool { source.appendNext(to: &bytes) }
-}
-
-private protocol RowSource: Sendable {
-    mutating func appendNext(to bytes: inout [UInt8]) -> Bool
-}
-
-private struct TableRows<Key: TableKey, Held: TableRow>: RowSource {
-    let id: TableID
-    var rows: OrderedMap<Key, Held>.Iterator
-    private var encoder = RowEncoder()
-
-    init(id: TableID, rows: OrderedMap<Key, Held>.Iterator) {
-        self.id = id
-        self.rows = rows
+    private func append<Key, Record>(_ table: RingTable<Key, Record>, to bytes: inout [UInt8], _ limit: Int) -> (any TableKey)? {
+        for (key, row) in (nextKey as? Key).map(table.from) ?? table.makeIterator() {
+            guard bytes.count < limit else { return key }
+            Self.append(table.id, key, row.bytes, to: &bytes)
+        }
+        return nil
     }
 
-    mutating func appendNext(to bytes: inout [UInt8]) -> Bool {
-        guard let (key, row) = rows.next() else { return false }
+    private static func append(_ table: TableID, _ key: some TableKey, _ record: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
         var keyBytes: [UInt8] = []
+        keyBytes.reserveCapacity(64)
         key.append(to: &keyBytes)
-        let record = row.encoded(with: &encoder)
-        bytes.append(id.rawValue)
+        bytes.append(table.rawValue)
         bytes.appendBigEndian(UInt32(keyBytes.count))
         bytes.appendBigEndian(UInt32(record.count))
         bytes.append(contentsOf: keyBytes)
         bytes.append(contentsOf: record)
-        return true
     }
 }

@@ -12,6 +12,7 @@ public struct SnapshotReader: Sendable {
     private var number = 0
     private var previous = StateHash.zero
     private var state: ClusterState
+    private var restoration = Restoration()
     private var digest = SHA256.Hasher()
     private var rowsRead: UInt64 = 0
     private var hasEnded = false
@@ -114,13 +115,18 @@ public struct SnapshotReader: Sendable {
         state.position.wallTime = header.wallTimeMicroseconds
         state.position.windowFloor = EventOffset(
             index: LogIndex(header.windowFloorIndex), ordinal: header.windowFloorOrdinal)
-        state.position.recentHashes.updateValue(hash, forKey: header.index)
         digest.update(bytes)
         self.header = header
     }
 
     private mutating func takeRows() throws(SnapshotError) {
-        var reader = ByteReader(rowBytes[...])
+        let consumed: Int = try takeRows(rowBytes[...])
+        rowBytes.removeFirst(consumed)
+    }
+
+    /// Returns the bytes of the complete rows.
+    private mutating func takeRows(_ bytes: ArraySlice<UInt8>) throws(SnapshotError) -> Int {
+        var reader = ByteReader(bytes)
         var consumed = 0
         while !reader.isAtEnd {
             guard let table = reader.bigEndian(UInt8.self), let keyLength = reader.bigEndian(UInt32.self),
@@ -129,22 +135,24 @@ public struct SnapshotReader: Sendable {
             let length = Int(keyLength) + Int(recordLength)
             guard length <= SnapshotFormat.rowBytes else { throw .inconsistent(table: table) }
             guard let key = reader.bytes(Int(keyLength)), let record = reader.bytes(Int(recordLength)) else { break }
-            guard let id = TableID(rawValue: table), state.restore(id, key: key, record: record) else {
+            guard let id = TableID(rawValue: table), state.restore(id, key: key, record: record, &restoration) else {
                 throw .inconsistent(table: table)
             }
             rowsRead += 1
             consumed += SnapshotFormat.rowHeaderBytes + length
         }
-        rowBytes.removeFirst(consumed)
+        return consumed
     }
 
     private mutating func takeEnd(_ bytes: [UInt8]) throws(SnapshotError) {
+        state.complete(&restoration)
         guard let header, rowBytes.isEmpty, rowsRead == header.rows,
             UInt64(state.tables.rowCount) == header.rows
         else { throw .damaged(chunk: number - 1) }
         guard StateHash(bytes: bytes) == digest.finish() else { throw .damaged(chunk: number - 1) }
-        if let table = state.inconsistentTable() { throw .inconsistent(table: table.rawValue) }
-        state.packRetainedTasks()
+        if let table = state.inconsistentTable(plannedSteps: { restoration.plannedSteps[$0] }) {
+            throw .inconsistent(table: table.rawValue)
+        }
         hasEnded = true
     }
 }

@@ -32,7 +32,7 @@ public struct SnapshotWriter: Sendable {
             stage = .rows
             return chunk(.header, body: state.snapshotHeaderBytes)
         case .rows:
-            while pending.count < SnapshotFormat.bodyBytes, cursor.appendNext(to: &pending) {}
+            cursor.fill(&pending, to: SnapshotFormat.bodyBytes)
             if pending.isEmpty {
                 stage = .end
                 return next()
@@ -80,13 +80,11 @@ extension ClusterState {
         digest.update(snapshotHeaderBytes)
         var cursor = RowCursor(tables)
         var bytes: [UInt8] = []
-        while cursor.appendNext(to: &bytes) {
-            if bytes.count >= SnapshotFormat.bodyBytes {
-                digest.update(bytes)
-                bytes.removeAll(keepingCapacity: true)
-            }
-        }
-        digest.update(bytes)
+        repeat {
+            bytes.removeAll(keepingCapacity: true)
+            cursor.fill(&bytes, to: SnapshotFormat.bodyBytes)
+            digest.update(bytes)
+        } while !bytes.isEmpty
         return digest.finish()
     }
 

@@ -72,9 +72,7 @@ struct Table<Key: TableKey, Held: TableRow>: Sendable {
 
     /// Puts back a row of a snapshot. Nil if the bytes are not those of a key and a record.
     mutating func restore(key: ArraySlice<UInt8>, record: ArraySlice<UInt8>) -> (key: Key, record: Record)? {
-        guard let key = Key(bytes: key), let value = try? Record(serializedBytes: [UInt8](record)),
-            !UnknownFields.exist(in: value)
-        else { return nil }
+        guard let key = Key(bytes: key), let value: Record = CanonicalDecoder.read(record) else { return nil }
         rows.updateValue(Held(value, encoded: record), forKey: key)
         return (key, value)
     }
@@ -89,27 +87,40 @@ struct Table<Key: TableKey, Held: TableRow>: Sendable {
 // These change how records are held, and nothing that is replicated.
 extension Table {
     mutating func pack<Value>(_ keys: [Key]) where Held == TaskRow<Value> {
-        var (encoder, bytes) = (RowEncoder(), [UInt8]())
-        var members: [(key: Key, range: Range<UInt32>, namesPayloads: Bool)] = []
-        for (place, key) in keys.enumerated() {
-            if case .open(let row)? = rows[key] {
-                let start = UInt32(bytes.count)
-                bytes += row.encoded(with: &encoder)
-                members.append((key, start..<UInt32(bytes.count), !row.record.payloadParts.isEmpty))
-            }
-            guard !members.isEmpty, bytes.count >= RowBlock.targetBytes || place == keys.count - 1 else { continue }
-            let block = RowBlock(bytes)
-            for (key, range, namesPayloads) in members {
-                rows.updateValue(.packed(block, range, namesPayloads: namesPayloads), forKey: key)
-            }
-            bytes.removeAll(keepingCapacity: true)
-            members.removeAll(keepingCapacity: true)
+        var (encoder, packer) = (RowEncoder(), RowPacker<Key>())
+        for key in keys {
+            guard case .open(let row)? = rows[key] else { continue }
+            packer.add(row.encoded(with: &encoder), at: key, namesPayloads: !row.record.payloadParts.isEmpty)
+            if packer.isFull { store(&packer) }
         }
+        store(&packer)
     }
 
-    mutating func unpack<Value>(_ key: Key) where Held == TaskRow<Value> {
-        guard let row = rows[key], row.isPacked else { return }
+    mutating func store<Value>(_ packer: inout RowPacker<Key>) where Held == TaskRow<Value> {
+        guard !packer.members.isEmpty else { return }
+        let block = RowBlock(packer.bytes)
+        for (key, range, namesPayloads) in packer.members {
+            rows.updateValue(.packed(block, range, namesPayloads: namesPayloads), forKey: key)
+        }
+        packer.clear()
+    }
+
+    /// Puts back a row of a snapshot without decoding all of it. The table has it once the packer is stored.
+    mutating func restore<Value>(
+        key: ArraySlice<UInt8>, record: ArraySlice<UInt8>, through packer: inout RowPacker<Key>
+    ) -> (key: Key, outline: Value)? where Held == TaskRow<Value> {
+        guard let key = Key(bytes: key), let outline: Value = CanonicalDecoder.read(record, .outline) else { return nil }
+        packer.add(record, at: key, namesPayloads: !outline.payloadParts.isEmpty)
+        if packer.isFull { store(&packer) }
+        return (key, outline)
+    }
+
+    mutating func unpack<Value>(_ keys: [Key]) where Held == TaskRow<Value> {
         var encoder = RowEncoder()
-        rows.updateValue(Held(row.record, encoded: row.encoded(with: &encoder)), forKey: key)
+        for key in keys {
+            guard let row = rows[key], row.isPacked else { continue }
+            let encoded: ArraySlice<UInt8> = row.encoded(with: &encoder)
+            rows.updateValue(Held(CanonicalDecoder.stored(encoded), encoded: encoded), forKey: key)
+        }
     }
 }

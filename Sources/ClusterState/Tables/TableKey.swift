@@ -195,6 +195,7 @@ struct BytesKey: TableKey {
 
     func append(to bytes: inout [UInt8]) { bytes.append(contentsOf: self.bytes) }
     static func < (left: BytesKey, right: BytesKey) -> Bool { Bytes.precedes(left.bytes, right.bytes) }
+    static func == (left: BytesKey, right: BytesKey) -> Bool { Bytes.equal(left.bytes, right.bytes) }
 }
 
 /// What is still to be done about what.

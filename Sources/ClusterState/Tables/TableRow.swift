@@ -50,14 +50,7 @@ struct PackedRow<Record: SwiftProtobuf.Message & Sendable>: TableRow {
         self.bytes = bytes
     }
 
-    var record: Record {
-        do {
-            return try Record(serializedBytes: bytes)
-        } catch {
-            preconditionFailure("what was encoded here can be read: \(error)")
-        }
-    }
-
+    var record: Record { CanonicalDecoder.stored(bytes[...]) }
     var byteCount: Int { bytes.count }
     func encoded(with encoder: inout RowEncoder) -> ArraySlice<UInt8> { bytes[...] }
 }

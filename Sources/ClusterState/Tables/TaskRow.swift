@@ -12,11 +12,7 @@ enum TaskRow<Record: SwiftProtobuf.Message & Sendable & PayloadBearing>: TableRo
     var record: Record {
         if case .open(let row) = self { return row.record }
         var encoder: RowEncoder = RowEncoder()
-        do {
-            return try Record(serializedBytes: [UInt8](encoded(with: &encoder)))
-        } catch {
-            preconditionFailure("what was encoded here can be read: \(error)")
-        }
+        return CanonicalDecoder.stored(encoded(with: &encoder))
     }
 
     var byteCount: Int {
@@ -39,7 +35,7 @@ enum TaskRow<Record: SwiftProtobuf.Message & Sendable & PayloadBearing>: TableRo
 
 /// The canonical bytes of several rows, compressed together: tasks of one agent repeat most of each other's bytes.
 ///
-/// Tasks are packed and evicted in the same order, so a block rarely outlives most of its rows.
+/// Rows are packed and evicted in the same order, so a block rarely outlives most of its rows.
 final class RowBlock: Sendable {
     /// A block ends with the row that reaches this. Reading one row decompresses its whole block.
     static let targetBytes: Int = 16 << 10
@@ -53,7 +49,7 @@ final class RowBlock: Sendable {
         length = bytes.count
     }
 
-    fileprivate var bytes: [UInt8] {
+    var bytes: [UInt8] {
         guard stored.count < length else { return stored }
         guard let bytes = stored.withUnsafeBytes({ LZ4Block.decompress($0, length: length) }) else {
             preconditionFailure("what was compressed here can be decompressed")
@@ -80,5 +76,23 @@ struct RowEncoder: Sendable {
         let bytes: [UInt8] = block.bytes
         blocks.append((block, bytes))
         return bytes
+    }
+}
+
+/// Collects the canonical bytes of rows until they fill a block.
+struct RowPacker<Key: TableKey>: Sendable {
+    private(set) var bytes: [UInt8] = []
+    private(set) var members: [(key: Key, range: Range<UInt32>, namesPayloads: Bool)] = []
+
+    var isFull: Bool { bytes.count >= RowBlock.targetBytes }
+
+    mutating func add(_ encoded: ArraySlice<UInt8>, at key: Key, namesPayloads: Bool) {
+        members.append((key, UInt32(bytes.count)..<UInt32(bytes.count + encoded.count), namesPayloads))
+        bytes += encoded
+    }
+
+    mutating func clear() {
+        bytes.removeAll(keepingCapacity: true)
+        members.removeAll(keepingCapacity: true)
     }
 }

@@ -25,7 +25,7 @@ enum Invariants {
         for (_, row) in tables.results.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
         for (_, row) in tables.uploads.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
         for (_, row) in tables.checkpoints.rows { indexes.payloadsChanged(from: [], to: row.record.payloadParts) }
-        for (_, row) in tables.events.rows { indexes.eventAdded(byteCount: row.byteCount) }
+        for (_, row) in tables.events { indexes.eventAdded(byteCount: row.bytes.count) }
         for (key, row) in tables.providers.rows { indexes.providerChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.spending.rows { indexes.spendingChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.documents.rows { indexes.documentChanged(key, from: nil, to: row.record) }
@@ -183,7 +183,7 @@ enum Invariants {
 
     private static func tableProblems(_ state: ClusterState) -> [String] {
         var problems: [String] = []
-        if let table = state.inconsistentTable() { problems.append("table \(table) is inconsistent") }
+        if let table = state.inconsistentTable(plannedSteps: { state.tables.specs[$0]?.steps.count }) { problems.append("table \(table) is inconsistent") }
         for (key, _) in state.tables.outcomes.rows {
             let session = state.tables.sessions[key.session]
             let isForgotten = state.tables.work[WorkKey(.forget(key.session))] != nil
