@@ -1,3 +1,4 @@
+import Glibc
 import Logging
 import Raft
 import WriteAheadLog
@@ -141,6 +142,8 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
             let (image, descriptor, mark) = (machine.image(), covered, store.payloads.mark())
             let (store, writing, logger, callbacks) = (store, writing, logger, callbacks)
             _ = ServerThread(name: "amas-snapshot") {
+                // Requests come first. On Linux this affects only the calling thread.
+                setpriority(__priority_which_t(PRIO_PROCESS.rawValue), 0, 5)
                 var size = 0
                 do {
                     if let stored = try store.save(descriptor, image: image, mark: mark) {

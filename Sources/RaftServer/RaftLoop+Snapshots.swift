@@ -13,10 +13,23 @@ extension RaftLoop {
             return
         }
         storedSnapshot = stored
-        let byEntries = LogIndex(index.rawValue - min(limits.retainedEntries, index.rawValue))
-        let byBytes = raft.start(of: index, maximumBytes: limits.retainedBytes).previous
-        let through = max(byEntries, byBytes, raft.firstIndex.previous)
+        let through = max(
+            lastDispensable(behind: index, share: 1), min(lastDispensable(behind: index, share: 10), heldByAll),
+            raft.firstIndex.previous)
         step(.snapshotSaved(stored.descriptor, compactThrough: through))
+    }
+
+    /// The last entry outside the retention limits, divided by `share`.
+    private func lastDispensable(behind index: LogIndex, share: Int) -> LogIndex {
+        let byEntries = LogIndex(index.rawValue - min(limits.retainedEntries / UInt64(share), index.rawValue))
+        return max(byEntries, raft.start(of: index, maximumBytes: limits.retainedBytes / share).previous)
+    }
+
+    /// Entries that no member seems to need. Only a leader knows; a follower goes by its links, and an error costs a
+    /// snapshot transfer.
+    private var heldByAll: LogIndex {
+        if raft.standing.role == .leader { return raft.peers.map(\.match).min() ?? raft.commitIndex }
+        return raft.membership.members.allSatisfy { $0 == raft.id || reachable.contains($0) } ? raft.commitIndex : .zero
     }
 
     func compact(_ through: LogIndex) {

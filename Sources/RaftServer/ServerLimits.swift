@@ -27,7 +27,7 @@ public struct ServerLimits: Sendable {
     /// A tenth of those entries is enough after this long, if writing snapshots stays below 1 % of the time.
     public var snapshotAfterMilliseconds: UInt64 = 30_000
     /// Kept in the log behind a snapshot, and in memory, so that a member that lags a little needs no snapshot. Whichever is
-    /// less.
+    /// less, and a tenth of it while no member lags.
     public var retainedEntries: UInt64 = 20_000
     public var retainedBytes = 64 << 20
     public var snapshotChunkBytes = 256 << 10

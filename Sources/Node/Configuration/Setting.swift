@@ -91,8 +91,8 @@ public struct Setting: Sendable {
             standard: "\(ServerLimits().retainedEntries)",
             meaning:
                 """
-                Log entries retained behind a snapshot for lagging members. Also the number of entries between \
-                snapshots.
+                Log entries retained behind a snapshot for a lagging member; a tenth of them while none lags. Also the \
+                number of entries between snapshots.
                 """
         ),
         Setting(

@@ -21,7 +21,7 @@ struct SnapshotTests {
     }
 
     @Test(
-        "taken after so many entries or bytes, it cuts the log but for the tail that is retained",
+        "taken after so many entries or bytes, it cuts the log to a tenth of the retention if no member lags",
         arguments: [true, false])
     func compaction(byEntries: Bool) async throws {
         try await TestCluster.run(
@@ -29,7 +29,7 @@ struct SnapshotTests {
             configure: {
                 $0.limits.snapshotAfterEntries = byEntries ? 50 : .max
                 $0.limits.snapshotAfterBytes = byEntries ? .max : 5000
-                $0.limits.retainedEntries = 10
+                $0.limits.retainedEntries = 100
             }
         ) { cluster in
             let load = Load()
@@ -49,6 +49,22 @@ struct SnapshotTests {
             accepted["again"] = try await cluster.propose("again", at: 1)
             #expect((restarted.status?.snapshotIndex ?? .zero) > .zero)
             try await cluster.expectAgreement(on: accepted)
+        }
+    }
+
+    @Test("while a member is down, the others retain the whole tail for it")
+    func retention() async throws {
+        try await TestCluster.run(
+            3, configure: { ($0.limits.snapshotAfterEntries, $0.limits.retainedEntries) = (50, 100) }
+        ) { cluster in
+            let leader = try await cluster.leader()
+            await cluster.kill(try #require(cluster.ids.first { $0 != leader }))
+            try await Self.fill(cluster, "without", count: 400, at: leader, load: Load())
+            for server in try cluster.live.map({ try cluster.server($0) }) {
+                await condition { (server.status?.firstIndex ?? .zero) > LogIndex(1) }
+                let status = try #require(server.status)
+                #expect(status.snapshotIndex.rawValue - status.firstIndex.rawValue + 1 == 100)
+            }
         }
     }
 
