@@ -16,7 +16,7 @@ struct Amas: AsyncParsableCommand {
             Exit codes: 0 ok, 1 failed, 2 usage, 3 degraded, 4 no quorum, 5 timeout, 6 access.
             """,
         version: VersionCommand.text,
-        subcommands: [
+        subcommands: needed(of: [
             RunCommand.self, DevCommand.self, DashboardCommand.self, InitCommand.self, ServeCommand.self,
             TaskCommand.self,
             UploadsCommand.self, SecretsCommand.self, IntegrationsCommand.self, DeliveriesCommand.self,
@@ -28,7 +28,15 @@ struct Amas: AsyncParsableCommand {
             CertsCommand.self, BackupCommand.self,
             ConfigCommand.self, PIICommand.self, RecoverQuorumCommand.self, RescueCommand.self,
             VersionCommand.self, AuditCommand.self, WorkerCommand.self,
-        ])
+        ]))
+
+    /// The parser reflects on every command that it is given, which would double the start time of a tool process.
+    private static func needed(of commands: [any ParsableCommand.Type]) -> [any ParsableCommand.Type] {
+        guard let name = CommandLine.arguments.dropFirst().first,
+            let named = commands.first(where: { $0.configuration.commandName == name })
+        else { return commands }
+        return [named]
+    }
 
     static func main() async {
         // A reader that went away is an error of that write, not the end of the process.
