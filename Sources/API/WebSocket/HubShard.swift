@@ -13,7 +13,14 @@ final class HubShard: Sendable {
         var messages: [EventMessage]
     }
 
+    private enum Order: Sendable {
+        case pass(Pass)
+        case reset(EventOffset)
+    }
+
     let loop: any EventLoop
+    /// What the hub has handed over since the loop last looked, in order.
+    private let orders = Mutex<[Order]>([])
     private let limits: APILimits
     private let ahead = Atomic<Int>(0)
     private let box: NIOLoopBoundBox<Contents>
@@ -22,7 +29,7 @@ final class HubShard: Sendable {
     /// A class, so that it is changed in place: the box that only opens on the loop would copy a value.
     private final class Contents {
         var sockets: [ObjectIdentifier: SocketHandler] = [:]
-        var subscribers: [EventChannel: Set<ObjectIdentifier>] = [:]
+        var subscribers: [EventChannel: [ObjectIdentifier: SocketHandler]] = [:]
         /// Passes have been taken up to here.
         var position = EventOffset.zero
         var heartbeats: RepeatedTask?
@@ -72,11 +79,11 @@ final class HubShard: Sendable {
     }
 
     func subscribe(_ socket: SocketHandler, _ channel: EventChannel) {
-        contents.subscribers[channel, default: []].insert(ObjectIdentifier(socket))
+        contents.subscribers[channel, default: [:]][ObjectIdentifier(socket)] = socket
     }
 
     func unsubscribe(_ socket: SocketHandler, _ channel: EventChannel) {
-        contents.subscribers[channel]?.remove(ObjectIdentifier(socket))
+        contents.subscribers[channel]?[ObjectIdentifier(socket)] = nil
         if contents.subscribers[channel]?.isEmpty == true { contents.subscribers[channel] = nil }
     }
 
@@ -84,45 +91,75 @@ final class HubShard: Sendable {
 
     func receive(_ pass: Pass, hub: Hub) {
         ahead.wrappingAdd(1, ordering: .relaxed)
-        loop.execute {
-            self.take(pass, hub)
-            if self.ahead.wrappingSubtract(1, ordering: .relaxed).newValue == self.limits.passesAhead - 1 { hub.wake() }
-        }
+        post(.pass(pass), hub)
     }
 
     func receiveEphemeral(_ message: EventMessage, hub: Hub) {
         // Nobody misses a tick that is left out while the loop is busy.
         guard passesAhead < limits.passesAhead else { return }
-        loop.execute { self.send(message) }
+        loop.execute { self.send([message]) }
     }
 
-    func reset(_ state: ClusterState, hub: Hub) {
-        loop.execute {
-            self.contents.position = EventOffset.end(of: state.index)
-            for socket in self.contents.sockets.values { socket.reset(reason: "snapshot_installed") }
+    func reset(_ state: ClusterState, hub: Hub) { post(.reset(EventOffset.end(of: state.index)), hub) }
+
+    private func post(_ order: Order, _ hub: Hub) {
+        let isFirst = orders.withLock { orders in
+            orders.append(order)
+            return orders.count == 1
         }
+        if isFirst { loop.execute { self.takeOrders(hub) } }
     }
 
     // MARK: On the loop
 
-    private func take(_ pass: Pass, _ hub: Hub) {
-        if pass.from > contents.position {
-            // The hub went ahead while there were no sockets. Those that came since look for themselves.
-            for socket in contents.sockets.values { socket.catchUp(from: contents.position, to: pass.from) }
+    /// Passes that have piled up go out together, with one write for each socket.
+    private func takeOrders(_ hub: Hub) {
+        var (messages, passes): ([EventMessage], Int) = ([], 0)
+        for order in orders.withLock({ exchange(&$0, with: []) }) {
+            switch order {
+            case .pass(let pass):
+                if pass.from > contents.position {
+                    send(exchange(&messages, with: []))
+                    // The hub went ahead while there were no sockets. Those that came since look for themselves.
+                    for socket in contents.sockets.values { socket.catchUp(from: contents.position, to: pass.from) }
+                }
+                contents.position = pass.to
+                messages += pass.messages
+                passes += 1
+            case .reset(let position):
+                send(exchange(&messages, with: []))
+                contents.position = position
+                for socket in contents.sockets.values { socket.reset(reason: "snapshot_installed") }
+            }
         }
-        contents.position = pass.to
-        for message in pass.messages { send(message) }
-        for socket in contents.sockets.values { socket.flush() }
+        send(messages)
+        if ahead.wrappingSubtract(passes, ordering: .relaxed).oldValue >= limits.passesAhead { hub.wake() }
     }
 
-    private func send(_ message: EventMessage) {
-        for channel in message.channels {
-            guard let ids = contents.subscribers[channel] else { continue }
-            // One buffer for all who get it.
-            let text = ByteBuffer(bytes: message.text(for: channel))
-            for id in ids { contents.sockets[id]?.deliver(message, on: channel, text) }
+    /// Finishes one socket before it begins the next: with thousands, the cost is in reaching each one's memory.
+    private func send(_ messages: [EventMessage]) {
+        var deliveries: [(message: EventMessage, channel: EventChannel, frame: ServerFrame)] = []
+        var places: [EventChannel: [Int]] = [:]
+        for message in messages {
+            for channel in message.channels where contents.subscribers[channel] != nil {
+                places[channel, default: []].append(deliveries.count)
+                deliveries.append((message, channel, ServerFrame(text: message.text(for: channel))))
+            }
         }
-        if message.offset == nil { for socket in contents.sockets.values { socket.flush() } }
+        var served: Set<ObjectIdentifier> = []
+        for (channel, ofChannel) in places {
+            for (id, socket) in contents.subscribers[channel] ?? [:] {
+                var own: [Int] = ofChannel
+                if places.count > 1, socket.subscriptions.count > 1 {
+                    guard served.insert(id).inserted else { continue }
+                    own = socket.subscriptions.keys.flatMap { places[$0] ?? [] }.sorted()
+                }
+                for place in own {
+                    socket.deliver(deliveries[place].message, on: deliveries[place].channel, deliveries[place].frame)
+                }
+                socket.flush()
+            }
+        }
     }
 
     // MARK: Draining

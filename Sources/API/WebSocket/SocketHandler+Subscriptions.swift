@@ -67,8 +67,8 @@ extension SocketHandler {
     func unsubscribe(_ channel: EventChannel, id: String?) {
         leave(channel)
         send(
-            ByteBuffer(
-                bytes: JSONWriter.document { json in
+            ServerFrame(
+                text: JSONWriter.document { json in
                     json.object { json in
                         json.field("type", "unsubscribed")
                         if let id { json.field("id", id) }
@@ -82,8 +82,8 @@ extension SocketHandler {
         snapshot: [UInt8]?
     ) {
         send(
-            ByteBuffer(
-                bytes: JSONWriter.document { json in
+            ServerFrame(
+                text: JSONWriter.document { json in
                     json.object { json in
                         json.field("type", "subscribed")
                         if let id { json.field("id", id) }
@@ -110,7 +110,7 @@ extension SocketHandler {
 
     // MARK: Live
 
-    func deliver(_ message: EventMessage, on channel: EventChannel, _ text: ByteBuffer) {
+    func deliver(_ message: EventMessage, on channel: EventChannel, _ text: ServerFrame) {
         guard let subscription = subscriptions[channel], message.tenant.isEmpty || message.tenant == principal.tenant,
             subscription.filter?.admits(message.name, about: message.task) ?? true
         else { return }
@@ -154,7 +154,7 @@ extension SocketHandler {
         let reset = ChannelSnapshot.reset(
             of: channel, in: state, reason: reason, tenant: principal.tenant, filter: subscription.filter,
             visibility: visibility, limits: limits)
-        send(ByteBuffer(bytes: reset))
+        send(ServerFrame(text: reset))
     }
 
     // MARK: Replaying
@@ -192,7 +192,7 @@ extension SocketHandler {
             guard canReplay else { return last }
             let message = EventMessage(event, of: state, epoch: epoch, limits: limits, nodeName: hub.cluster.name(of:))
             hub.metrics.socketReplays.increment()
-            send(ByteBuffer(bytes: message.text(for: channel)))
+            send(ServerFrame(text: message.text(for: channel)))
             last = event.offset
         }
         return nil

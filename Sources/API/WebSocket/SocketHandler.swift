@@ -12,7 +12,7 @@ import Telemetry
 /// pipeline and knows no frames. `SocketHandler+Subscriptions` keeps the channels.
 final class SocketHandler: ChannelInboundHandler {
     typealias InboundIn = WebSocketFrame
-    typealias OutboundOut = WebSocketFrame
+    typealias OutboundOut = ByteBuffer
 
     let hub: Hub
     let shard: HubShard
@@ -103,7 +103,7 @@ final class SocketHandler: ChannelInboundHandler {
         case .binary where closing == .open: close(1003, "text only")
         case .ping where closing == .open:
             session.heard()
-            write(WebSocketFrame(fin: true, opcode: .pong, data: frame.unmaskedData))
+            write(ServerFrame(.pong, frame.unmaskedData.readableBytesView).bytes)
             flush()
         case .pong: session.heard()
         case .connectionClose: closeReceived(frame)
@@ -125,14 +125,14 @@ final class SocketHandler: ChannelInboundHandler {
     private func perform(_ actions: [WebSocketSession.Action]) {
         for action in actions {
             switch action {
-            case .send(let text): send(ByteBuffer(bytes: text))
+            case .send(let text): send(ServerFrame(text: text))
             case .subscribe(let channel, let since, let filter, let id):
                 subscribe(channel, since: since, filter: filter, id: id)
             case .unsubscribe(let channel, let id): unsubscribe(channel, id: id)
             case .refuse(let channel, let id):
                 refuse(channel, "permission \(channel.permission.rawValue) is required", id)
             case .renew(let token, let id): renew(with: token, id)
-            case .ping: write(WebSocketFrame(fin: true, opcode: .ping, data: ByteBuffer()))
+            case .ping: write(ServerFrame(.ping, []).bytes)
             case .close(let code, let reason): close(code, reason)
             }
         }
@@ -142,7 +142,7 @@ final class SocketHandler: ChannelInboundHandler {
     func refuse(_ channel: EventChannel, _ reason: String, _ id: String?) {
         session.leave(channel)
         gate.noteRefusal("channel.subscribe", on: channel.name, by: principal, from: origin)
-        send(ByteBuffer(bytes: WebSocketSession.error("forbidden", reason, id: id)))
+        send(ServerFrame(text: WebSocketSession.error("forbidden", reason, id: id)))
     }
 
     /// Whether the client has asked for the channel, and not left it since.
@@ -166,7 +166,7 @@ final class SocketHandler: ChannelInboundHandler {
         }
         guard case .near(let end) = expiry, !isToldOfExpiry else { return }
         isToldOfExpiry = true
-        send(ByteBuffer(bytes: CredentialExpiry.notice(of: end, at: now)))
+        send(ServerFrame(text: CredentialExpiry.notice(of: end, at: now)))
         flush()
     }
 
@@ -178,31 +178,31 @@ final class SocketHandler: ChannelInboundHandler {
             visibility = gate.visibility(for: newer, at: origin.address)
             session.permissions = newer.permissions
             isToldOfExpiry = false
-            send(ByteBuffer(bytes: WebSocketSession.refreshed(until: newer.expiresAt, id: id)))
+            send(ServerFrame(text: WebSocketSession.refreshed(until: newer.expiresAt, id: id)))
         case .failure(let problem):
             let text = WebSocketSession.error(problem.code.rawValue, problem.detail ?? problem.code.title, id: id)
-            send(ByteBuffer(bytes: text))
+            send(ServerFrame(text: text))
         }
     }
 
     // MARK: Out
 
     /// Sends now if the connection takes it, otherwise queues. A client for which there is no room any more is closed.
-    func send(_ text: ByteBuffer, coalescingKey: String? = nil) {
+    func send(_ text: ServerFrame, coalescingKey: String? = nil) {
         guard closing == .open, let context else { return }
         if queue.isEmpty && context.channel.isWritable {
             hub.metrics.socketEvents.increment()
-            return write(WebSocketFrame(fin: true, opcode: .text, data: text))
+            return write(text.bytes)
         }
         let before = queue.bytes
-        let verdict = queue.append(text, coalescingKey: coalescingKey)
+        let verdict = queue.append(text.bytes, coalescingKey: coalescingKey)
         let hasRoom = hub.queueChanged(by: queue.bytes - before)
         if verdict == .full || (verdict == .queued && !hasRoom) {
             close(WebSocketSession.CloseCode.tryAgainLater, "slow_consumer")
         }
     }
 
-    private func write(_ frame: WebSocketFrame) {
+    private func write(_ frame: ByteBuffer) {
         context?.write(wrapOutboundOut(frame), promise: nil)
         needsFlush = true
     }
@@ -217,7 +217,7 @@ final class SocketHandler: ChannelInboundHandler {
         let before = queue.bytes
         while context.channel.isWritable, let message = queue.next() {
             hub.metrics.socketEvents.increment()
-            write(WebSocketFrame(fin: true, opcode: .text, data: message))
+            write(message)
         }
         _ = hub.queueChanged(by: queue.bytes - before)
         flush()
@@ -237,7 +237,7 @@ final class SocketHandler: ChannelInboundHandler {
         let message = EventMessage(
             ephemeral: "server_draining", on: [.cluster], tenant: "", taskID: nil, at: hub.clock(), coalescingKey: nil,
             data: data)
-        send(ByteBuffer(bytes: message.text(for: .cluster)))
+        send(ServerFrame(text: message.text(for: .cluster)))
         flush()
         let delay = Int64.random(in: 0...limits.drainSpreadMilliseconds)
         after(milliseconds: delay) { $0.close(WebSocketSession.CloseCode.restart, "the node is draining") }
@@ -254,7 +254,7 @@ final class SocketHandler: ChannelInboundHandler {
         data.writeInteger(code)
         data.writeString(reason)
         context.writeAndFlush(
-            wrapOutboundOut(WebSocketFrame(fin: true, opcode: .connectionClose, data: data)), promise: nil)
+            wrapOutboundOut(ServerFrame(.connectionClose, data.readableBytesView).bytes), promise: nil)
         after(milliseconds: limits.closeMilliseconds) { $0.context?.close(promise: nil) }
     }
 
@@ -274,7 +274,7 @@ final class SocketHandler: ChannelInboundHandler {
         var answer = context.channel.allocator.buffer(capacity: 2)
         if let code { answer.writeInteger(code) }
         let bound = NIOLoopBound(context, eventLoop: context.eventLoop)
-        context.writeAndFlush(wrapOutboundOut(WebSocketFrame(fin: true, opcode: .connectionClose, data: answer)))
+        context.writeAndFlush(wrapOutboundOut(ServerFrame(.connectionClose, answer.readableBytesView).bytes))
             .whenComplete { _ in bound.value.close(promise: nil) }
     }
 

@@ -180,7 +180,6 @@ final class WebSocketUpgrade: ChannelDuplexHandler, RemovableChannelHandler {
             decoder,
         ]
         let frames: [any ChannelHandler] = [
-            WebSocketFrameEncoder(),
             ByteToMessageHandler(WebSocketFrameDecoder(maxFrameSize: limits.socketMessageBytes)),
             FrameRules(),
             NIOWebSocketFrameAggregator(

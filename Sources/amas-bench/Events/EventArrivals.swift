@@ -9,8 +9,6 @@ final class EventArrivals: Sendable {
         var closed = 0
         /// Of all events since `begin`, in milliseconds.
         var latencies: [Double] = []
-        /// Where the time stood in the last text: it seldom moves.
-        var timePlace = 0
     }
 
     private let state = Mutex(State())
@@ -38,9 +36,8 @@ final class EventArrivals: Sendable {
         switch text.getString(at: text.readerIndex + Self.typePlace, length: 3) {
         case "sub": state.withLock { $0.subscribed += 1 }
         case "eve":
-            let bytes = text.readableBytesView
+            guard let begun = text.withUnsafeReadableBytes(Self.time) else { return }
             state.withLock { state in
-                guard let begun = Self.time(in: bytes, near: &state.timePlace) else { return }
                 let latency = now - begun
                 // Midnight may lie between the two.
                 state.latencies.append(latency < 0 ? latency + Self.day : latency)
@@ -54,11 +51,8 @@ final class EventArrivals: Sendable {
     private static let timeName = Array(#""occurred_at":""#.utf8)
 
     /// When the leader wrote the event down, in milliseconds of the day: `…T03:04:05.678Z`.
-    private static func time(in bytes: ByteBufferView, near place: inout Int) -> Double? {
-        if !bytes.dropFirst(place).starts(with: timeName) {
-            guard let found = bytes.firstRange(of: timeName) else { return nil }
-            place = found.lowerBound - bytes.startIndex
-        }
+    private static func time(in bytes: UnsafeRawBufferPointer) -> Double? {
+        guard let place = bytes.indices.first(where: { bytes[$0...].starts(with: timeName) }) else { return nil }
         let time = bytes.dropFirst(place + timeName.count + 11).prefix(12)
         guard time.count == 12 else { return nil }
         func number(_ offset: Int, _ digits: Int) -> Double {

@@ -25,7 +25,7 @@ struct EventsLoad: AsyncParsableCommand {
         _ = try await cluster.leader()
         for _ in 0..<Self.settlingTasks { try await Self.submit(to: cluster) }
         let before = try cluster.residentBytes()
-        let (arrivals, group) = (EventArrivals(), MultiThreadedEventLoopGroup(numberOfThreads: 1))
+        let (arrivals, group) = (EventArrivals(), MultiThreadedEventLoopGroup(numberOfThreads: System.coreCount))
         try await open(to: cluster, arrivals, group)
         // What was only needed for the handshakes is given back.
         try await Task.sleep(for: .seconds(5))
