@@ -31,7 +31,7 @@ struct RingTableTests {
             let probe = NumberKey(UInt64(max(0, 2 * step + 2 - mixed % 400)))
             #expect(ring.contains(probe) == table.rows.contains(probe))
             #expect(ring.from(probe).prefix(3).map(\.key) == table.rows.from(probe).prefix(3).map(\.key))
-            if step % 125 == 0 { copies.append((ring, table)) }
+            if step % 125 == 124 { copies.append((ring, table)) }
         }
         #expect(ringChanges.hash() == tableChanges.hash())
         #expect(copies.contains { $0.0.count > 100 } && copies.dropFirst().contains { $0.0.isEmpty })
