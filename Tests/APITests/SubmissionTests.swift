@@ -114,10 +114,37 @@ struct SubmissionTests {
         #expect(verdicts == [nil, nil, .backlog, .backlog])
         for _ in 0..<9 { leave(2_650) }
         #expect(enter(2_650) == .backlog, "the queue stays short while the overload lasts")
-        for _ in 0..<8 { leave(2_700) }
+        for _ in 0..<9 { leave(2_700) }
         #expect((0..<2).map { _ in enter(2_700) } == [nil, .backlog])
         leave(3_700)
         #expect((0..<20).allSatisfy { _ in enter(3_700) == nil })
+    }
+
+    @Test("a late event loop rejects submissions only in an overload, and prolongs that only by many rejections")
+    func lateLoop() {
+        let (gate, start) = (SubmissionGate(limit: 100), ContinuousClock.now)
+        func isAccepted(at milliseconds: Int, late: Bool, hasRoom: Bool = true) -> Bool {
+            let now = start + .milliseconds(milliseconds)
+            guard gate.enter(at: now, after: .milliseconds(late ? 50 : 0), hasRoom: { _ in hasRoom }) == nil else {
+                return false
+            }
+            gate.leave(at: now)
+            return true
+        }
+        #expect(gate.enter(at: start) { _ in true } == nil)
+        #expect((0..<1_000).allSatisfy { isAccepted(at: $0, late: true) })
+        for _ in 0..<1_000 { #expect(!isAccepted(at: 1_000, late: false, hasRoom: false)) }
+        for time in 1_000..<5_000 { #expect(isAccepted(at: time, late: time % 2 == 0) == (time % 2 != 0)) }
+        for time in 5_000..<8_000 { _ = isAccepted(at: time, late: time % 5 == 0) }
+        #expect(isAccepted(at: 8_000, late: true))
+    }
+
+    @Test("a state machine that is behind its log shortens the queue for a second")
+    func congestion() {
+        let (gate, start) = (SubmissionGate(limit: 32), ContinuousClock.now)
+        gate.noteCongestion(at: start)
+        #expect((0..<3).map { _ in gate.enter(at: start) { _ in true } } == [nil, nil, .backlog])
+        #expect((0..<30).allSatisfy { _ in gate.enter(at: start + .seconds(1)) { _ in true } == nil })
     }
 
     @Test("without room in the budget, one submission at a time reaches the log")

@@ -1,6 +1,7 @@
 import HummingbirdCore
 import Logging
 import NIOCore
+import Synchronization
 
 /// Connections that are served on their event loop's own thread, so that no request is passed to another one and back.
 struct LoopedChannel<Base: ServerChildChannel>: ServerChildChannel {
@@ -32,11 +33,18 @@ final class LoopExecutor: TaskExecutor {
     @TaskLocal static var current: LoopExecutor?
 
     private let loop: any EventLoop
+    private let waitedNanoseconds: Atomic<Int64> = Atomic(0)
+
+    /// How long the job that runs now has waited for the loop.
+    var delay: Duration { .nanoseconds(waitedNanoseconds.load(ordering: .relaxed)) }
 
     init(_ loop: any EventLoop) { self.loop = loop }
 
     func enqueue(_ job: consuming ExecutorJob) {
-        let job = UnownedJob(job)
-        loop.execute { [self] in job.runSynchronously(on: asUnownedTaskExecutor()) }
+        let (job, enqueued) = (UnownedJob(job), NIODeadline.now())
+        loop.execute { [self] in
+            waitedNanoseconds.store((.now() - enqueued).nanoseconds, ordering: .relaxed)
+            job.runSynchronously(on: asUnownedTaskExecutor())
+        }
     }
 }

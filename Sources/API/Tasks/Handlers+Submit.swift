@@ -27,9 +27,12 @@ extension Handlers {
     func submit(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem) -> Accepted {
         // A repeated request takes no room, and gets its first outcome under any load.
         let isGated = idempotency.map { !cluster.state.knows($0, tenant: call.tenant) } ?? true
-        if isGated, let refusal = submissions.enter(hasRoom: { cluster.state.hasRoom(forTasks: $0) }) {
+        let delay = LoopExecutor.current?.delay ?? .zero
+        if isGated, let refusal = submissions.enter(after: delay, hasRoom: { cluster.state.hasRoom(forTasks: $0) }) {
             metrics.refusals.with(refusal.rawValue).increment()
-            throw Problem(.overloaded(retryAfterSeconds: Limits.version1.overloadRetrySeconds))
+            var problem = Problem(.overloaded(retryAfterSeconds: Limits.version1.overloadRetrySeconds))
+            if refusal == .backlog { problem.detail = "tasks arrive faster than this node can accept them" }
+            throw problem
         }
         defer { if isGated { submissions.leave() } }
         var submission = try await submission(call).command

@@ -206,6 +206,10 @@ struct Handlers: Sendable {
         do throws(RequestError) {
             return .outcome(try await propose(body, for: call))
         } catch {
+            if case .overloaded = error {
+                metrics.refusals.with(SubmissionGate.Refusal.backlog.rawValue).increment()
+                submissions.noteCongestion()
+            }
             return .error(error)
         }
     }

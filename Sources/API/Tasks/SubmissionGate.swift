@@ -16,6 +16,8 @@ final class SubmissionGate: Sendable {
         var crowdedSince: ContinuousClock.Instant?
         var overloadedUntil: ContinuousClock.Instant?
         var lastEnd: ContinuousClock.Instant?
+        /// Rises while more than a third of the submissions are rejected, and falls otherwise.
+        var pressure: Int = 0
     }
 
     /// A backlog that lasts less than this is a burst, and is accepted.
@@ -23,8 +25,12 @@ final class SubmissionGate: Sendable {
     /// If nothing ends for this long, submissions are being held through an election. That is no overload.
     static let stall: Duration = .milliseconds(200)
 
-    /// An overload is over after this long without a rejection.
+    /// An overload is over after this long without a rejection that shows it.
     static let recovery: Duration = .seconds(1)
+    /// In an overload, a submission that has waited this long for its event loop is rejected. Accepting costs several
+    /// times as much, and all the requests behind it would wait for that.
+    static let loopDelay: Duration = .milliseconds(5)
+    private static let fullPressure: Int = 256
 
     private let state: Mutex<State> = Mutex(State())
     private let limit: Int
@@ -33,24 +39,43 @@ final class SubmissionGate: Sendable {
 
     /// Nil admits the submission; call `leave` when it has been accepted or has failed. A submission that is alone always
     /// reaches the log, which decides exactly.
-    /// - Parameter hasRoom: whether the budget takes this many tasks.
-    func enter(at now: ContinuousClock.Instant = .now, hasRoom: (Int) -> Bool) -> Refusal? {
+    /// - Parameters:
+    ///   - delay: how long the request has waited for its event loop.
+    ///   - hasRoom: whether the budget takes this many tasks.
+    func enter(at now: ContinuousClock.Instant = .now, after delay: Duration = .zero, hasRoom: (Int) -> Bool)
+        -> Refusal?
+    {
         state.withLock { state in
-            if isBacklogged(&state, at: now) {
+            if let until = state.overloadedUntil, now < until {
+                // Under lasting overload a long queue only adds delay, and takes the log from tasks that could finish.
+                let isLate: Bool = state.pending > 0 && delay >= Self.loopDelay
+                if isLate || state.pending >= max(1, limit / 16) { return reject(.backlog, &state, at: now) }
+            } else if isBacklogged(&state, at: now) {
                 state.overloadedUntil = now + Self.recovery
                 return .backlog
             }
-            if state.pending > 0, !hasRoom(state.pending + 1) { return .budget }
+            if state.pending > 0, !hasRoom(state.pending + 1) { return reject(.budget, &state, at: now) }
+            state.pressure = max(0, state.pressure - 1)
             state.pending += 1
             return nil
         }
     }
 
+    /// The node rejected a submission that had passed the gate, because its state machine is behind its log.
+    func noteCongestion(at now: ContinuousClock.Instant = .now) {
+        state.withLock { $0.overloadedUntil = now + Self.recovery }
+    }
+
+    /// A node that is merely at its capacity rejects a few in these ways too, so only many of them mean overload.
+    private func reject(_ refusal: Refusal, _ state: inout State, at now: ContinuousClock.Instant) -> Refusal {
+        state.pressure = min(Self.fullPressure, state.pressure + 2)
+        if state.pressure > Self.fullPressure / 2 { state.overloadedUntil = now + Self.recovery }
+        return refusal
+    }
+
     private func isBacklogged(_ state: inout State, at now: ContinuousClock.Instant) -> Bool {
-        let isMoving: Bool = state.lastEnd.map { now - $0 < Self.stall } ?? false
-        // Under lasting overload a long queue only adds delay, for the rejections too.
-        if isMoving, let until = state.overloadedUntil, now < until { return state.pending >= max(1, limit / 4) }
         guard state.pending >= limit else { return false }
+        let isMoving: Bool = state.lastEnd.map { now - $0 < Self.stall } ?? false
         let since: ContinuousClock.Instant = isMoving ? state.crowdedSince ?? now : now
         state.crowdedSince = since
         return now - since >= Self.burst
