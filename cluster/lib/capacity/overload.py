@@ -5,18 +5,17 @@ import resource
 import select
 import socket
 import statistics
-import subprocess
 import time
 from collections import defaultdict, deque
 
-from demo_cluster import PROJECT, Cluster, running_cluster
-from small_task import NODES, TASK, arguments, create_agent, finished, metric, report, say
+from demo_cluster import Cluster, running_cluster
+from small_task import NODES, TASK, arguments, create_agent, finished, metric, report, say, throughput
 
 FACTOR: int = 5
 CONNECTIONS: int = 3_000
+WARM_UP_SECONDS: int = 3
 PEAK_SECONDS: int = 10
-LONGEST_FILL_SECONDS: int = 60
-SLICE_SECONDS: int = 2
+ONSET_SECONDS: int = 5
 Latencies = defaultdict[int, list[float]]
 
 
@@ -78,28 +77,7 @@ class OpenLoad:
             self._idle[node].append(descriptor)
 
 
-def peak(cluster: Cluster) -> float:
-    url = f"http://127.0.0.1:{cluster.port + 1}/api/v1/tasks"
-    script = [
-        "-s",
-        str(PROJECT / "cluster/lib/post.lua"),
-        url,
-        "--",
-        cluster.key,
-        json.dumps(TASK),
-        '"status":"completed"',
-    ]
-    rates = []
-    for seconds in 3, PEAK_SECONDS:
-        output = subprocess.check_output(
-            ["wrk", "-t1", "-c64", f"-d{seconds}s", "--timeout", "30s", *script], text=True
-        )
-        rates.append(float(output.rpartition("measured ")[2].split()[0]))
-    return rates[-1]
-
-
 def summarize(phase: str, latencies: Latencies, seconds: float, goodput: float, capacity: float) -> None:
-    report(f"overload_{phase}_seconds", seconds, "s")
     report(f"overload_{phase}_goodput", 100 * goodput / capacity, "% of the peak")
     names = {201: "accepted", 503: "rejected"}
     report(
@@ -121,25 +99,17 @@ def main() -> None:
     resource.setrlimit(resource.RLIMIT_NOFILE, (files, files))
     with running_cluster(options.amas, None, options.port) as cluster:
         create_agent(cluster)
-        capacity = peak(cluster)
+        throughput(cluster, WARM_UP_SECONDS)
+        capacity = throughput(cluster, PEAK_SECONDS)
         report("overload_peak", capacity, "tasks/s")
         say(f"submitting {FACTOR * capacity:.0f} tasks per second")
         load = OpenLoad(cluster, FACTOR * capacity)
-        filling: Latencies = defaultdict(list)
-        start, before = time.monotonic(), finished(cluster)
-        while not metric(cluster, "amas_admission_rejections_total", 'reason="budget"'):
-            if time.monotonic() > start + LONGEST_FILL_SECONDS:
-                raise RuntimeError("the admission budget did not fill")
-            for status, times in load.run(SLICE_SECONDS).items():
-                filling[status] += times
-        seconds = time.monotonic() - start
-        summarize("filling", filling, seconds, (finished(cluster) - before) / seconds, capacity)
-        load.run(SLICE_SECONDS)
-        start, before = time.monotonic(), finished(cluster)
-        steady = load.run(options.seconds)
-        done = finished(cluster) - before
-        seconds = time.monotonic() - start
-        summarize("full", steady, seconds, done / seconds, capacity)
+        for phase, length in ("onset", ONSET_SECONDS), ("lasting", options.seconds):
+            start, before = time.monotonic(), finished(cluster)
+            latencies = load.run(length)
+            done = finished(cluster) - before
+            seconds = time.monotonic() - start
+            summarize(phase, latencies, seconds, done / seconds, capacity)
         report("overload_term", metric(cluster, "amas_raft_term"), "terms")
 
 

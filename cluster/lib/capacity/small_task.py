@@ -3,11 +3,12 @@
 import argparse
 import json
 import os
+import subprocess
 import sys
 import urllib.request
 from pathlib import Path
 
-from demo_cluster import Cluster
+from demo_cluster import PROJECT, Cluster
 
 NODES: tuple[int, ...] = (1, 2, 3)
 CODE: str = """// What the things in the basket cost.
@@ -43,6 +44,14 @@ def say(line: str) -> None:
 def create_agent(cluster: Cluster) -> None:
     agent = {"name": "Notes for later", "prompt": "What is left?", "tools": ["markers"], "task_types": ["notes"]}
     cluster.api("POST", "/agents", agent)
+
+
+def throughput(cluster: Cluster, seconds: int) -> float:
+    """Tasks per second for 64 clients of the first node that wait for their results."""
+    url = f"http://127.0.0.1:{cluster.port + 1}/api/v1/tasks"
+    command = ["wrk", "-t1", "-c64", f"-d{seconds}s", "--timeout", "30s", "-s", str(PROJECT / "cluster/lib/post.lua")]
+    output = subprocess.check_output([*command, url, "--", cluster.key, json.dumps(TASK), '"status":"completed"'])
+    return float(output.rpartition(b"measured ")[2].split()[0])
 
 
 def submit_batches(cluster: Cluster, count: int, size: int) -> None:
