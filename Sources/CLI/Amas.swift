@@ -32,7 +32,8 @@ struct Amas: AsyncParsableCommand {
 
     /// The parser reflects on every command that it is given, which would double the start time of a tool process.
     private static func needed(of commands: [any ParsableCommand.Type]) -> [any ParsableCommand.Type] {
-        guard let name = CommandLine.arguments.dropFirst().first,
+        guard !CommandLine.arguments.contains(where: { $0.hasPrefix("--generate-completion-script") }),
+            let name = CommandLine.arguments.dropFirst().first,
             let named = commands.first(where: { $0.configuration.commandName == name })
         else { return commands }
         return [named]

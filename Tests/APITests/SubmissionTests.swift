@@ -46,10 +46,32 @@ struct SubmissionTests {
         }
     }
 
+    @Test("a part of a batch is the same tasks under its offset, and JSON that one task may not have fails alone")
+    func parts() async throws {
+        try await TestNode.run { node async throws in
+            let tasks = [
+                Self.task("first"), Self.task("long", #""description":"\#(String(repeating: "x", count: 1_100_000))""#),
+                Self.task("twice", #""title":"again""#), Self.task(#"\ud800"#), Self.task("last"),
+            ]
+            let whole = try await node.post("/api/v1/tasks/batch", Self.batch(tasks), ["Idempotency-Key": "k"])
+            #expect(whole.json["tasks"]?.array?.map { $0["error"]?["status"]?.integer } == [nil, 413, 400, 400, nil])
+            let part = try await node.post(
+                "/api/v1/tasks/batch", #"{"offset":4,"tasks":[\#(tasks[4])]}"#, ["Idempotency-Key": "k"])
+            #expect(Self.ids(part) == [try #require(Self.ids(whole).last)])
+        }
+    }
+
+    @Test("an operation of a state machine version that is not active yet can be retried")
+    func inactiveVersion() {
+        let problem = Problem(Rejection.invalid(field: "machine_version"))
+        #expect(problem.code == .notReady && problem.code.status == 503)
+    }
+
     @Test(
         "a body that is no batch submits nothing",
         arguments: [
             "{}", #"{"tasks":[]}"#, #"{"tasks":{}}"#, #"{"tasks":[{}],"wait":true}"#,
+            #"{"tasks":[{}],"tasks":[{}]}"#, #"{"tasks":[{}],"offset":-1}"#, #"{"tasks":[{}],"offset":"1"}"#,
             batch(Array(repeating: "{}", count: 5_001)),
         ])
     func noBatch(body: String) async throws {
@@ -139,12 +161,19 @@ struct SubmissionTests {
         #expect(isAccepted(at: 8_000, late: true))
     }
 
-    @Test("a state machine that is behind its log shortens the queue for a second")
+    @Test("a state machine that stays behind its log shortens the queue for a second")
     func congestion() {
         let (gate, start) = (SubmissionGate(limit: 32), ContinuousClock.now)
-        gate.noteCongestion(at: start)
-        #expect((0..<3).map { _ in gate.enter(at: start) { _ in true } } == [nil, nil, .backlog])
-        #expect((0..<30).allSatisfy { _ in gate.enter(at: start + .seconds(1)) { _ in true } == nil })
+        func accepted(at milliseconds: Int) -> Int {
+            let now = start + .milliseconds(milliseconds)
+            let count = (0..<30).count { _ in gate.enter(at: now) { _ in true } == nil }
+            for _ in 0..<count { gate.leave(at: now) }
+            return count
+        }
+        for time in [0, 100, 2_000, 2_200] { gate.noteCongestion(at: start + .milliseconds(time)) }
+        #expect(accepted(at: 2_200) == 30)
+        gate.noteCongestion(at: start + .milliseconds(2_300))
+        #expect([accepted(at: 2_300), accepted(at: 3_300)] == [2, 30])
     }
 
     @Test("without room in the budget, one submission at a time reaches the log")

@@ -114,6 +114,8 @@ extension Problem {
     /// A command that changed nothing.
     init(_ rejection: Rejection) {
         switch rejection {
+        case .invalid("machine_version"):
+            self.init(.notReady, "this operation is available once all nodes have started with this release")
         case .invalid(let field): self = .invalid(field, "is invalid")
         case .unknownDependency(let id): self = .invalid("depends_on", "task \(id) not found")
         case .tooLarge(let limit): self.init(.tooLarge, "the limit is \(limit) bytes")

@@ -2,11 +2,12 @@ import Access
 import ClusterState
 import HTTPTypes
 import JSON
+import Synchronization
 import Telemetry
 
 /// `POST /api/v1/tasks/batch`. Each task is a submission of its own, with the policy, rate limit and audit record of
 /// `POST /api/v1/tasks`.
-struct BatchRoute: Sendable {
+final class BatchRoute: Sendable {
     private typealias Outcome = Result<Handlers.Accepted, Problem>
 
     static let schemas: [(name: String, schema: JSONValue)] = [
@@ -17,7 +18,8 @@ struct BatchRoute: Sendable {
                     "tasks": [
                         "type": "array", "minItems": 1, "maxItems": .integer(Int64(APILimits().batchTasks)),
                         "items": ["description": "A body of POST /api/v1/tasks. An invalid one fails alone."],
-                    ]
+                    ],
+                    "offset": ["type": "integer", "minimum": 0, "maximum": .integer(maximumOffset)],
                 ], required: ["tasks"], isClosed: true)
         ),
         (
@@ -33,8 +35,14 @@ struct BatchRoute: Sendable {
         ),
     ]
 
-    let handlers: Handlers
-    let rates: RateLimiter
+    private static let maximumOffset: Int64 = 1_000_000_000
+
+    private let handlers: Handlers
+    private let rates: RateLimiter
+    /// The batches under way share one window, so that together they do not overload the node.
+    private let active: Atomic<Int> = Atomic(0)
+
+    init(handlers: Handlers, rates: RateLimiter) { (self.handlers, self.rates) = (handlers, rates) }
 
     var route: Route {
         Route(
@@ -51,39 +59,58 @@ struct BatchRoute: Sendable {
         responses: [], handler: { _ in Answer(status: 204) })
 
     private func respond(_ call: Call) async throws(Problem) -> Answer {
-        let bodies: [ArraySlice<UInt8>] = try tasks(in: call.body)
+        let (bodies, offset): ([ArraySlice<UInt8>], Int) = try tasks(in: call.body)
         let key: String? = try call.idempotencyKey(limits: handlers.limits)
         var item: Call = call
         (item.path, item.template, item.operation) = (Self.single.path, Self.single.path, Self.single.operation)
         // One trace must not get the spans of thousands of tasks.
         (item.body, item.trace) = ([], call.trace.sampled(false))
         _ = try await handlers.guarded(Self.single).handler(item)
-        let outcomes: [Outcome] = await LogContext.with(trace: item.trace) { await submit(bodies, as: item, key: key) }
+        let outcomes: [Outcome] = await LogContext.with(trace: item.trace) {
+            await submit(bodies, from: offset, as: item, key: key)
+        }
         return .json(document(outcomes, call))
     }
 
-    private func tasks(in body: [UInt8]) throws(Problem) -> [ArraySlice<UInt8>] {
-        var limits: APILimits = handlers.limits
-        (limits.jsonValues, limits.jsonDepth) = (limits.batchBytes, limits.jsonDepth + 2)
-        let (node, members) = try JSONNode.body(body, limits, takesNUL: true)
-        if let other = members.first(where: { $0.name != "tasks" }) {
-            throw .invalid(other.name, "unknown field; valid fields: tasks")
+    private func tasks(in body: [UInt8]) throws(Problem) -> (bodies: [ArraySlice<UInt8>], offset: Int) {
+        let limits: APILimits = handlers.limits
+        // Each task is read again with the usual limits, and fails alone.
+        var bounds: JSONLimits = .lenient
+        bounds.depth = limits.jsonDepth + 2
+        let node: JSONNode
+        do throws(JSONError) { node = try JSONReader.read(body, limits: bounds) } catch { throw Problem(error) }
+        guard case .object(let members) = node.value else {
+            throw Problem(.invalid, "the body must be a JSON object, and is \(node.typeName)")
+        }
+        var names: Set<String> = ["tasks", "offset"]
+        if let other = members.first(where: { names.remove($0.name) == nil }) {
+            throw .invalid(other.name, "unknown or repeated field; valid fields: tasks, offset")
         }
         guard case .array(let elements)? = node["tasks"]?.value, (1...limits.batchTasks).contains(elements.count) else {
             throw .invalid("tasks", "must be an array of 1 to \(limits.batchTasks) tasks")
         }
-        return elements.map { body[$0.range] }
+        let given: Int64? = if let field = node["offset"] { field.integerValue } else { 0 }
+        guard let offset = given, (0...Self.maximumOffset).contains(offset) else {
+            throw .invalid("offset", "must be an integer from 0 to \(Self.maximumOffset)")
+        }
+        return (elements.map { body[$0.range] }, Int(offset))
     }
 
     /// After a failure that is not a task's own, the tasks that have not started get the same error.
-    private func submit(_ bodies: [ArraySlice<UInt8>], as item: Call, key: String?) async -> [Outcome] {
-        await withTaskGroup(of: (Int, Outcome).self) { group in
+    private func submit(_ bodies: [ArraySlice<UInt8>], from offset: Int, as item: Call, key: String?) async -> [Outcome]
+    {
+        active.add(1, ordering: .relaxed)
+        defer { active.subtract(1, ordering: .relaxed) }
+        return await withTaskGroup(of: (Int, Outcome).self) { group in
             var outcomes: [Outcome?] = [Outcome?](repeating: nil, count: bodies.count)
             var (next, running): (Int, Int) = (0, 0)
             var stop: Problem?
             while true {
-                while next < bodies.count, running < handlers.limits.batchWindow, stop == nil {
-                    group.addTask { [next] in (next, await submit(bodies[next], at: next, as: item, key: key)) }
+                let window: Int = max(1, handlers.limits.batchWindow / active.load(ordering: .relaxed))
+                while next < bodies.count, running < window, stop == nil {
+                    group.addTask { [self, next] in
+                        (next, await submit(bodies[next], at: offset + next, as: item, key: key))
+                    }
                     (next, running) = (next + 1, running + 1)
                 }
                 guard let (index, outcome) = await group.next() else { break }

@@ -15,6 +15,7 @@ final class SubmissionGate: Sendable {
         /// Since when `pending` has not been below half the limit, after it had reached it.
         var crowdedSince: ContinuousClock.Instant?
         var overloadedUntil: ContinuousClock.Instant?
+        var congestion: (since: ContinuousClock.Instant, last: ContinuousClock.Instant)?
         var lastEnd: ContinuousClock.Instant?
         /// Rises while more than a third of the submissions are rejected, and falls otherwise.
         var pressure: Int = 0
@@ -63,7 +64,13 @@ final class SubmissionGate: Sendable {
 
     /// The node rejected a submission that had passed the gate, because its state machine is behind its log.
     func noteCongestion(at now: ContinuousClock.Instant = .now) {
-        state.withLock { $0.overloadedUntil = now + Self.recovery }
+        state.withLock { state in
+            let since: ContinuousClock.Instant? = state.congestion.flatMap {
+                now - $0.last < Self.recovery ? $0.since : nil
+            }
+            state.congestion = (since ?? now, now)
+            if let since, now - since >= Self.burst { state.overloadedUntil = now + Self.recovery }
+        }
     }
 
     /// A node that is merely at its capacity rejects a few in these ways too, so only many of them mean overload.

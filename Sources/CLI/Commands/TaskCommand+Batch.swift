@@ -11,6 +11,7 @@ extension TaskCommand {
             abstract: "Submit many tasks from a file.",
             discussion: """
                 Prints the ID of each accepted task, or with -o json the outcome of each task, in the order of the file. \
+                While the cluster is overloaded or limits the rate, it waits up to 30 seconds for progress. \
                 Exit code 1 if a task was not accepted. Repeating the command with the same file and idempotency key \
                 submits only the missing tasks.
                 """)
@@ -21,8 +22,18 @@ extension TaskCommand {
         var idempotencyKey: String?
         @OptionGroup var options: ClientOptions
 
-        private static let tasksPerRequest: Int = 1_000
+        /// The idempotency key of a task depends only on its block and its position there, not on the sizes of others.
+        private static let tasksPerBlock: Int = 1_000
         private static let bytesPerRequest: Int = 2 << 20
+        /// Leaves room for the suffix that names the block.
+        private static let keyBytes: Int = 245
+        private static let patience: Duration = .seconds(30)
+
+        func validate() throws {
+            guard idempotencyKey?.utf8.count ?? 0 <= Self.keyBytes else {
+                throw ValidationError("--idempotency-key can have at most \(Self.keyBytes) characters.")
+            }
+        }
 
         func run() async throws {
             let key: String = idempotencyKey ?? UUID().uuidString
@@ -30,26 +41,52 @@ extension TaskCommand {
             let client: ClusterClient = try options.client()
             var rest: ArraySlice<Item> = try Self.items(in: InputFile.text(file))[...]
             var failures: Int = 0
+            var lastProgress: ContinuousClock.Instant = .now
             while !rest.isEmpty {
-                let items: ArraySlice<Item> = Self.request(from: rest)
-                rest = rest.dropFirst(items.count)
-                let body: [UInt8] = JSONWriter.document { json in
-                    json.object { $0.field("tasks", array: { json in for item in items { json.raw(item.bytes) } }) }
-                }
-                let reply: JSONValue
+                var outcomes: [JSONValue]
                 do throws(CommandFailure) {
-                    let header: HTTPHeader = HTTPHeader("idempotency-key", "\(key)-\(items.startIndex)")
-                    reply = try await client.request(.post, "/api/v1/tasks/batch", json: body, headers: [header]).body
+                    outcomes = try await Self.submit(Self.request(from: rest), key: key, to: client)
                 } catch {
-                    throw CommandFailure(code: error.code, message: "\(error.message); \(retry)")
+                    let isUntouched: Bool = rest.startIndex == 0 && [.usage, .access].contains(error.code)
+                    throw isUntouched ? error : CommandFailure(code: error.code, message: "\(error.message); \(retry)")
                 }
-                let outcomes: [JSONValue] = reply["tasks"]?.arrayValue ?? []
-                for (item, outcome) in zip(items, outcomes) { show(outcome, of: item) }
-                failures += Int(reply["failed"]?.integerValue ?? 0)
+                let deferred: Int? = outcomes.firstIndex { [429, 503].contains($0["error"]?["status"]?.integerValue) }
+                if deferred != 0 { lastProgress = .now }
+                if let deferred, .now - lastProgress < Self.patience {
+                    outcomes.removeSubrange(deferred...)
+                    try await Task.sleep(for: .seconds(1))
+                }
+                for (item, outcome) in zip(rest, outcomes) { show(outcome, of: item) }
+                failures += outcomes.count { $0["task_id"]?.stringValue == nil }
+                rest = rest.dropFirst(outcomes.count)
             }
             guard failures == 0 else {
                 throw CommandFailure(code: .failed, message: "\(failures) of the tasks were not accepted; \(retry)")
             }
+        }
+
+        /// Returns one outcome for each item.
+        private static func submit(_ items: ArraySlice<Item>, key: String, to client: ClusterClient)
+            async throws(CommandFailure) -> [JSONValue]
+        {
+            if let bytes = items.first?.bytes.count, bytes > bytesPerRequest {
+                let error: JSONValue = ["status": 413, "detail": .string("the task is too large (\(bytes) bytes)")]
+                return [["task_id": .null, "replayed": false, "error": error]]
+            }
+            let offset: Int = items.startIndex % tasksPerBlock
+            let body: [UInt8] = JSONWriter.document { json in
+                json.object { json in
+                    json.field("tasks", array: { json in for item in items { json.raw(item.bytes) } })
+                    if offset > 0 { json.field("offset", offset) }
+                }
+            }
+            let header: HTTPHeader = HTTPHeader("idempotency-key", "\(key)-\(items.startIndex - offset)")
+            let reply: JSONValue = try await client.request(.post, "/api/v1/tasks/batch", json: body, headers: [header])
+                .body
+            guard let outcomes = reply["tasks"]?.arrayValue, outcomes.count == items.count else {
+                throw CommandFailure(code: .failed, message: "the response does not have an outcome for each task")
+            }
+            return outcomes
         }
 
         private func show(_ outcome: JSONValue, of item: Item) {
@@ -67,7 +104,7 @@ extension TaskCommand {
 
         private static func request(from items: ArraySlice<Item>) -> ArraySlice<Item> {
             var bytes: Int = 0
-            return items.prefix(tasksPerRequest).prefix { item in
+            return items.prefix(tasksPerBlock - items.startIndex % tasksPerBlock).prefix { item in
                 defer { bytes += item.bytes.count + 1 }
                 return bytes == 0 || bytes + item.bytes.count <= bytesPerRequest
             }
@@ -90,7 +127,11 @@ extension TaskCommand {
             } else {
                 for (index, line) in bytes.split(separator: 10, omittingEmptySubsequences: false).enumerated()
                 where line.contains(where: { $0 > 32 }) {
-                    _ = try read(Array(line), "line \(index + 1)")
+                    guard try read(Array(line), "line \(index + 1)")["tasks"] == nil else {
+                        throw CommandFailure(
+                            code: .usage,
+                            message: "line \(index + 1): write one task per line, or a JSON array of tasks")
+                    }
                     items.append(("line \(index + 1)", line))
                 }
             }

@@ -1583,6 +1583,7 @@ export interface Schemas {
     "result"?: Record<string, unknown>;
   };
   "NewTasks": {
+    "offset"?: number;
     "tasks": Array<unknown>;
   };
   "SubmittedTasks": {
