@@ -265,7 +265,8 @@ struct SocketTests {
 
     @Test("who does not read is closed with 1013, and the others do not notice")
     func slowConsumer() async throws {
-        try await run({ $0.limits.socketQueueBytes = 64 << 10 }) { node async throws in
+        // On a busy machine, the ping timeout would close the socket before its queue is full.
+        try await run({ ($0.limits.socketQueueBytes, $0.limits.heartbeatSeconds) = (64 << 10, 86_400) }) { node async throws in
             let slow = try await RawConnection.open(port: node.port, receiveBufferBytes: 4096)
             let sleeper = try await WebSocketClient.open(slow)
             _ = try await sleeper.subscribe("tasks")
