@@ -1,5 +1,5 @@
 // swift-tools-version:6.2
-// Each module imports only modules above it in this list; see docs/design/architecture.md.
+// A layer imports only itself and the layers listed before it; see docs/design/architecture.md.
 import PackageDescription
 
 let settings: [SwiftSetting] = [
@@ -63,6 +63,346 @@ func tests(of room: String, with dependencies: [Target.Dependency] = [], exclude
         exclude: exclude, swiftSettings: settings)
 }
 
+/// Places each target in the subdirectory of `directory` that has its name.
+func group(_ directory: String, _ targets: [Target]) -> [Target] {
+    for target in targets where target.path == nil { target.path = "\(directory)/\(target.name)" }
+    return targets
+}
+
+let shims: [Target] = [
+    .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
+    .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
+    .systemLibrary(name: "CXML2", pkgConfig: "libxml-2.0", providers: [.apt(["libxml2-dev"])]),
+    .systemLibrary(name: "COpenSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
+    .systemLibrary(name: "CPCRE2", pkgConfig: "libpcre2-8", providers: [.apt(["libpcre2-dev"])]),
+    .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
+    .systemLibrary(name: "CCmark", pkgConfig: "libcmark", providers: [.apt(["libcmark-dev"])]),
+    .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
+    .systemLibrary(name: "CArchive", pkgConfig: "libarchive", providers: [.apt(["libarchive-dev"])]),
+    .systemLibrary(name: "CHiredis", pkgConfig: "hiredis", providers: [.apt(["libhiredis-dev"])]),
+    .systemLibrary(name: "CResolver"),
+    .target(name: "CTun"),
+    .target(name: "CPlatform", cSettings: [.unsafeFlags(["-O2"])]),
+]
+
+let base: [Target] = [
+    room("TextEncoding"),
+    room("Threads", imports: ["CPlatform"]),
+    room("JSON", imports: ["TextEncoding"]),
+    room("Postgres", imports: ["CPostgres", "Threads", logging]),
+    room(
+        "Telemetry",
+        imports: [
+            "JSON", "TextEncoding", "Threads", logging, tracing,
+            .product(name: "CoreMetrics", package: "swift-metrics"),
+        ]),
+    room(
+        "Redis", imports: ["CHiredis", "COpenSSL", logging, .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
+    room("Bolt", imports: nio + [.product(name: "NIOSSL", package: "swift-nio-ssl")]),
+    room("SecretFormats"),
+    room("Programs", imports: ["CPlatform", "Threads"]),
+    room("Egress", imports: ["CCurl", "Threads", logging]),
+    room("Cache", imports: ["CLZ4", "COpenSSL", "Redis", "Telemetry", logging]),
+]
+
+let consensus: [Target] = [
+    room("Raft"),
+    room("WriteAheadLog", imports: ["CPlatform"]),
+    room(
+        "ClusterState", imports: ["JSON", "Raft", "TextEncoding", "COpenSSL", "CLZ4", protobuf], exclude: ["Schema"]
+    ),
+    room(
+        "RaftServer",
+        imports: [
+            "Raft", "WriteAheadLog", "CPlatform", logging, .product(name: "NIOSSL", package: "swift-nio-ssl"),
+            .product(name: "NIOTLS", package: "swift-nio"),
+        ] + nio),
+]
+
+let services: [Target] = [
+    room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams]),
+    room(
+        "Integrations", imports: ["AnalysisKit", "CCmark", "COpenSSL", "Egress", "JSON", "TextEncoding"],
+        also: optimizedForSize),
+    room(
+        "AgentRuntime",
+        imports: ["AnalysisKit", "CArchive", "CPlatform", "Egress", "JSON", "TextEncoding", "Threads"]),
+    room(
+        "Access",
+        imports: [
+            "Raft", "ClusterState", "RaftServer", "Egress", "SecretFormats", "TextEncoding", "Threads",
+            "COpenSSL", "CPlatform", logging, protobuf,
+        ], exclude: ["Policy/Rego"]),
+    room(
+        "Providers", imports: ["Cache", "Egress", "JSON", "Telemetry", "COpenSSL", logging, tracing],
+        resources: [.embedInCode("Catalogue/providers.yaml")]
+    ),
+    room("Secrets", imports: ["COpenSSL", "ClusterState", "Egress", "TextEncoding", "Threads", protobuf]),
+    room(
+        "Storage",
+        imports: ["Postgres", "ClusterState", "JSON", "Raft", "Telemetry", "TextEncoding", "Threads", logging, protobuf]),
+    room("Learning"),
+    room("Graph", imports: ["Bolt", "ClusterState", "JSON", "Postgres", "Storage", "Telemetry", logging]),
+    room(
+        "MCP",
+        imports: [
+            "AgentRuntime", "AnalysisKit", "ClusterState", "Egress", "JSON", "Secrets", "Telemetry", "TextEncoding",
+            "Threads", protobuf,
+        ], also: optimizedForSize),
+    room("Inputs", imports: agentBase + ["ClusterState", "Storage", "Telemetry", "Threads"]),
+]
+
+let agents: [Target] = [
+    room("CodeAgents", imports: agentBase + ["CCmark", "TOMLKit"], also: optimizedForSize),
+    room("OpsAgents", imports: agentBase + ["CExpat", yams], also: optimizedForSize),
+    room(
+        "WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", "Integrations", yams],
+        also: optimizedForSize),
+    room(
+        "SecurityAgents",
+        imports: agentBase + ["CodeAgents", "OpsAgents", "WebAgents", "COpenSSL", "CPlatform", "CResolver"],
+        also: optimizedForSize),
+    room(
+        "BuiltinAgents",
+        imports: ["AgentRuntime", "AnalysisKit", "CodeAgents", "OpsAgents", "SecurityAgents", "WebAgents"]),
+]
+
+let engine: [Target] = [
+    room(
+        "Orchestration",
+        imports: [
+            "Raft", "RaftServer", "ClusterState", "Telemetry", "Providers", "Storage", "AgentRuntime",
+            "AnalysisKit", "JSON", "Egress", "Inputs", "Learning", "Secrets", "Threads",
+            "TextEncoding", "WriteAheadLog", logging, protobuf, tracing,
+        ]),
+    room(
+        "Automation",
+        imports: [
+            "Access", "AgentRuntime", "AnalysisKit", "ClusterState", "Egress", "Integrations", "JSON",
+            "Orchestration", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TextEncoding", "Threads",
+            logging, protobuf,
+        ], also: optimizedForSize),
+]
+
+let server: [Target] = [
+    room(
+        "API",
+        imports: [
+            "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON", "Access",
+            "Automation", "Cache", "Egress", "Graph", "Inputs", "Integrations", "Learning", "MCP", "Providers", "Secrets",
+            "Storage", "Telemetry", "TextEncoding", logging, protobuf, tracing,
+            .product(name: "HummingbirdCore", package: "hummingbird"),
+            .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
+            .product(name: "HTTPTypes", package: "swift-http-types"),
+            .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
+            .product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras"),
+            .product(name: "NIOHTTPTypesHTTP2", package: "swift-nio-extras"),
+            .product(name: "NIOHTTP1", package: "swift-nio"),
+            .product(name: "NIOHTTP2", package: "swift-nio-http2"),
+            .product(name: "NIOSSL", package: "swift-nio-ssl"),
+            .product(name: "NIOTLS", package: "swift-nio"),
+            .product(name: "NIOWebSocket", package: "swift-nio"),
+        ] + nio),
+    room(
+        "Node",
+        imports: [
+            "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
+            "Automation", "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
+            "Bolt", "Cache", "Graph", "MCP", "RaftServer", "Redis", "Secrets", "SecurityAgents",
+            "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
+        ] + nio, also: optimizedForSize),
+]
+
+let command: [Target] = [
+    room(
+        "CLI",
+        imports: [
+            "API", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON", "Node",
+            "Orchestration", "Postgres", "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TextEncoding",
+            "Graph", "WriteAheadLog", logging, protobuf, yams,
+            .product(name: "NIOHTTP1", package: "swift-nio"),
+            .product(name: "NIOWebSocket", package: "swift-nio"),
+            .product(name: "NIOSSL", package: "swift-nio-ssl"),
+            .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        ] + nio, also: optimizedForSize),
+    .plugin(name: "EmbedBuildInputs", capability: .buildTool()),
+    .executableTarget(
+        name: "amas", dependencies: ["CLI"], swiftSettings: settings, linkerSettings: staticRuntime + [allocator],
+        plugins: ["EmbedBuildInputs"]),
+]
+
+let tools: [Target] = [
+    room(
+        "LoopbackClient",
+        imports: nio + [
+            .product(name: "HTTPTypes", package: "swift-http-types"),
+            .product(name: "NIOHTTP2", package: "swift-nio-http2"),
+            .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
+            .product(name: "NIOHTTPTypesHTTP2", package: "swift-nio-extras"),
+            .product(name: "NIOSSL", package: "swift-nio-ssl"),
+        ]),
+    room("RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState", protobuf]),
+    .executableTarget(
+        name: "amas-bench",
+        dependencies: [
+            "Access", "AgentRuntime", "ClusterState", "Learning", "Orchestration", "Raft", "RaftServer", "Egress",
+            "Telemetry", "Threads", logging, protobuf, tracing,
+            .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        ] + nio, swiftSettings: settings),
+    .executableTarget(
+        name: "amas-drill",
+        dependencies: [
+            "CTun", "LoopbackClient", "Programs", "RaftSimulation", "Telemetry", "Threads",
+            .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            .product(name: "NIOHTTP1", package: "swift-nio"),
+            .product(name: "Yams", package: "Yams"),
+        ] + nio, swiftSettings: settings, linkerSettings: staticRuntime),
+    .executableTarget(
+        name: "amas-sim",
+        dependencies: ["RaftSimulation", .product(name: "ArgumentParser", package: "swift-argument-parser")],
+        swiftSettings: settings),
+    .executableTarget(
+        name: "provider-sim",
+        dependencies: [
+            .product(name: "NIOHTTP1", package: "swift-nio"),
+            .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        ] + nio, swiftSettings: settings, linkerSettings: staticRuntime),
+]
+
+let testSupport: [Target] = [
+    .target(
+        name: "TestSupport", dependencies: ["LoopbackServer"], exclude: ["Python"],
+        swiftSettings: settings),
+    .target(
+        name: "DiskFaults", dependencies: ["WriteAheadLog"], swiftSettings: settings),
+    .target(name: "ThreadStop"),
+    .target(name: "LoopbackServer", swiftSettings: settings),
+    .target(
+        name: "PlantedFaults",
+        dependencies: agentBase + agentModules + ["COpenSSL", "LoopbackServer", "TestSupport"],
+        swiftSettings: settings),
+    .executableTarget(
+        name: "faulty-worker", dependencies: agentBase + ["BuiltinAgents", logging], path: "Tests/Support/FaultyWorker",
+        swiftSettings: settings),
+]
+
+let testTargets: [Target] = [
+    tests(of: "TextEncoding"),
+    tests(of: "JSON", with: ["TestSupport", "TextEncoding"]),
+    tests(of: "Threads", with: ["LoopbackServer"]),
+    tests(of: "Raft", with: ["TestSupport"], exclude: ["Scenarios/Files"]),
+    tests(of: "WriteAheadLog", with: ["TestSupport"]),
+    tests(of: "Postgres", with: ["TestSupport", logging]),
+    tests(of: "Redis", with: ["LoopbackServer", "TestSupport", logging] + nio),
+    tests(of: "MCP", with: ["JSON"]),
+    tests(of: "Cache", with: ["LoopbackServer", "Redis", "Telemetry", "TestSupport", logging]),
+    tests(
+        of: "Telemetry",
+        with: [
+            "JSON", "TestSupport", "TextEncoding", logging, tracing, .product(name: "CoreMetrics", package: "swift-metrics"),
+        ]),
+    tests(of: "ClusterState", with: ["Raft", "TestSupport", protobuf]),
+    tests(of: "RaftServer", with: ["DiskFaults", "Raft", "TestSupport", "WriteAheadLog", logging] + nio),
+    tests(
+        of: "RaftSimulation",
+        with: [
+            "Raft", "WriteAheadLog", "amas-sim", .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        ]),
+    tests(of: "Egress", with: ["LoopbackServer", "TestSupport", logging]),
+    tests(
+        of: "Providers",
+        with: [
+            "Cache", "Egress", "JSON", "LoopbackServer", "Redis", "Telemetry", "TestSupport", logging,
+            .product(name: "Yams", package: "Yams"),
+        ],
+        exclude: ["Conformance/Files"]),
+    .testTarget(
+        name: "ProviderSimTests",
+        dependencies: [
+            "provider-sim", "LoopbackClient", .product(name: "NIOHTTP1", package: "swift-nio"),
+            .product(name: "ArgumentParser", package: "swift-argument-parser"),
+        ] + nio, swiftSettings: settings),
+    .testTarget(
+        name: "DrillTests",
+        dependencies: ["amas-drill", "LoopbackClient", "Programs", "RaftSimulation", "TestSupport"] + nio,
+        swiftSettings: settings),
+    tests(of: "Integrations", with: ["AnalysisKit", "CCmark", "COpenSSL", "Egress", "JSON", "TextEncoding"]),
+    tests(of: "Automation", with: ["Integrations", "JSON"]),
+    tests(of: "Learning"),
+    tests(of: "Bolt", with: ["LoopbackServer", "TestSupport"] + nio),
+    tests(of: "Graph", with: ["Bolt", "JSON", "Postgres", "Storage", "Telemetry", "TestSupport", logging]),
+    tests(of: "Programs"),
+    .testTarget(name: "BenchTests", dependencies: ["amas-bench", "TestSupport"], swiftSettings: settings),
+    tests(
+        of: "Storage",
+        with: ["TestSupport", "LoopbackServer", "Postgres", "ClusterState", "Raft", "Telemetry", logging, protobuf]),
+    .testTarget(
+        name: "AgentsTests",
+        dependencies: agentBase + agentModules + [
+            "CArchive", "CCmark", "Integrations", "LoopbackServer", "PlantedFaults", "TestSupport", "faulty-worker",
+            logging,
+        ],
+        swiftSettings: settings),
+    tests(
+        of: "Access",
+        with: [
+            "ClusterState", "Egress", "LoopbackServer", "Raft", "RaftServer", "TestSupport", logging, protobuf,
+            .product(name: "JWTKit", package: "jwt-kit"),
+        ] + tokens),
+    tests(
+        of: "Orchestration",
+        with: [
+            "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "CodeAgents", "Egress",
+            "Postgres",
+            "Providers", "Raft", "RaftServer", "Storage",
+            "Telemetry",
+            "DiskFaults", "LoopbackServer", "TestSupport", "WriteAheadLog", logging, protobuf,
+        ] + nio),
+    tests(
+        of: "API",
+        with: [
+            "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "LoopbackClient",
+            "Automation", "Cache", "Graph", "Integrations", "LoopbackServer", "Orchestration", "Postgres",
+            "Providers", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TestSupport", "TextEncoding",
+            "WriteAheadLog", logging, protobuf, .product(name: "HTTPTypes", package: "swift-http-types"),
+            .product(name: "NIOSSL", package: "swift-nio-ssl"),
+        ] + nio),
+    .testTarget(
+        name: "ProcessTests",
+        dependencies: [
+            "amas", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "ClusterState", "LoopbackClient",
+            "LoopbackServer", "Raft", "RaftServer",
+            "Programs", "RaftSimulation", "TestSupport", "ThreadStop", "WriteAheadLog", "provider-sim",
+        ],
+        exclude: ["Clients"], swiftSettings: settings),
+    tests(
+        of: "amas",
+        with: [
+            "Bolt", "BuiltinAgents", "CLI", "Node", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "LoopbackClient",
+            "LoopbackServer", "PlantedFaults", "Raft", "RaftServer",
+            "TestSupport", "TextEncoding", "provider-sim", logging,
+            .product(name: "NIOSSL", package: "swift-nio-ssl"),
+        ] + nio),
+]
+
+// SwiftPM links all test targets into one program. `./cluster/test --filter` names those that it runs, so that the
+// others are not built.
+let selectedTests = Context.environment["AMAS_TEST_TARGETS"]?.split(separator: " ").map(String.init)
+
+let groups: [[Target]] = [
+    group("Sources/Shims", shims),
+    group("Sources/Base", base),
+    group("Sources/Consensus", consensus),
+    group("Sources/Services", services),
+    group("Sources/Agents", agents),
+    group("Sources/Engine", engine),
+    group("Sources/Server", server),
+    group("Sources/Command", command),
+    group("Sources/Tools", tools),
+    group("Tests/Support", testSupport),
+    group("Tests/Swift", testTargets.filter { selectedTests?.contains($0.name) ?? true }),
+]
+
 let package = Package(
     name: "amas",
     dependencies: [
@@ -83,301 +423,5 @@ let package = Package(
         .package(url: "https://github.com/jpsim/Yams", exact: "6.2.2"),
         .package(url: "https://github.com/LebJe/TOMLKit", exact: "0.6.0"),
     ],
-    targets: [
-        // System libraries and C shims
-        .systemLibrary(name: "CPostgres", pkgConfig: "libpq", providers: [.apt(["libpq-dev"])]),
-        .systemLibrary(name: "CCurl", pkgConfig: "libcurl", providers: [.apt(["libcurl4-openssl-dev"])]),
-        .systemLibrary(name: "CXML2", pkgConfig: "libxml-2.0", providers: [.apt(["libxml2-dev"])]),
-        .systemLibrary(name: "COpenSSL", pkgConfig: "openssl", providers: [.apt(["libssl-dev"])]),
-        .systemLibrary(name: "CPCRE2", pkgConfig: "libpcre2-8", providers: [.apt(["libpcre2-dev"])]),
-        .systemLibrary(name: "CLZ4", pkgConfig: "liblz4", providers: [.apt(["liblz4-dev"])]),
-        .systemLibrary(name: "CCmark", pkgConfig: "libcmark", providers: [.apt(["libcmark-dev"])]),
-        .systemLibrary(name: "CExpat", pkgConfig: "expat", providers: [.apt(["libexpat1-dev"])]),
-        .systemLibrary(name: "CArchive", pkgConfig: "libarchive", providers: [.apt(["libarchive-dev"])]),
-        .systemLibrary(name: "CHiredis", pkgConfig: "hiredis", providers: [.apt(["libhiredis-dev"])]),
-        .systemLibrary(name: "CResolver"),
-        .target(name: "CTun"),
-        .target(name: "CPlatform", cSettings: [.unsafeFlags(["-O2"])]),
-        // Base
-        room("TextEncoding"),
-        room("Threads", imports: ["CPlatform"]),
-        room("JSON", imports: ["TextEncoding"]),
-        room("Raft"),
-        room("WriteAheadLog", imports: ["CPlatform"]),
-        room("Postgres", imports: ["CPostgres", "Threads", logging]),
-        room(
-            "Telemetry",
-            imports: [
-                "JSON", "TextEncoding", "Threads", logging, tracing,
-                .product(name: "CoreMetrics", package: "swift-metrics"),
-            ]),
-        room(
-            "Redis", imports: ["CHiredis", "COpenSSL", logging, .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
-        room("Bolt", imports: nio + [.product(name: "NIOSSL", package: "swift-nio-ssl")]),
-        room("SecretFormats"),
-        room("Programs", imports: ["CPlatform", "Threads"]),
-        room(
-            "LoopbackClient",
-            imports: nio + [
-                .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "NIOHTTP2", package: "swift-nio-http2"),
-                .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
-                .product(name: "NIOHTTPTypesHTTP2", package: "swift-nio-extras"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-            ]),
-        // Core
-        room(
-            "ClusterState", imports: ["JSON", "Raft", "TextEncoding", "COpenSSL", "CLZ4", protobuf], exclude: ["Schema"]
-        ),
-        room(
-            "RaftServer",
-            imports: [
-                "Raft", "WriteAheadLog", "CPlatform", logging, .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "NIOTLS", package: "swift-nio"),
-            ] + nio),
-        room("Egress", imports: ["CCurl", "Threads", logging]),
-        room("Cache", imports: ["CLZ4", "COpenSSL", "Redis", "Telemetry", logging]),
-        // Services
-        room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams]),
-        room(
-            "Integrations", imports: ["AnalysisKit", "CCmark", "COpenSSL", "Egress", "JSON", "TextEncoding"],
-            also: optimizedForSize),
-        room(
-            "AgentRuntime",
-            imports: ["AnalysisKit", "CArchive", "CPlatform", "Egress", "JSON", "TextEncoding", "Threads"]),
-        room(
-            "Access",
-            imports: [
-                "Raft", "ClusterState", "RaftServer", "Egress", "SecretFormats", "TextEncoding", "Threads",
-                "COpenSSL", "CPlatform", logging, protobuf,
-            ], exclude: ["Policy/Rego"]),
-        room(
-            "Providers", imports: ["Cache", "Egress", "JSON", "Telemetry", "COpenSSL", logging, tracing],
-            resources: [.embedInCode("Catalogue/providers.yaml")]
-        ),
-        room("Secrets", imports: ["COpenSSL", "ClusterState", "Egress", "TextEncoding", "Threads", protobuf]),
-        room(
-            "Storage",
-            imports: ["Postgres", "ClusterState", "JSON", "Raft", "Telemetry", "TextEncoding", "Threads", logging, protobuf]),
-        room("RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState", protobuf]),
-        // Features
-        room("Learning"),
-        room("Graph", imports: ["Bolt", "ClusterState", "JSON", "Postgres", "Storage", "Telemetry", logging]),
-        room(
-            "MCP",
-            imports: [
-                "AgentRuntime", "AnalysisKit", "ClusterState", "Egress", "JSON", "Secrets", "Telemetry", "TextEncoding",
-                "Threads", protobuf,
-            ], also: optimizedForSize),
-        room("CodeAgents", imports: agentBase + ["CCmark", "TOMLKit"], also: optimizedForSize),
-        room("Inputs", imports: agentBase + ["ClusterState", "Storage", "Telemetry", "Threads"]),
-        room("OpsAgents", imports: agentBase + ["CExpat", yams], also: optimizedForSize),
-        room(
-            "WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", "Integrations", yams],
-            also: optimizedForSize),
-        room(
-            "SecurityAgents",
-            imports: agentBase + ["CodeAgents", "OpsAgents", "WebAgents", "COpenSSL", "CPlatform", "CResolver"],
-            also: optimizedForSize),
-        // Coordination
-        room(
-            "Orchestration",
-            imports: [
-                "Raft", "RaftServer", "ClusterState", "Telemetry", "Providers", "Storage", "AgentRuntime",
-                "AnalysisKit", "JSON", "Egress", "Inputs", "Learning", "Secrets", "Threads",
-                "TextEncoding", "WriteAheadLog", logging, protobuf, tracing,
-            ]),
-        room(
-            "Automation",
-            imports: [
-                "Access", "AgentRuntime", "AnalysisKit", "ClusterState", "Egress", "Integrations", "JSON",
-                "Orchestration", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TextEncoding", "Threads",
-                logging, protobuf,
-            ], also: optimizedForSize),
-        // Interface
-        room(
-            "API",
-            imports: [
-                "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON", "Access",
-                "Automation", "Cache", "Egress", "Graph", "Inputs", "Integrations", "Learning", "MCP", "Providers", "Secrets",
-                "Storage", "Telemetry", "TextEncoding", logging, protobuf, tracing,
-                .product(name: "HummingbirdCore", package: "hummingbird"),
-                .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-                .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
-                .product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras"),
-                .product(name: "NIOHTTPTypesHTTP2", package: "swift-nio-extras"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOHTTP2", package: "swift-nio-http2"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "NIOTLS", package: "swift-nio"),
-                .product(name: "NIOWebSocket", package: "swift-nio"),
-            ] + nio),
-        room(
-            "BuiltinAgents",
-            imports: ["AgentRuntime", "AnalysisKit", "CodeAgents", "OpsAgents", "SecurityAgents", "WebAgents"]),
-        // Assembly
-        room(
-            "Node",
-            imports: [
-                "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
-                "Automation", "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
-                "Bolt", "Cache", "Graph", "MCP", "RaftServer", "Redis", "Secrets", "SecurityAgents",
-                "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
-            ] + nio, also: optimizedForSize),
-        room(
-            "CLI",
-            imports: [
-                "API", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON", "Node",
-                "Orchestration", "Postgres", "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TextEncoding",
-                "Graph", "WriteAheadLog", logging, protobuf, yams,
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "NIOWebSocket", package: "swift-nio"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ] + nio, also: optimizedForSize),
-        // Executables
-        .plugin(name: "EmbedBuildInputs", capability: .buildTool(), path: "Sources/EmbedBuildInputs"),
-        .executableTarget(
-            name: "amas", dependencies: ["CLI"], swiftSettings: settings, linkerSettings: staticRuntime + [allocator],
-            plugins: ["EmbedBuildInputs"]),
-        .executableTarget(
-            name: "amas-bench",
-            dependencies: [
-                "Access", "AgentRuntime", "ClusterState", "Learning", "Orchestration", "Raft", "RaftServer", "Egress",
-                "Telemetry", "Threads", logging, protobuf, tracing,
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ] + nio, swiftSettings: settings),
-        .executableTarget(
-            name: "amas-drill",
-            dependencies: [
-                "CTun", "LoopbackClient", "Programs", "RaftSimulation", "Telemetry", "Threads",
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "Yams", package: "Yams"),
-            ] + nio, swiftSettings: settings, linkerSettings: staticRuntime),
-        .executableTarget(
-            name: "amas-sim",
-            dependencies: ["RaftSimulation", .product(name: "ArgumentParser", package: "swift-argument-parser")],
-            swiftSettings: settings),
-        .executableTarget(
-            name: "provider-sim",
-            dependencies: [
-                .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ] + nio, swiftSettings: settings, linkerSettings: staticRuntime),
-        // What several rooms' tests need: chance from a seed, folders and servers that go with the test
-        .target(
-            name: "TestSupport", dependencies: ["LoopbackServer"], path: "Tests/TestSupport", exclude: ["Python"],
-            swiftSettings: settings),
-        .target(
-            name: "DiskFaults", dependencies: ["WriteAheadLog"], path: "Tests/DiskFaults", swiftSettings: settings),
-        .target(name: "ThreadStop", path: "Tests/ThreadStop"),
-        .target(name: "LoopbackServer", path: "Tests/LoopbackServer", swiftSettings: settings),
-        .target(
-            name: "PlantedFaults",
-            dependencies: agentBase + agentModules + ["COpenSSL", "LoopbackServer", "TestSupport"],
-            path: "Tests/PlantedFaults",
-            swiftSettings: settings),
-        tests(of: "TextEncoding"),
-        tests(of: "JSON", with: ["TestSupport", "TextEncoding"]),
-        tests(of: "Threads", with: ["LoopbackServer"]),
-        tests(of: "Raft", with: ["TestSupport"], exclude: ["Scenarios/Files"]),
-        tests(of: "WriteAheadLog", with: ["TestSupport"]),
-        tests(of: "Postgres", with: ["TestSupport", logging]),
-        tests(of: "Redis", with: ["LoopbackServer", "TestSupport", logging] + nio),
-        tests(of: "MCP", with: ["JSON"]),
-        tests(of: "Cache", with: ["LoopbackServer", "Redis", "Telemetry", "TestSupport", logging]),
-        tests(
-            of: "Telemetry",
-            with: [
-                "JSON", "TestSupport", "TextEncoding", logging, tracing, .product(name: "CoreMetrics", package: "swift-metrics"),
-            ]),
-        tests(of: "ClusterState", with: ["Raft", "TestSupport", protobuf]),
-        tests(of: "RaftServer", with: ["DiskFaults", "Raft", "TestSupport", "WriteAheadLog", logging] + nio),
-        tests(
-            of: "RaftSimulation",
-            with: [
-                "Raft", "WriteAheadLog", "amas-sim", .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ]),
-        tests(of: "Egress", with: ["LoopbackServer", "TestSupport", logging]),
-        tests(
-            of: "Providers",
-            with: [
-                "Cache", "Egress", "JSON", "LoopbackServer", "Redis", "Telemetry", "TestSupport", logging,
-                .product(name: "Yams", package: "Yams"),
-            ],
-            exclude: ["Conformance/Files"]),
-        .testTarget(
-            name: "ProviderSimTests",
-            dependencies: [
-                "provider-sim", "LoopbackClient", .product(name: "NIOHTTP1", package: "swift-nio"),
-                .product(name: "ArgumentParser", package: "swift-argument-parser"),
-            ] + nio, swiftSettings: settings),
-        .testTarget(
-            name: "DrillTests",
-            dependencies: ["amas-drill", "LoopbackClient", "Programs", "RaftSimulation", "TestSupport"] + nio,
-            swiftSettings: settings),
-        tests(of: "Integrations", with: ["AnalysisKit", "CCmark", "COpenSSL", "Egress", "JSON", "TextEncoding"]),
-        tests(of: "Automation", with: ["Integrations", "JSON"]),
-        tests(of: "Learning"),
-        tests(of: "Bolt", with: ["LoopbackServer", "TestSupport"] + nio),
-        tests(of: "Graph", with: ["Bolt", "JSON", "Postgres", "Storage", "Telemetry", "TestSupport", logging]),
-        tests(of: "Programs"),
-        .testTarget(name: "BenchTests", dependencies: ["amas-bench", "TestSupport"], swiftSettings: settings),
-        tests(
-            of: "Storage",
-            with: ["TestSupport", "LoopbackServer", "Postgres", "ClusterState", "Raft", "Telemetry", logging, protobuf]),
-        .executableTarget(
-            name: "faulty-worker", dependencies: agentBase + ["BuiltinAgents", logging], path: "Tests/FaultyWorker",
-            swiftSettings: settings),
-        .testTarget(
-            name: "AgentsTests",
-            dependencies: agentBase + agentModules + [
-                "CArchive", "CCmark", "Integrations", "LoopbackServer", "PlantedFaults", "TestSupport", "faulty-worker",
-                logging,
-            ],
-            swiftSettings: settings),
-        tests(
-            of: "Access",
-            with: [
-                "ClusterState", "Egress", "LoopbackServer", "Raft", "RaftServer", "TestSupport", logging, protobuf,
-                .product(name: "JWTKit", package: "jwt-kit"),
-            ] + tokens),
-        tests(
-            of: "Orchestration",
-            with: [
-                "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "CodeAgents", "Egress",
-                "Postgres",
-                "Providers", "Raft", "RaftServer", "Storage",
-                "Telemetry",
-                "DiskFaults", "LoopbackServer", "TestSupport", "WriteAheadLog", logging, protobuf,
-            ] + nio),
-        tests(
-            of: "API",
-            with: [
-                "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "LoopbackClient",
-                "Automation", "Cache", "Graph", "Integrations", "LoopbackServer", "Orchestration", "Postgres",
-                "Providers", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TestSupport", "TextEncoding",
-                "WriteAheadLog", logging, protobuf, .product(name: "HTTPTypes", package: "swift-http-types"),
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-            ] + nio),
-        // Real nodes behind a real balancer, started by cluster/up
-        .testTarget(
-            name: "ProcessTests",
-            dependencies: [
-                "amas", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "ClusterState", "LoopbackClient",
-                "LoopbackServer", "Raft", "RaftServer",
-                "Programs", "RaftSimulation", "TestSupport", "ThreadStop", "WriteAheadLog", "provider-sim",
-            ],
-            exclude: ["Clients"], swiftSettings: settings),
-        tests(
-            of: "amas",
-            with: [
-                "Bolt", "BuiltinAgents", "CLI", "Node", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "LoopbackClient",
-                "LoopbackServer", "PlantedFaults", "Raft", "RaftServer",
-                "TestSupport", "TextEncoding", "provider-sim", logging,
-                .product(name: "NIOSSL", package: "swift-nio-ssl"),
-            ] + nio),
-    ]
+    targets: groups.flatMap { $0 }
 )

@@ -7,7 +7,7 @@ import stack
 from shipped import run, verify
 
 TASKS = [
-    *({"task_type": kind, "target": "Raft"} for kind in ["code_analysis", "security_audit", "documentation", "testing"]),
+    *({"task_type": kind, "target": "Consensus/Raft"} for kind in ["code_analysis", "security_audit", "documentation", "testing"]),
     {"task_type": "data_analysis", "parameters": {"data": "day,amount\n2026-01-01,3\n2026-01-02,4\n"}},
     {"task_type": "api_design", "parameters": {"title": "Shop", "resources": "orders: {total: number}"}},
 ]

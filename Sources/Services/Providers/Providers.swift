@@ -14,7 +14,7 @@
 //   → ChatCompletion or ChatEvents, or a ProviderFailure with a case for each thing that can be done about it.
 //
 // A new provider is an entry in the catalogue, or in the operator's own file. A new wire format is a case of Dialect, a
-// type that is a WireDialect, and a file of Tests/ProvidersTests/Conformance/Files for each vendor that speaks it.
+// type that is a WireDialect, and a file of Tests/Swift/ProvidersTests/Conformance/Files for each vendor that speaks it.
 //
 // The built-in synthesiser, which composes a report from evidence without a model, belongs to the agents.
 //

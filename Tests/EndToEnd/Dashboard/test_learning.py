@@ -14,7 +14,7 @@ def test_a_task_is_estimated_selected_scored_and_learned(page, cluster):
     estimate = page.get_by_role("region", name="Estimate")
     expect(estimate).to_contain_text("when the form is complete")
     expect(page.get_by_role("alert")).to_have_count(0)
-    page.get_by_label("Target").fill("Sources/TextEncoding")
+    page.get_by_label("Target").fill("Sources/Base/TextEncoding")
     expect(estimate.get_by_text("prior", exact=True)).to_have_count(4)
     page.get_by_text("More options").click()
     page.get_by_label("Selection").select_option("learned")

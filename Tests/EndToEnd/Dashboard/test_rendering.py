@@ -155,6 +155,6 @@ def test_a_task_is_submitted_with_the_keyboard_alone(page):
         page.keyboard.press(key)
     page.keyboard.type("By keyboard")
     page.keyboard.press("Tab")
-    page.keyboard.type("Sources/TextEncoding\n")
+    page.keyboard.type("Sources/Base/TextEncoding\n")
     expect(page.get_by_role("heading", level=1)).to_have_text("By keyboard")
     expect(page.locator("main")).to_be_focused()

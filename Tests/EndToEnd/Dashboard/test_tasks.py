@@ -81,7 +81,7 @@ def test_the_inbox_explains_waits_and_takes_decisions(page, cluster):
 
     approval = page.get_by_role("article").filter(has_text="Needs a decision")
     expect(approval).to_contain_text('"max_complexity": 3')
-    expect(approval).to_contain_text("Sources/TextEncoding")
+    expect(approval).to_contain_text("Sources/Base/TextEncoding")
     expect(page.get_by_role("row").filter(has_text="Comes later")).to_contain_text(f"1 other task to complete. {task}")
     page.get_by_role("button", name="Purge Too late").click()
     page.get_by_role("dialog").get_by_role("button", name="Purge").click()
@@ -154,7 +154,7 @@ def test_a_custom_agent_is_created_edited_and_run(page, cluster):
 
     page.get_by_role("link", name="Back").click()
     page.get_by_role("link", name="New task").click()
-    page.get_by_label("Target").fill("Sources/TextEncoding")
+    page.get_by_label("Target").fill("Sources/Base/TextEncoding")
     page.get_by_role("button", name="Submit").click()
     expect(status(page)).to_have_text("completed")
     expect(page.get_by_role("region", name="Timeline")).to_contain_text("note_finder")

@@ -57,7 +57,7 @@ def start() -> Iterator[Callable[[type[Mock]], Mock]]:
 @pytest.fixture
 def repository(shared_cluster: Amas, tmp_path: Path) -> Iterator[Repository]:
     port = shared_cluster.cluster.port + 81
-    command = [sys.executable, "-B", PROJECT / "Tests/TestSupport/Python/git_server.py", str(port), tmp_path]
+    command = [sys.executable, "-B", PROJECT / "Tests/Support/TestSupport/Python/git_server.py", str(port), tmp_path]
     with subprocess.Popen(command, stdin=subprocess.PIPE):
         eventually(lambda: send("GET", f"http://127.0.0.1:{port}/", None, {}).status, "the git server")
         yield Repository(tmp_path / "acme/shop.git", f"http://localhost:{port}")

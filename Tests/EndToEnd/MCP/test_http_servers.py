@@ -125,7 +125,7 @@ def test_an_agent_has_only_its_tools_built_in_and_from_several_servers(amas, sta
     one, two = amas.register(first, "read_only"), amas.register(second, "read_only")
     calls = [("languages", {}), (f"{one}__echo", {"text": "1"}), (f"{two}__write", {}), (f"{one}__write", {})]
     agent = amas.agent(["languages", f"{one}/echo", f"{two}/write"], Script([calls, "All done."]))
-    run = amas.submit(agent, target="Sources/TextEncoding")
+    run = amas.submit(agent, target="Sources/Base/TextEncoding")
     assert "All done." in run.ended()["output"]
     assert set(run.script.tools) == {"languages", f"{one}__echo", f"{two}__write"}
     assert "Swift" in run.script.tool_messages[0] and "no such tool" in run.script.tool_messages[3]

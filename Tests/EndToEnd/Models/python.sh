@@ -14,7 +14,7 @@ install_sdks() {
 
 # usage: run_pytest FILE [PYTEST_ARGUMENT...]
 run_pytest() {
-  cd "$project/Tests/Models" || exit
+  cd "$project/Tests/EndToEnd/Models" || exit
   # Some of the SDKs install pytest plugins, which only slow the start.
   PYTEST_DISABLE_PLUGIN_AUTOLOAD=1 PYTHONPATH="$project/cluster/lib/dashboard" no_proxy=127.0.0.1 NO_PROXY=127.0.0.1 \
     "$python" -B -m pytest -q -p no:cacheprovider --tb=short "$@"

@@ -52,7 +52,7 @@ public enum PythonProgram {
     }
 
     static func process(_ name: String, _ arguments: [String]) throws -> Process {
-        let project = folder.deletingLastPathComponent().deletingLastPathComponent()
+        let project = URL(fileURLWithPath: Checkout.root)
         let python = project.appending(path: ".build/python/tests/bin/python")
         guard FileManager.default.isExecutableFile(atPath: python.path) else {
             throw Failure(description: "./cluster/test installs what \(name) needs")

@@ -6,7 +6,7 @@ import Testing
 
 @testable import API
 
-/// `Tests/Models/sdks` runs the vendors' SDKs against these routes; these tests cover what their examples do not.
+/// `Tests/EndToEnd/Models/sdks` runs the vendors' SDKs against these routes; these tests cover what their examples do not.
 @Suite("The Responses and Messages APIs")
 struct ClientFormatTests {
     private static let requests = [

@@ -234,7 +234,7 @@ struct AgentTests {
         // The sources may be reached through links; the workspace knows real paths only.
         let real = try #require(realpath(#filePath, nil))
         defer { free(real) }
-        let root = String(cString: real).split(separator: "/").dropLast(3).joined(separator: "/")
+        let root = String(cString: real).split(separator: "/").dropLast(4).joined(separator: "/")
         let workspace = try Workspace(roots: ["/\(root)"])
         let result = try await agent.run(
             AgentInput(target: "Sources"),

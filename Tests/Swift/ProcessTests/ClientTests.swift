@@ -9,7 +9,7 @@ extension ProcessTests {
         let python = ClusterProcesses.project + "/.build/python/tests/bin/python"
         try #require(FileManager.default.isExecutableFile(atPath: python), "./cluster/test installs the clients")
         func run(_ client: String, _ arguments: String...) async throws {
-            let path = ClusterProcesses.project + "/Tests/ProcessTests/Clients/\(client).py"
+            let path = ClusterProcesses.project + "/Tests/Swift/ProcessTests/Clients/\(client).py"
             #expect(try await Script.run([python, path] + arguments) == "passed\n")
         }
         try await StandIn.run { providers in

@@ -39,7 +39,7 @@ private struct ContractFuzzer {
         folder = cluster.folder + "/contract"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
         try FileManager.default.copyItem(
-            atPath: ClusterProcesses.project + "/Tests/ProcessTests/Clients/schemathesis.toml",
+            atPath: ClusterProcesses.project + "/Tests/Swift/ProcessTests/Clients/schemathesis.toml",
             toPath: folder + "/schemathesis.toml")
         let document = try await cluster.request(cluster.ports[0], "GET", "/openapi.json")
         try write(document.text, to: "openapi.json")

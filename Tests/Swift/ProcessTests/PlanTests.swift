@@ -76,7 +76,7 @@ private enum Plans {
                 {\#(head),"plan":{"steps":[
                 {"id":"last","agent":"code_analysis","needs":["event","folder"],"parameters":{\#(code)}},
                 {"id":"event","agent":"integration_agent","needs":["first"],"parameters":{\#(event)}},
-                {"id":"folder","agent":"code_analysis","needs":["first"],"parameters":{"target":"Sources/Raft"}},
+                {"id":"folder","agent":"code_analysis","needs":["first"],"parameters":{"target":"Sources/Consensus/Raft"}},
                 {"id":"first","agent":"data_agent","parameters":{\#(data)}}]}}
                 """#
         default: return #"{\#(head),"parameters":{\#(code)}}"#

@@ -18,7 +18,7 @@ GRAPH_PASSWORD: str = "benchmark-password"
 @contextlib.contextmanager
 def graph_server(port: int) -> Iterator[dict[str, str]]:
     """Yields the settings that make a node use it."""
-    program = PROJECT / "Tests/TestSupport/Python/arcadedb.py"
+    program = PROJECT / "Tests/Support/TestSupport/Python/arcadedb.py"
     command = [sys.executable, str(program), str(port), str(port + 1), GRAPH_PASSWORD]
     with subprocess.Popen(command, stdin=subprocess.PIPE, stdout=subprocess.PIPE) as server:
         if not (server.stdout and server.stdout.readline()):

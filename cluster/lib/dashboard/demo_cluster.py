@@ -89,7 +89,7 @@ class Cluster:
     def submit(self, title: str, token: str | None = None, **fields: object) -> str:
         task = {"title": title, "task_type": "code_analysis", **fields}
         if "target" not in task and "parameters" not in task:
-            task["target"] = "Sources/TextEncoding"
+            task["target"] = "Sources/Base/TextEncoding"
         return str(self.api("POST", "/tasks", task, token)["task_id"])
 
     def wait_for(self, task_id: str, statuses: set[str] = FINISHED) -> Any:

@@ -13,12 +13,12 @@ from demo_cluster import PROJECT, Cluster, free_port_range, running_cluster
 MANUAL: dict[str, str] = {"task": "light", "tasks": "light", "inbox": "light", "system": "dark"}
 
 TASKS: list[tuple[str, str, str]] = [
-    ("Review the write-ahead log", "code_analysis", "Sources/WriteAheadLog"),
+    ("Review the write-ahead log", "code_analysis", "Sources/Consensus/WriteAheadLog"),
     ("Check the Kubernetes manifests", "deployment", "k8s"),
-    ("Document the Raft module", "documentation", "Sources/Raft"),
+    ("Document the Raft module", "documentation", "Sources/Consensus/Raft"),
     ("Scan the cluster scripts", "security_scan", "cluster"),
     ("Review the alert rules", "monitoring", "observability/prometheus"),
-    ("Review the egress policy", "code_review", "Sources/Egress"),
+    ("Review the egress policy", "code_review", "Sources/Base/Egress"),
 ]
 
 
@@ -27,7 +27,7 @@ def source_statistics() -> str:
     writer = csv.writer(text)
     writer.writerow(["module", "lines", "bytes"])
     for module in "API", "Access", "Raft", "Storage":
-        for file in sorted((PROJECT / "Sources" / module).rglob("*.swift")):
+        for file in sorted(PROJECT.glob(f"Sources/*/{module}/**/*.swift")):
             writer.writerow([module, file.read_text().count("\n"), file.stat().st_size])
     return text.getvalue()
 

@@ -257,7 +257,7 @@ public struct Setting: Sendable {
             meaning: "URL of an Open Policy Agent (OPA), which can deny requests that the roles allow. Empty: none."),
         Setting(
             key: "access.opa.path", kind: .text, standard: "/v1/data/amas/authz/allow",
-            meaning: "Path of the OPA decision. Sources/Access/Policy/Rego has an example policy."),
+            meaning: "Path of the OPA decision. Sources/Services/Access/Policy/Rego has an example policy."),
         Setting(
             key: "access.opa.timeout_ms", kind: .integer(1...10_000), standard: "100",
             meaning: "Timeout of an OPA query. After two attempts the request gets 503."),

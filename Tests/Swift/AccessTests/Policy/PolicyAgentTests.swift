@@ -161,8 +161,7 @@ struct PolicyAgentTests {
 
     @Test("the policy that comes along allows exactly what the roles allow, to a real evaluator of Rego")
     func shippedPolicy() async throws {
-        let project = (0..<4).reduce(URL(fileURLWithPath: #filePath)) { url, _ in url.deletingLastPathComponent() }
-        let policy = project.appending(path: "Sources/Access/Policy/Rego/amas.rego").path
+        let policy = Checkout.root + "/Sources/Services/Access/Policy/Rego/amas.rego"
         let port = try TestPort.next()
         let groups: [[Role]] =
             [[], [.viewer, .clusterAdmin], [.clusterAdmin, .user], [.user, .analyst]] + Role.allCases.map { [$0] }

@@ -7,9 +7,7 @@ import TestSupport
 
 @Suite("Scripts of cluster/")
 struct ScriptTests {
-    private static let project = URL(fileURLWithPath: #filePath)
-        .deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        .path
+    private static let project = Checkout.root
 
     private func run(
         _ script: String, _ arguments: [String] = [], environment: [String: String] = [:]

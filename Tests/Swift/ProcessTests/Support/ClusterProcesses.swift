@@ -75,8 +75,7 @@ final class ClusterProcesses: Sendable {
         throw last ?? Script.Failure(description: "no range of ports is free")
     }
 
-    static let project = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-        .deletingLastPathComponent().deletingLastPathComponent().path
+    static let project = Checkout.root
 
     static func script(_ name: String) -> String { "\(project)/cluster/\(name)" }
 
@@ -151,8 +150,7 @@ private final class Guardian: Sendable {
     private let process = Process()
 
     init(folder: String) throws {
-        let down = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
-            .deletingLastPathComponent().deletingLastPathComponent().appendingPathComponent("cluster/down").path
+        let down = ClusterProcesses.script("down")
         process.executableURL = URL(fileURLWithPath: "/bin/sh")
         let script = """
             trap '' INT TERM HUP

@@ -47,7 +47,7 @@ final class Load: Sendable {
     /// Small ones, and every thirtieth a folder that takes a while.
     static let mixed: @Sendable (Int) -> String = { number in
         guard number % 30 == 1 else { return small(number) }
-        return #"{"title":"load \#(number)","task_type":"code_analysis","target":"Sources/ClusterState"}"#
+        return #"{"title":"load \#(number)","task_type":"code_analysis","target":"Sources/Consensus/ClusterState"}"#
     }
 
     var report: Report { state.withLock { $0 } }
