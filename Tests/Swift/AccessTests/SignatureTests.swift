@@ -1,4 +1,3 @@
-import Crypto
 import FoundationEssentials
 import Testing
 
@@ -24,17 +23,19 @@ struct SignatureTests {
     }
 
     /// One signature in 128 has an integer with a leading zero byte, which DER and JWS encode differently.
-    @Test("swift-crypto, which that release uses, accepts our signatures, and we accept its")
-    func bothDirections() throws {
-        let (ours, theirs) = (P256PrivateKey(), P256.Signing.PrivateKey())
-        let oursInTheirs = try P256.Signing.PublicKey(rawRepresentation: ours.point)
-        let theirsInOurs = try #require(VerificationKey(curve: .p256, point: Array(theirs.publicKey.rawRepresentation)))
-        for number in 0..<1_500 {
-            let message = Array("message \(number)".utf8)
-            let signature = try #require(ours.signature(of: message))
-            #expect(oursInTheirs.isValidSignature(try .init(rawRepresentation: signature), for: message))
-            let other = Array(try theirs.signature(for: message).rawRepresentation)
-            #expect(theirsInOurs.verifies(other, of: message, algorithm: .es256))
+    @Test("PyJWT accepts our signatures, and we accept its")
+    func bothDirections() async throws {
+        let ours = P256PrivateKey()
+        let messages = (0..<1_500).map { "message \($0)" }
+        let signatures: [[UInt8]] = messages.compactMap { ours.signature(of: Array($0.utf8)) }
+        let theirs = try await SignatureOracle.exchange(messages: messages, signatures: signatures, point: ours.point)
+        try #require(theirs.accepted.count == messages.count && theirs.signatures.count == messages.count)
+        let point = try #require(Base64.bytes(urlText: theirs.point.utf8))
+        let theirsInOurs = try #require(VerificationKey(curve: .p256, point: point))
+        for (number, message) in messages.enumerated() {
+            #expect(theirs.accepted[number])
+            let other = try #require(Base64.bytes(urlText: theirs.signatures[number].utf8))
+            #expect(theirsInOurs.verifies(other, of: Array(message.utf8), algorithm: .es256))
         }
     }
 

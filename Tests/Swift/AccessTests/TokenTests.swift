@@ -1,5 +1,4 @@
 import ClusterState
-import JWTKit
 import LoopbackServer
 import RaftServer
 import SwiftProtobuf
@@ -24,17 +23,12 @@ struct TokenTests {
 
     @Test("others can check it with the published keys")
     func foreignReader() async throws {
-        struct Claims: JWTPayload {
-            let iss: IssuerClaim
-            let sub: SubjectClaim
-            func verify(using algorithm: some JWTAlgorithm) async throws {}
-        }
         let log = try TestLog()
         let (here, there) = (await AccessControl.node(1, of: log), await AccessControl.node(2, of: log))
         try await here.add("olga", .user)
-        let keys = try await JWTKeyCollection().add(jwksJSON: there.publicKeys)
-        let claims = try await keys.verify(try await here.logIn("olga").accessToken, as: Claims.self)
-        #expect(claims.iss.value == "amas" && claims.sub.value == "olga")
+        let token = try await here.logIn("olga").accessToken
+        let claims = try await SignatureOracle.verifiedClaims(of: token, keySet: there.publicKeys)
+        #expect(claims.iss == "amas" && claims.sub == "olga")
     }
 
     @Test("whoever asks for the keys, they are looked for once in ten seconds")
@@ -58,7 +52,8 @@ struct TokenTests {
         let forger = try Forger(try await node.logIn("olga").accessToken, log)
         // What the forger does changes something: without it the same tools make a good token.
         #expect(try node.caller(with: forger.signed()).name == "olga")
-        #expect(node.result(of: try forgery.forge(forger)) == .failure(.invalid))
+        let forged = try await forgery.forge(forger)
+        #expect(node.result(of: forged) == .failure(.invalid))
     }
 
     @Test("a token ends with its time, also one that was just checked")

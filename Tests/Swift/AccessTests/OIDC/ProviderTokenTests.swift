@@ -1,4 +1,3 @@
-import Crypto
 import Foundation
 import LoopbackServer
 import Testing
@@ -36,9 +35,9 @@ struct ProviderTokenTests {
 
     struct Forgery: Sendable, CustomTestStringConvertible {
         var testDescription: String
-        var forge: @Sendable (StandInProvider) throws -> String
+        var forge: @Sendable (StandInProvider) async throws -> String
 
-        init(_ name: String, _ forge: @escaping @Sendable (StandInProvider) throws -> String) {
+        init(_ name: String, _ forge: @escaping @Sendable (StandInProvider) async throws -> String) {
             testDescription = name
             self.forge = forge
         }
@@ -62,9 +61,8 @@ struct ProviderTokenTests {
                 let text =
                     Base64.urlText(provider.header.replacing("ES256", with: "HS256").utf8) + "."
                     + Base64.urlText(provider.payload().utf8)
-                let secret = SymmetricKey(data: Data(provider.key.jwk.utf8))
-                let code = HMAC<SHA256>.authenticationCode(for: Data(text.utf8), using: secret)
-                return text + "." + Base64.urlText(Array(code))
+                let code = try await SignatureOracle.hs256(text, secret: provider.key.jwk)
+                return text + "." + code
             },
             Forgery("somebody's key under the provider's name") { try $0.token(by: SigningKey(madeAt: 0)) },
             Forgery("no signature") { provider in
@@ -100,7 +98,8 @@ struct ProviderTokenTests {
     func forgeries(_ forgery: Forgery) async throws {
         let node = try await node()
         #expect(try node.caller(with: provider.token()).name == "oidc:alice-1")
-        #expect(node.result(of: try forgery.forge(provider)) == .failure(.invalid))
+        let forged = try await forgery.forge(provider)
+        #expect(node.result(of: forged) == .failure(.invalid))
     }
 
     @Test("a new key is learned when a token names it; keys that never were cost the provider a question a minute")

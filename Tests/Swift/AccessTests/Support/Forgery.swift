@@ -1,5 +1,4 @@
 import ClusterState
-import Crypto
 import FoundationEssentials
 import SwiftProtobuf
 import Testing
@@ -52,9 +51,9 @@ struct Forger {
 /// A way to forge a token.
 struct Forgery: Sendable, CustomTestStringConvertible {
     let testDescription: String
-    let forge: @Sendable (Forger) throws -> String
+    let forge: @Sendable (Forger) async throws -> String
 
-    init(_ name: String, _ forge: @escaping @Sendable (Forger) throws -> String) {
+    init(_ name: String, _ forge: @escaping @Sendable (Forger) async throws -> String) {
         testDescription = name
         self.forge = forge
     }
@@ -71,9 +70,8 @@ struct Forgery: Sendable, CustomTestStringConvertible {
         Forgery("HS256 with the public key as its secret") { forger in
             let header = forger.header.replacing("ES256", with: "HS256")
             let text = Base64.urlText(header.utf8) + "." + Base64.urlText(forger.payload.utf8)
-            let secret = SymmetricKey(data: Data(forger.trusted.jwk.utf8))
-            let code = HMAC<SHA256>.authenticationCode(for: Data(text.utf8), using: secret)
-            return text + "." + Base64.urlText(Array(code))
+            let code = try await SignatureOracle.hs256(text, secret: forger.trusted.jwk)
+            return text + "." + code
         },
         Forgery("somebody's key under a trusted name") { forger in try forger.signed(with: forger.stranger) },
         Forgery("a shorter signature") { forger in String(forger.good.dropLast(4)) },
