@@ -1,16 +1,15 @@
 """The compose file of the current folder, run by podman."""
 
-import contextlib
 import functools
 import json
 import os
 import shutil
 import subprocess
 import tempfile
-import time
 import urllib.request
 from pathlib import Path
 
+import harness
 import yaml
 from shipped import run, verify
 
@@ -73,13 +72,7 @@ def cluster():
 
 def eventually(claim, condition):
     """What the condition gives once that is true. The check ends if it never is."""
-    end = time.monotonic() + PATIENCE_SECONDS
-    while time.monotonic() < end:
-        with contextlib.suppress(OSError):
-            if result := condition():
-                return result
-        time.sleep(0.1)
-    verify(claim, [f"not within {PATIENCE_SECONDS} s"])
+    return harness.eventually(condition, claim, PATIENCE_SECONDS, interval=0.1, ignoring=(OSError,))
 
 
 def await_ready(url):

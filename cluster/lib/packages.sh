@@ -3,6 +3,7 @@
 swift_packages="libpq-dev libcurl4-openssl-dev libssl-dev liblz4-dev libpcre2-dev libcmark-dev libexpat1-dev libxml2-dev libarchive-dev libhiredis-dev libjemalloc-dev pkg-config"
 server_packages="postgresql redis-server haproxy curl openssl git"
 dashboard_packages="esbuild node-react node-react-dom node-chart.js node-marked"
+browser_packages="chromium fonts-inter fonts-dejavu-core"
 image_packages="git binutils ca-certificates tzdata python3"
 
 require_swift() {
@@ -26,7 +27,8 @@ require_packages() {
     fi
   fi
   step "installing$missing"
-  $run env DEBIAN_FRONTEND=noninteractive sh -c "
+  # Concurrent callers take turns: apt fails if another instance is running.
+  $run flock --close /var/lib/apt env DEBIAN_FRONTEND=noninteractive sh -c "
     # A package that starts a server of its own on this machine is not wanted.
     printf '#!/bin/sh\nexit 101\n' >/usr/sbin/policy-rc.d.amas && chmod +x /usr/sbin/policy-rc.d.amas
     [ -e /usr/sbin/policy-rc.d ] || { ln -s policy-rc.d.amas /usr/sbin/policy-rc.d; mine=1; }

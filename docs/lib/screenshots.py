@@ -6,8 +6,8 @@ import io
 import time
 from pathlib import Path
 
-from browser import DESKTOP, PHONE, chromium, log_in, wait_until_loaded
-from demo_cluster import PROJECT, Cluster, free_port_range, running_cluster
+from harness import PROJECT, Cluster, free_port_range, running_cluster
+from harness.browser import DESKTOP, PHONE, chromium, log_in, wait_until_loaded
 
 # The pictures in the manual, and their themes.
 MANUAL: dict[str, str] = {"task": "light", "tasks": "light", "inbox": "light", "system": "dark"}

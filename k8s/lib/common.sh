@@ -9,5 +9,6 @@ require_tools() {
   [ "${major:-0}" -ge 5 ] ||
     fail "kubectl with kustomize 5 or later is needed (Debian 12's is too old): https://kubernetes.io/docs/tasks/tools/"
   require_packages openssl
-  install_python k8s --constraint "$project/k8s/lib/python-constraints.txt" kubernetes-validate PyYAML
+  add_test_packages kubernetes-validate PyYAML
+  export PYTHONPATH="$project/Tests/Support"
 }

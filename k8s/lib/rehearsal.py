@@ -12,16 +12,20 @@ import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+from harness import eventually
 from manifests import FOLDER, PROJECT, at, named, of_kind, render
 from network import SUBNET, Network
 from pod import CLIENT, Pod, image
-from waiting import until
 
 # The sandbox has one of its own.
 DATA = Path("/dev/shm")
 # Nine nodes and their tools may have to share two processors.
 TASKS_PER_SECOND = 2
 BEGUN = time.monotonic()
+
+
+def until(what, condition):
+    return eventually(condition, what, seconds=180, interval=0.25, ignoring=(OSError,))
 
 
 def passed(what):

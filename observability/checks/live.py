@@ -1,4 +1,4 @@
-"""What a real Prometheus, Alertmanager and OTLP decoder make of a cluster under load. usage: live.py BUILD PORT"""
+"""What a real Prometheus, Alertmanager and OTLP decoder make of a cluster under load. usage: live.py AMAS SIMULATOR PORT"""
 
 import base64
 import json
@@ -9,8 +9,9 @@ import uuid
 from google.protobuf import json_format
 from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
 
-from cluster import Cluster, settled
+from cluster import Observation, settled
 from extensions import call_mcp_tool, run_worker_step
+from harness import free_port_range
 from load import TASK, Load
 from shipped import FOLDER, alerts, dashboards, read, run, verify
 
@@ -84,12 +85,12 @@ def check_trace(cluster):
            settled(lambda: trace_gaps(cluster, trace, caller)))
     exported = b"".join(cluster.posted("/v1/traces")).decode()
     verify("no span holds a prompt, a task's input or a key",
-           (text for text in ["a card?", "eval(", "sk-stand-in", cluster.environment["AMAS_TOKEN"]] if text in exported))
+           (text for text in ["a card?", "eval(", "sk-stand-in", cluster.nodes.key] if text in exported))
 
 
 def check_log(cluster):
     wanted = read("promtail.yml")["scrape_configs"][0]["pipeline_stages"][0]["json"]["expressions"].values()
-    line = json.loads((cluster.data / "nodes/node1/log").read_text().partition("\n")[0])
+    line = json.loads((cluster.nodes.data / "nodes/node1/log").read_text().partition("\n")[0])
     verify("log lines have the fields that promtail reads", {name.strip('"') for name in wanted} - line.keys())
 
 
@@ -99,13 +100,13 @@ def check_alert(cluster):
                 for body in cluster.posted("/ticket") for alert in json.loads(body)["alerts"]}
 
     print("▸ killing node1 and waiting for its alert to fire", file=sys.stderr)
-    cluster.script("kill", "node1", "KILL")
+    cluster.nodes.script("kill", "node1", "KILL")
     verify("a killed node's alert reaches the webhook",
            settled(lambda: [] if ("AmasMemberDown", "node1") in told() else [f"it got {told()}"]))
 
 
-with Cluster() as cluster:
-    cluster.start(sys.argv[1], int(sys.argv[2]))
+with Observation() as cluster:
+    cluster.start(sys.argv[1], sys.argv[2], int(sys.argv[3]) or free_port_range())
     run_worker_step(cluster.request)
     call_mcp_tool(cluster.request, cluster.url, cluster.authorization, cluster.simulator_url)
     with Load(cluster, clients=1):

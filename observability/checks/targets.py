@@ -1,23 +1,23 @@
-"""The service levels beside what a cluster does, for `cluster/bench targets`. usage: targets.py PORT SECONDS"""
+"""The service levels beside what a cluster does, for `cluster/bench targets`. usage: targets.py PORT SECONDS AMAS SIMULATOR"""
 
 import json
 import statistics
 import sys
 import time
 
-from cluster import Cluster
+from cluster import Observation
 from load import QUESTIONS, Load
 
 CLIENTS = 8
-port, seconds = map(int, sys.argv[1:])
+port, seconds = map(int, sys.argv[1:3])
 
 
 def p95(kind):
     return 1000 * statistics.quantiles(load.seconds[kind], n=20)[-1]
 
 
-with Cluster() as cluster:
-    cluster.start("release", port)
+with Observation() as cluster:
+    cluster.start(*sys.argv[3:], port)
     print(f"▸ {CLIENTS} clients through the load balancer for {seconds} s, without faults; provider-sim simulates the models", file=sys.stderr)
     with Load(cluster, CLIENTS) as load:
         time.sleep(seconds)

@@ -5,7 +5,7 @@ import signal
 import subprocess
 from urllib.parse import urlsplit
 
-from demo_cluster import Cluster
+from harness import Cluster
 
 
 class RedisServer:

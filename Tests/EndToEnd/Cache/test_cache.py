@@ -3,13 +3,13 @@
 import json
 import os
 import signal
-import sys
 import unittest
 import uuid
 from pathlib import Path
 
-from archive import Connection, Reply, archive_early, await_archived, await_redis, connections
-from demo_cluster import Cluster, eventually, free_port_range, running_cluster
+import pytest
+from harness import Cluster, eventually, free_port_range, running_cluster
+from harness.archive import Connection, Reply, archive_early, await_archived, await_redis, connections
 from mock_provider import running_provider
 from redis_server import RedisServer
 from workload import DELETED, UNSEEN, Task, Workload, revision_of
@@ -48,6 +48,10 @@ class ClusterTests(unittest.TestCase):
         cls.cluster.script("start", "node1")
         cls.cluster.up()
         archive_early(cls.cluster)
+
+    @pytest.fixture(autouse=True)
+    def keep_capture(self, capsys: pytest.CaptureFixture[str]) -> None:
+        self.capture = capsys
 
     def setUp(self) -> None:
         self.nodes: list[Connection] = self.enterContext(connections(self.cluster))
@@ -140,7 +144,8 @@ class ClusterTests(unittest.TestCase):
                 self.assertNotIn("rdb_last_load_keys_loaded:0", self.redis.command("INFO", "persistence"))
         self.assertEqual(load.faults[:5], [])
         self.assertTrue(load.counts["reruns"] and load.counts["deletions"] and load.counts["gone"], load.counts)
-        print("\ncache drill:", ", ".join(f"{n} {name}" for name, n in sorted(load.counts.items())), file=sys.stderr)
+        with self.capture.disabled():
+            print("\ncache drill:", ", ".join(f"{n} {name}" for name, n in sorted(load.counts.items())))
 
     def test_a_cluster_without_its_redis_is_not_degraded(self) -> None:
         self.redis.signal(signal.SIGSTOP)

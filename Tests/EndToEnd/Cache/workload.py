@@ -8,8 +8,8 @@ import uuid
 from collections.abc import Callable
 from dataclasses import dataclass, field
 
-from archive import Connection, Reply, await_archived, connections
-from demo_cluster import Cluster, eventually
+from harness import Cluster, eventually
+from harness.archive import Connection, Reply, await_archived, connections
 
 UNSEEN: int = 0
 DELETED: int = 2**64

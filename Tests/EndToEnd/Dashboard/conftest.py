@@ -1,13 +1,12 @@
 """All tests share one cluster. Each restores what it breaks."""
 
 import os
-import subprocess
 import sys
 from pathlib import Path
 
 import pytest
-from browser import DESKTOP, chromium
-from demo_cluster import free_port_range, running_cluster
+from harness import free_port_range, is_listening, running_cluster, running_server
+from harness.browser import DESKTOP, chromium
 
 ROLES = ["viewer", "user", "analyst", "manager", "cluster_admin"]
 
@@ -34,15 +33,14 @@ def cluster(tmp_path_factory):
         "AMAS_HTTP_LOGINS_PER_MINUTE": "1000",
     }
     command = [sys.executable, "-m", "oidc_provider_mock", "--host", "127.0.0.1", "--port", str(port + 81)]
-    with subprocess.Popen(command, stderr=subprocess.DEVNULL, stdout=subprocess.DEVNULL) as provider:
-        try:
-            amas, simulator = Path(os.environ["TEST_AMAS"]), Path(os.environ["TEST_SIMULATOR"])
-            with running_cluster(amas, simulator, port, **oidc) as running:
-                for role in ROLES:
-                    running.create_user(role, role)
-                yield running
-        finally:
-            provider.terminate()
+    amas, simulator = Path(os.environ["TEST_AMAS"]), Path(os.environ["TEST_SIMULATOR"])
+    with (
+        running_server(command, lambda: is_listening(port + 81)),
+        running_cluster(amas, simulator, port, **oidc) as running,
+    ):
+        for role in ROLES:
+            running.create_user(role, role)
+        yield running
 
 
 @pytest.fixture(scope="session")

@@ -5,7 +5,7 @@ import json
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from demo_cluster import eventually, request
+from harness import eventually, request
 
 
 class Worker:

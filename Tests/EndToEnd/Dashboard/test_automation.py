@@ -5,7 +5,7 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 import pytest
-from browser import log_in
+from harness.browser import log_in
 from playwright.sync_api import expect
 
 

@@ -6,8 +6,8 @@ import signal
 import subprocess
 
 import pytest
-from browser import log_in, wait_until_loaded
-from demo_cluster import eventually
+from harness import eventually
+from harness.browser import log_in, wait_until_loaded
 from playwright.sync_api import expect
 
 # Keeps every text that the connection indicator has shown.

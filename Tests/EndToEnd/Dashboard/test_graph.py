@@ -1,7 +1,7 @@
 """The graph page, with PostgreSQL as its source."""
 
-from browser import log_in
-from demo_cluster import eventually
+from harness import eventually
+from harness.browser import log_in
 from playwright.sync_api import expect
 
 

@@ -2,7 +2,7 @@
 
 import json
 
-from browser import log_in
+from harness.browser import log_in
 from playwright.sync_api import expect
 
 

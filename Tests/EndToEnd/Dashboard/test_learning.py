@@ -1,6 +1,6 @@
 """Estimates, learned selection, feedback and the models page."""
 
-from browser import log_in
+from harness.browser import log_in
 from playwright.sync_api import expect
 
 

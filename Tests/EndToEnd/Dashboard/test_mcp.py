@@ -3,8 +3,8 @@
 import json
 
 import pytest
-from browser import log_in
-from demo_cluster import request
+from harness import request
+from harness.browser import log_in
 from mocks import mcp_server
 from playwright.sync_api import expect
 

@@ -4,7 +4,7 @@ import json
 
 import pytest
 from axe_playwright_python.sync_playwright import Axe
-from browser import DESKTOP, PHONE, log_in, wait_until_loaded
+from harness.browser import DESKTOP, PHONE, log_in, wait_until_loaded
 from mocks import Worker, mcp_server
 from playwright.sync_api import expect
 

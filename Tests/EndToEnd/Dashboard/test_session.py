@@ -5,8 +5,8 @@ import subprocess
 import sys
 
 import pytest
-from browser import log_in, wait_until_loaded
-from demo_cluster import PASSWORD, PROJECT, eventually
+from harness import PASSWORD, PROJECT, eventually
+from harness.browser import log_in, wait_until_loaded
 from playwright.sync_api import expect
 
 

@@ -4,8 +4,8 @@ import json
 import os
 import subprocess
 
-from browser import log_in
-from demo_cluster import eventually, request
+from harness import eventually, request
+from harness.browser import log_in
 from playwright.sync_api import expect
 
 CODE = "import os\ndef run(command):\n    os.system('ls ' + command)  # it's \"$HOME\" `id`\n"

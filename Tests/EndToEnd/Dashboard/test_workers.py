@@ -4,7 +4,7 @@ import os
 import subprocess
 
 import pytest
-from browser import log_in
+from harness.browser import log_in
 from mocks import Worker
 from playwright.sync_api import expect
 

@@ -1,58 +1,20 @@
 """The cluster as its users see it: the API and the CLI. All that they return is kept, to be searched for leaks."""
 
+import functools
 import json
 import os
 import signal
 import subprocess
-import time
-import urllib.error
-import urllib.request
-import uuid
-from collections.abc import Callable, Iterable
-from dataclasses import dataclass
+from collections.abc import Iterable
 from pathlib import Path
-from typing import Any, TypeVar
+from typing import Any
 
-from demo_cluster import FINISHED, Cluster
+import harness
+from harness import FINISHED, Cluster, Failure, Reply, execute, unique
 from mocks.server import Mock
 
-NODES = ["node1", "node2", "node3"]
-Value = TypeVar("Value")
-OPENER = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-
-
-def eventually(read: Callable[[], Value | None], what: str, seconds: float = 90) -> Value:
-    """Returns the first truthy result. The limit only turns a hang into a failure."""
-    end = time.monotonic() + seconds
-    while not (value := read()):
-        assert time.monotonic() < end, f"timed out waiting for {what}"
-        time.sleep(0.05)
-    return value
-
-
-def unique(prefix: str) -> str:
-    return f"{prefix}-{uuid.uuid4().hex[:8]}"
-
-
-@dataclass
-class Reply:
-    status: int
-    text: str
-
-    @property
-    def json(self) -> Any:
-        return json.loads(self.text or "null")
-
-
-def send(method: str, url: str, body: bytes | None, headers: dict[str, str]) -> Reply:
-    """The status is 0 if no response arrives."""
-    try:
-        with OPENER.open(urllib.request.Request(url, body, headers, method=method), timeout=60) as response:
-            return Reply(response.status, response.read().decode())
-    except urllib.error.HTTPError as error:
-        return Reply(error.code, error.read().decode())
-    except OSError as error:
-        return Reply(0, str(error))
+# Deliveries are retried with a backoff, so this suite waits longer than the others.
+eventually = functools.partial(harness.eventually, seconds=90)
 
 
 class Amas:
@@ -61,14 +23,11 @@ class Amas:
         self.outputs: list[str] = []
 
     def url(self, node: str | None = None) -> str:
-        return f"http://127.0.0.1:{self.cluster.port + (NODES.index(node) + 1 if node else 0)}"
+        return self.cluster.node_url(node) if node else self.cluster.url
 
     def request(self, method: str, path: str, body: object = None, node: str | None = None, key: str = "") -> Reply:
-        headers = {"Authorization": f"Bearer {self.cluster.key}", "Content-Type": "application/json"}
-        if key:
-            headers["Idempotency-Key"] = key
-        data = None if body is None else json.dumps(body).encode()
-        reply = send(method, f"{self.url(node)}/api/v1{path}", data, headers)
+        headers = {"Idempotency-Key": key} if key else {}
+        reply = self.cluster.send(method, f"/api/v1{path}", body, headers=headers, url=self.url(node))
         self.outputs.append(reply.text)
         return reply
 
@@ -103,12 +62,12 @@ class Amas:
 
     def connect(self, mock: Mock, **config: object) -> dict:
         config = {**mock.config, "requests_per_minute": 60000, **config}
-        body = {"name": unique(mock.platform), "platform": mock.platform, "config": config}
-        return self.api("POST", "/integrations", {**body, "credentials": mock.credentials}, key=unique("key"))
+        body = {"name": unique(f"{mock.platform}-"), "platform": mock.platform, "config": config}
+        return self.api("POST", "/integrations", {**body, "credentials": mock.credentials}, key=unique("key-"))
 
     def trigger(self, integration: dict, action: str, node: str | None = None, /, **parameters: object) -> dict:
         path = f"/integrations/{integration['name']}/trigger"
-        return self.api("POST", path, {"action": action, "parameters": parameters}, node, unique("key"))
+        return self.api("POST", path, {"action": action, "parameters": parameters}, node, unique("key-"))
 
     def delivery(self, delivery: dict) -> dict:
         return self.api("GET", f"/deliveries/{delivery['delivery_id']}")
@@ -120,7 +79,7 @@ class Amas:
 
         try:
             assert eventually(read, "the delivery to end")["status"] == expected
-        except AssertionError as error:
+        except (AssertionError, Failure) as error:
             raise AssertionError(f"expected {expected}: {json.dumps(delivery)[:3000]}") from error
         return delivery
 
@@ -137,13 +96,13 @@ class Amas:
         return self.listed(f"/integrations/{integration['name']}/events")
 
     def rule(self, source: str, events: list[str], **fields: object) -> dict:
-        body = {"name": unique("rule"), "source": source, "events": events, **fields}
-        return self.api("POST", "/rules", body, key=unique("key"))
+        body = {"name": unique("rule-"), "source": source, "events": events, **fields}
+        return self.api("POST", "/rules", body, key=unique("key-"))
 
     def submit(self, title: str, **fields: object) -> str:
         source = {} if "target" in fields else {"parameters": {"code": "print(1)\n"}}
         body = {"title": title, "task_type": "code_analysis", **source, **fields}
-        return self.api("POST", "/tasks", body, key=unique("key"))["task_id"]
+        return self.api("POST", "/tasks", body, key=unique("key-"))["task_id"]
 
     def task(self, task_id: str, expected: str = "completed") -> dict:
         def read() -> dict | None:
@@ -159,23 +118,19 @@ class Amas:
             status = self.api("GET", "/automation")
             return status["pending_events"] == status["pending_deliveries"] == 0
 
-        eventually(is_idle, "all events and deliveries to be processed", seconds)
+        eventually(is_idle, "all events and deliveries to be processed", seconds=seconds)
 
     def postgres(self, program: str, *arguments: str) -> str:
-        settings = dict(line.split("=", 1) for line in (self.cluster.data / "fixed.env").read_text().splitlines())
-        command = [program, "--dbname", settings["AMAS_PG"], *arguments]
-        return subprocess.run(command, capture_output=True, text=True, check=True).stdout
+        return execute(program, "--dbname", self.cluster.variables["AMAS_PG"], *arguments)
 
     def sql(self, query: str) -> list[str]:
-        return self.postgres("psql", "-XAtc", query).splitlines()
+        return self.cluster.psql("-c", query).splitlines()
 
     def files_with(self, texts: Iterable[str], *others: Path) -> list[str]:
         """The files that contain one of the texts, among the cluster's logs, the nodes' data and `others`."""
         command = ["grep", "-rlF", "--file=-", self.cluster.data / "nodes", self.cluster.data / "haproxy.log", *others]
         environment = {"PATH": os.environ["PATH"], "LC_ALL": "C"}
-        result = subprocess.run(command, env=environment, input="\n".join(texts), capture_output=True, text=True)
-        assert result.returncode in (0, 1), result.stderr
-        return result.stdout.splitlines()
+        return execute(*command, exit_codes=(0, 1), env=environment, input="\n".join(texts)).splitlines()
 
     def stop_postgres(self) -> None:
         os.kill(int((self.cluster.data / "pg.pid").read_text()), signal.SIGINT)

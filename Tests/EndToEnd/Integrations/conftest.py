@@ -2,7 +2,6 @@
 
 import contextlib
 import os
-import subprocess
 import sys
 from collections.abc import Callable, Iterator
 from pathlib import Path
@@ -11,8 +10,8 @@ import pytest
 
 pytest.register_assert_rewrite("client", "mocks", "repository")
 
-from client import Amas, eventually, send  # noqa: E402
-from demo_cluster import PROJECT, free_port_range, running_cluster  # noqa: E402
+from client import Amas  # noqa: E402
+from harness import PROJECT, free_port_range, is_listening, running_cluster, running_server  # noqa: E402
 from mocks.server import Mock  # noqa: E402
 from repository import Repository  # noqa: E402
 
@@ -58,6 +57,5 @@ def start() -> Iterator[Callable[[type[Mock]], Mock]]:
 def repository(shared_cluster: Amas, tmp_path: Path) -> Iterator[Repository]:
     port = shared_cluster.cluster.port + 81
     command = [sys.executable, "-B", PROJECT / "Tests/Support/TestSupport/Python/git_server.py", str(port), tmp_path]
-    with subprocess.Popen(command, stdin=subprocess.PIPE):
-        eventually(lambda: send("GET", f"http://127.0.0.1:{port}/", None, {}).status, "the git server")
+    with running_server(command, lambda: is_listening(port)):
         yield Repository(tmp_path / "acme/shop.git", f"http://localhost:{port}")

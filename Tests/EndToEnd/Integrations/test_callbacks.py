@@ -3,8 +3,9 @@
 import base64
 
 import standardwebhooks
-from client import eventually, unique
+from client import eventually
 from cryptography.hazmat.primitives.asymmetric.ed25519 import Ed25519PublicKey
+from harness import unique
 from mocks.n8n import signing_secret
 from mocks.server import Response
 from mocks.site import Site
@@ -17,7 +18,7 @@ def callback(amas, task_id):
 
 
 def test_a_callback_is_signed_with_the_secret_and_retried_with_the_same_id(amas, start):
-    site, name, secret = start(Site), unique("callback"), signing_secret()
+    site, name, secret = start(Site), unique("callback-"), signing_secret()
     site.fail("POST /callback", Response(404))
     amas.cli("secrets", "set", name, "--host", site.url, stdin=secret)
     task_id = amas.submit("Report back", callback_url=f"{site.url}/callback", callback_secret=name)

@@ -9,7 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 
 import webhooks
-from client import NODES, Amas, eventually, send, unique
+from client import Amas, eventually
+from harness import NODES, send, unique
 from mocks import salesforce
 from mocks.github import GitHub
 from mocks.n8n import N8n
@@ -54,7 +55,7 @@ def test_nothing_is_lost_or_doubled(amas, start, capsys):
         mock.response_delay = 0.15
     hub, chat, flows = (amas.connect(mock, timeout_seconds=TIMEOUT_SECONDS) for mock in (github, slack, n8n))
     sales = amas.connect(crm, timeout_seconds=TIMEOUT_SECONDS, external_id_field=salesforce.MARKER)
-    run, total = unique("drill"), len(ROUNDS) * PER_ROUND
+    run, total = unique("drill-"), len(ROUNDS) * PER_ROUND
     task = {"task_type": "code_analysis", "parameters": {"code": "1"}, "auto_execute": False}
     comment = {
         "integration": hub["name"],

@@ -4,7 +4,8 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import pytest
-from client import NODES, eventually
+from client import eventually
+from harness import NODES
 from mocks import keys, salesforce, slack
 from mocks.github import GitHub
 from mocks.jira import Jira

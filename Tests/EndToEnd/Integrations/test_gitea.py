@@ -9,7 +9,8 @@ import tempfile
 from pathlib import Path
 
 import pytest
-from client import eventually, send, unique
+from client import eventually
+from harness import send, unique
 from mocks.server import credential
 from repository import NEW_FLAW, OLD_FLAW
 
@@ -85,7 +86,7 @@ def gitea(amas):
 
 
 def test_a_pull_request_is_reviewed_at_each_commit(amas, gitea):
-    shop, secret = "/repos/acme/shop", unique("gitea")
+    shop, secret = "/repos/acme/shop", unique("gitea-")
     gitea.api("POST", "/user/repos", {"name": "shop", "private": True, "auto_init": True, "default_branch": "main"})
     gitea.api("PUT", f"{shop}/collaborators/bot", {"permission": "write"})
     gitea.commit("old.py", OLD_FLAW, branch="main")

@@ -7,7 +7,8 @@ from xml.etree import ElementTree
 
 import pytest
 import webhooks
-from client import NODES, eventually, unique
+from client import eventually
+from harness import NODES, unique
 from mocks import schemas
 from mocks.github import GitHub
 from mocks.jira import Jira
@@ -103,7 +104,7 @@ def test_slack_gets_its_challenge_only_with_a_signature(amas, start):
 
 
 def test_notion_s_token_is_accepted_only_during_a_handshake(amas, start):
-    notion, token = start(Notion), unique("secret")
+    notion, token = start(Notion), unique("secret-")
     del notion.credentials["webhook_secret"]
     integration = amas.connect(notion)
     path = f"/integrations/{integration['name']}/handshake"
@@ -185,7 +186,7 @@ def test_our_own_events_and_those_of_other_repositories_are_dropped(amas, start)
 
 def test_a_body_of_20_megabytes_is_accepted_and_stays_out_of_the_log(amas, start):
     github = start(GitHub)
-    integration, padding = amas.connect(github), unique("padding")
+    integration, padding = amas.connect(github), unique("padding-")
     payload = {**webhooks.issue_opened("Large"), "commits": [{"message": padding * 64}] * 19_300}
     webhook = webhooks.github(github.webhook_secret, "issues", payload)
     assert len(webhook.body) > 20_000_000

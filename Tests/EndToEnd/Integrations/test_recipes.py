@@ -4,7 +4,7 @@ import secrets
 
 import pytest
 import webhooks
-from client import unique
+from harness import unique
 from mocks.github import GitHub
 from mocks.jira import Jira
 from mocks.n8n import N8n
@@ -153,7 +153,7 @@ def test_a_plan_step_acts_only_after_its_approval(amas, start, decision):
 
 
 def test_a_custom_agent_acts_with_its_tool(amas, start):
-    github, task_type = start(GitHub), unique("report").replace("-", "_")
+    github, task_type = start(GitHub), unique("report_")
     github.fail("POST .*/issues", applied=True)
     tools = ["--tool", "languages", "--tool", "integration_action"]
     amas.cli(

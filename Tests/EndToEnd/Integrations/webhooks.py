@@ -9,8 +9,9 @@ from datetime import UTC, datetime
 from xml.sax.saxutils import escape
 
 import standardwebhooks
-from client import Amas, Reply, send
+from client import Amas
 from githubkit.webhooks import sign
+from harness import Reply, send
 from mocks.salesforce import ORGANIZATION
 from slack_sdk.signature import SignatureVerifier
 

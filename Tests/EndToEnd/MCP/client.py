@@ -1,38 +1,21 @@
 """The cluster as its users see it. All that it returns is kept, to be searched for credentials."""
 
 import contextlib
-import socket
-import subprocess
-import uuid
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
 import httpx2
-from demo_cluster import FINISHED, Cluster, eventually
+from harness import FINISHED, Cluster, eventually, is_listening, running_server, unique
 from provider import Provider, Script, Turn
 from sdk_server import SDKServer
-
-
-def unique(prefix: str) -> str:
-    return f"{prefix}{uuid.uuid4().hex[:8]}"
 
 
 @contextlib.contextmanager
 def listening(port: int, *command: object) -> Iterator[str]:
     """Runs an MCP server whose last argument is its port, and yields its URL."""
-
-    def accepts() -> bool:
-        assert process.poll() is None, f"{command} has exited"
-        with socket.socket() as probe:
-            return probe.connect_ex(("127.0.0.1", port)) == 0
-
-    with subprocess.Popen([*map(str, command), str(port)]) as process:
-        try:
-            eventually(accepts, "the MCP server to listen")
-            yield f"http://localhost:{port}/mcp"
-        finally:
-            process.kill()
+    with running_server([*map(str, command), str(port)], lambda: is_listening(port)):
+        yield f"http://localhost:{port}/mcp"
 
 
 @dataclass

@@ -12,7 +12,7 @@ import pytest
 pytest.register_assert_rewrite("client", "provider")
 
 from client import Amas, Run  # noqa: E402
-from demo_cluster import free_port_range, running_cluster  # noqa: E402
+from harness import free_port_range, running_cluster  # noqa: E402
 from provider import Provider  # noqa: E402
 from sdk_server import SDKServer  # noqa: E402
 

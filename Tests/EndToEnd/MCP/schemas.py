@@ -4,7 +4,7 @@ import functools
 import json
 
 import pytest
-from demo_cluster import PROJECT
+from harness import PROJECT
 from jsonschema import Draft202012Validator
 
 DIRECTORY = PROJECT.parent / "shared/data/platforms/mcp"

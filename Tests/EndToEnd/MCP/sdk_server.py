@@ -7,7 +7,7 @@ from dataclasses import dataclass
 
 import anyio
 import uvicorn
-from demo_cluster import eventually
+from harness import eventually
 from mcp import types
 from mcp.server import Server
 from starlette.datastructures import Headers

@@ -1,6 +1,6 @@
 """The model loop when its node is killed."""
 
-from demo_cluster import eventually
+from harness import eventually
 from provider import INPUT_PRICE, OUTPUT_PRICE, Script
 
 

@@ -10,8 +10,8 @@ from concurrent.futures import ThreadPoolExecutor
 import httpx2
 import pytest
 from anyio.from_thread import start_blocking_portal
-from client import Amas, unique
-from demo_cluster import eventually
+from client import Amas
+from harness import eventually, unique
 from mcp import Client, MCPError
 from mcp.client.streamable_http import streamable_http_client
 from provider import Script

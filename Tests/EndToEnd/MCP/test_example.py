@@ -6,7 +6,7 @@ import subprocess
 import sys
 
 from client import listening
-from demo_cluster import PROJECT, eventually
+from harness import PROJECT, eventually
 from provider import Script
 
 EXAMPLES = PROJECT / "docs/examples"

@@ -5,8 +5,8 @@ import subprocess
 from pathlib import Path
 
 import pytest
-from client import listening, unique
-from demo_cluster import eventually
+from client import listening
+from harness import eventually, unique
 from provider import INPUT_PRICE, OUTPUT_PRICE, Script
 from schemas import needs_schemas, validate
 from sdk_server import HANDSHAKE, STATELESS, tool

@@ -5,7 +5,7 @@ import json
 from pathlib import Path
 
 import pytest
-from demo_cluster import eventually
+from harness import eventually
 from provider import Script
 from sdk_server import STATELESS
 

@@ -10,7 +10,7 @@ import anthropic
 import openai
 import pydantic_ai
 import pytest
-from demo_cluster import free_port_range, request, running_cluster
+from harness import free_port_range, request, running_cluster
 from langchain.agents import create_agent
 from langchain_core.messages import AIMessageChunk
 from openai.types.responses import ResponseTextDeltaEvent

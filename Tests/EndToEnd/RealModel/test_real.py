@@ -1,6 +1,5 @@
 """One node with a real model behind Ollama and llama.cpp. The model is tiny: assert shapes, never content."""
 
-import contextlib
 import json
 import os
 import re
@@ -10,7 +9,7 @@ from pathlib import Path
 
 import openai
 import pytest
-from demo_cluster import eventually, free_port_range, request
+from harness import free_port_range, request, running_server
 
 PROVIDERS = ["ollama", "llama-cpp"]
 CONTEXT_TOKENS = 2048
@@ -26,30 +25,10 @@ def run(command):
     return eval(command)
 """
 
-pytestmark = pytest.mark.parametrize("provider", PROVIDERS)
-
-
-@contextlib.contextmanager
-def server(command, environment, log, is_ready):
-    """Runs a server until the block ends. Yields the first truthy result of is_ready."""
-    with (
-        log.open("w") as output,
-        subprocess.Popen(command, env=environment, stdin=subprocess.DEVNULL, stdout=output, stderr=output) as process,
-    ):
-
-        def poll():
-            assert process.poll() is None, f"{command[0]} exited:\n{log.read_text()[-3000:]}"
-            with contextlib.suppress(OSError, RuntimeError):
-                return is_ready()
-
-        try:
-            yield eventually(poll, f"{command[0]} to start; see {log}")
-        finally:
-            process.terminate()
-            try:
-                process.wait(30)
-            except subprocess.TimeoutExpired:
-                process.kill()
+pytestmark = [
+    pytest.mark.skipif("TEST_SERVERS" not in os.environ, reason="installing Ollama and llama.cpp requires micromamba"),
+    pytest.mark.parametrize("provider", PROVIDERS),
+]
 
 
 def output_of(command, environment, exit_codes=(0,), **options):
@@ -96,8 +75,11 @@ def providers(directory, environment):
     modelfile = directory / "Modelfile"
     # One thread each: several spin on each other when the machine is busy.
     modelfile.write_text(f"FROM {Path(os.environ['TEST_MODEL']).resolve()}\nPARAMETER num_thread 1\n")
-    with server(
-        [ollama, "serve"], environment, directory / "ollama.log", lambda: request("GET", f"{ollama_url}/api/version")
+    with running_server(
+        [ollama, "serve"],
+        lambda: request("GET", f"{ollama_url}/api/version"),
+        directory / "ollama.log",
+        env=environment,
     ):
         # Ollama converts the model to GGUF, which llama.cpp reads too.
         output_of([ollama, "create", "smol", "-f", modelfile], environment)
@@ -109,7 +91,9 @@ def providers(directory, environment):
         command += ["--ctx-size", str(CONTEXT_TOKENS)]
         command += f"--host 127.0.0.1 --port {port + 1} --offline --no-ui".split()
         command += ["--parallel", "1", "--threads", "1", "--poll", "0", "--cache-ram", "0", "--flash-attn", "off"]
-        with server(command, environment, directory / "llama.log", lambda: request("GET", f"{llama_url}/health")):
+        with running_server(
+            command, lambda: request("GET", f"{llama_url}/health"), directory / "llama.log", env=environment
+        ):
             common = {"model": "smol", "context_tokens": CONTEXT_TOKENS, "max_output_tokens": 300}
             common |= {f"{name}_timeout_seconds": TIMEOUT_SECONDS for name in ["first_byte", "idle", "total"]}
             yield [
@@ -136,7 +120,7 @@ def node(directory, environment, workspace, providers):
     command += ["--data", directory / "node", "--workspace", workspace]
     settings = {"AMAS_PROVIDERS": json.dumps(providers), "AMAS_ROUTER_HEDGE_PERCENT": "0"}
     banner = re.compile(r"AMAS is ready at (\S+)\n.*?API key +([^\n]+)\n", re.DOTALL)
-    with server(command, environment | settings, log, lambda: banner.search(log.read_text())) as ready:
+    with running_server(command, lambda: banner.search(log.read_text()), log, env=environment | settings) as ready:
         url, key = ready[1], Path(ready[2]).read_text().strip()
         with openai.OpenAI(
             base_url=f"{url}/v1",

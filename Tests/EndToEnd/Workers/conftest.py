@@ -11,9 +11,9 @@ from pathlib import Path
 
 import amas
 import pytest
-from demo_cluster import Cluster, free_port_range, running_cluster
+from harness import Cluster, free_port_range, running_cluster, unique
 from receiver import Receiver
-from support import create_agent, unique
+from support import create_agent
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -50,7 +50,7 @@ def serve(cluster: Cluster) -> Iterator[Callable[..., str]]:
     with contextlib.ExitStack() as stack:
 
         def start(function: Callable, **options: object) -> str:
-            name = unique("agent")
+            name = unique("agent_")
             create_agent(cluster, name, name)
             worker = amas.Worker(name, url=cluster.url, token=cluster.key, grace_seconds=0, **options)
             worker.agent(name)(function)
@@ -94,7 +94,7 @@ class Fleet:
     """Processes of drill_worker.py on one new queue."""
 
     def __init__(self, cluster: Cluster, receiver: Receiver, spawn: Callable[..., subprocess.Popen]) -> None:
-        self.queue = unique("fleet")
+        self.queue = unique("fleet_")
         self.five_steps, self.long_step = f"{self.queue}_five", f"{self.queue}_long"
         self.processes: dict[int, subprocess.Popen] = {}
         self._spawn, self._receiver = spawn, receiver

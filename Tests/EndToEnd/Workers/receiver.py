@@ -6,7 +6,7 @@ import threading
 import time
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from demo_cluster import eventually
+from harness import eventually
 
 
 class Handler(BaseHTTPRequestHandler):

@@ -4,27 +4,16 @@ import contextlib
 import functools
 import os
 import signal
-import time
-import uuid
 from collections.abc import Iterator
 
-from demo_cluster import PASSWORD, Cluster, eventually, request
+from harness import NODES, PASSWORD, Cluster, Failure, eventually, request, unique
 
-NODES = ("node1", "node2", "node3")
 # Only turns a hang into a failure.
 TIMEOUT = 60
 
 
-def unique(prefix: str) -> str:
-    return f"{prefix}_{uuid.uuid4().hex[:8]}"
-
-
-def node_url(cluster: Cluster, node: str) -> str:
-    return f"http://127.0.0.1:{cluster.port + int(node.removeprefix('node'))}"
-
-
 def node_urls(cluster: Cluster, first: str = "node1") -> str:
-    return ",".join(node_url(cluster, node) for node in sorted(NODES, key=lambda node: node != first))
+    return ",".join(cluster.node_url(node) for node in sorted(NODES, key=lambda node: node != first))
 
 
 def progress(cluster: Cluster, task_id: str) -> dict:
@@ -47,16 +36,16 @@ def create_agent(cluster: Cluster, name: str, queue: str) -> None:
 def admin_token(cluster: Cluster) -> str:
     """Keys belong to users. Hashing a password is slow in a debug build, so this logs in once, at a node."""
     login = {"name": "admin", "password": PASSWORD}
-    return request("POST", f"{node_url(cluster, 'node1')}/api/v1/auth/login", login)["access_token"]
+    return request("POST", f"{cluster.node_url('node1')}/api/v1/auth/login", login)["access_token"]
 
 
 def worker_key(cluster: Cluster, queue: str) -> dict:
-    return cluster.api("POST", "/auth/api-keys", {"title": unique("key"), "queues": [queue]}, admin_token(cluster))
+    return cluster.api("POST", "/auth/api-keys", {"title": unique("key_"), "queues": [queue]}, admin_token(cluster))
 
 
 def claim(cluster: Cluster, queue: str, lease_seconds: int) -> dict:
     """Leases a step, and sends no heartbeats."""
-    body = {"queues": [queue], "worker": unique("silent"), "lease_seconds": lease_seconds}
+    body = {"queues": [queue], "worker": unique("silent_"), "lease_seconds": lease_seconds}
     headers = {"Authorization": f"Bearer {cluster.key}", "Prefer": "wait=2"}
     return eventually(lambda: request("POST", f"{cluster.url}/api/v1/work/claim", body, headers), "a job")["jobs"][0]
 
@@ -65,14 +54,10 @@ def provider_calls(cluster: Cluster) -> int:
     return request("GET", f"{cluster.simulator_url}/control/groq")["calls"]
 
 
-def leader(cluster: Cluster) -> str:
-    return eventually(lambda: cluster.api("GET", "/cluster")["leader"], "a leader")
-
-
 @contextlib.contextmanager
 def node_fault(cluster: Cluster, node: str, fault: str) -> Iterator[None]:
     """Kills or pauses a node for the duration of the block."""
-    pid = int((cluster.data / "nodes" / node / "pid").read_text())
+    pid = cluster.pid(node)
     if fault == "kill":
         cluster.script("kill", node, "KILL")
     else:
@@ -86,12 +71,7 @@ def node_fault(cluster: Cluster, node: str, fault: str) -> Iterator[None]:
             os.kill(pid, signal.SIGCONT)
 
     def is_ready() -> bool:
-        with contextlib.suppress(RuntimeError, OSError, ValueError):
-            status = request(
-                "GET", f"{node_url(cluster, node)}/api/v1/cluster", None, {"Authorization": f"Bearer {cluster.key}"}
-            )
-            return status["ready"] and all(member["status"] == "available" for member in status["members"])
-        time.sleep(0.1)
-        return False
+        status = cluster.send("GET", "/api/v1/cluster", url=cluster.node_url(node)).require_success(node).json
+        return status["ready"] and all(member["status"] == "available" for member in status["members"])
 
-    eventually(is_ready, f"{node} to be ready")
+    eventually(is_ready, f"{node} to be ready", ignoring=(Failure, ValueError))

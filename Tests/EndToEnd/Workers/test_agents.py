@@ -7,8 +7,8 @@ import time
 
 import amas
 import pytest
-from demo_cluster import eventually
-from support import TIMEOUT, awaited_approval, create_agent, progress, unique
+from harness import eventually, unique
+from support import TIMEOUT, awaited_approval, create_agent, progress
 
 
 def fail_once(ctx):
@@ -125,7 +125,7 @@ def test_a_checkpoint_at_the_limit_is_replayed(client, serve):
 
 
 def test_an_unknown_agent_is_a_retryable_error(cluster, client, serve):
-    create_agent(cluster, other := unique("other"), serve(lambda ctx: None))
+    create_agent(cluster, other := unique("other_"), serve(lambda ctx: None))
     task = client.wait(client.submit(other, max_attempts=1).id, timeout=TIMEOUT)
     assert task["error_details"]["reason"] == "max_attempts"
     assert f"has no agent {other}" in task.error
@@ -244,7 +244,7 @@ def test_a_concurrency_key_limits_only_its_own_tasks(cluster, client, serve, lim
     options = {"concurrency_key": name} | ({"concurrency_limit": limit} if limit > 1 else {})
     ids = [client.submit(name, {"long": True}, **options).id for _ in range(4)]
     eventually(lambda: len(started) >= limit, "the first tasks")
-    client.run(name, concurrency_key=unique("other"), timeout=TIMEOUT)
+    client.run(name, concurrency_key=unique("other_"), timeout=TIMEOUT)
     assert set(started) == set(ids[:limit])
     assert progress(cluster, ids[-1])["waiting"]["reason"] == "limit"
     may_finish.set()

@@ -6,8 +6,8 @@ from importlib import metadata, resources
 
 import amas
 import pytest
-from demo_cluster import eventually
-from support import TIMEOUT, claim, create_agent, node_url, progress, unique
+from harness import eventually, unique
+from support import TIMEOUT, claim, create_agent, progress
 
 CODE = {"code": "print(1)"}
 
@@ -19,7 +19,7 @@ def test_the_installed_package_is_typed_and_has_no_dependencies():
 
 
 def test_endpoints_come_from_the_environment_and_a_dead_one_is_skipped(cluster, monkeypatch):
-    monkeypatch.setenv("AMAS_URL", f"http://127.0.0.1:{cluster.port + 99}, {node_url(cluster, 'node2')}/")
+    monkeypatch.setenv("AMAS_URL", f"http://127.0.0.1:{cluster.port + 99}, {cluster.node_url('node2')}/")
     monkeypatch.setenv("AMAS_TOKEN", cluster.key)
     with amas.Client() as client:
         task = client.run("code_analysis", CODE, title="Über", timeout=TIMEOUT)
@@ -48,13 +48,13 @@ def test_errors_name_their_cause(cluster, client):
 
 
 def test_an_idempotency_key_creates_one_task(client):
-    key = unique("key")
+    key = unique("key_")
     ids = [client.submit("code_analysis", CODE, idempotency_key=key, auto_execute=False).id for _ in range(2)]
     assert ids[0] == ids[1] != client.submit("code_analysis", CODE, auto_execute=False).id
 
 
 def test_a_task_without_a_worker_says_so_and_can_be_cancelled(cluster, client):
-    agent = unique("agent")
+    agent = unique("agent_")
     create_agent(cluster, agent, agent)
     task = client.submit(agent)
     with pytest.raises(TimeoutError, match="still pending"):
@@ -96,7 +96,7 @@ def test_progress_and_events_arrive_while_the_agent_runs(cluster, client, serve)
 
 
 def test_a_stale_lease_stores_nothing(cluster, client):
-    agent = unique("agent")
+    agent = unique("agent_")
     create_agent(cluster, agent, agent)
     task = client.submit(agent)
     stale, current = claim(cluster, agent, lease_seconds=2), claim(cluster, agent, lease_seconds=60)

@@ -8,8 +8,8 @@ from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 import amas
-from demo_cluster import eventually
-from support import NODES, TIMEOUT, claim, create_agent, leader, node_fault, node_urls, progress, unique
+from harness import NODES, eventually, unique
+from support import TIMEOUT, claim, create_agent, node_fault, node_urls, progress
 
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 FAULTS = [(fault, victim) for victim in ("worker", "assignee", "leader") for fault in ("kill", "pause")]
@@ -31,7 +31,7 @@ def submit(client, fleet, number):
     if number % PLAN_INTERVAL:
         return client.submit(fleet.five_steps).id
     steps = [{"id": fleet.five_steps, "agent": fleet.five_steps}, {"id": "review", "agent": "code_analysis"}]
-    return client.submit("code_analysis", {"code": f"print({unique('n')})"}, plan={"steps": steps}).id
+    return client.submit("code_analysis", {"code": f"print({unique('n_')})"}, plan={"steps": steps}).id
 
 
 @contextlib.contextmanager
@@ -54,7 +54,7 @@ def run_round(cluster, client, fleet, receiver, fault, victim):
         if victim == "worker":
             injected = worker_fault(fleet, receiver.calls[-1]["pid"], fault)
         elif victim == "leader":
-            injected = node_fault(cluster, leader(cluster), fault)
+            injected = node_fault(cluster, cluster.leader(), fault)
         else:
             plan = submissions[0].result()
             injected = node_fault(cluster, eventually(lambda: progress(cluster, plan)["node"], "an assignee"), fault)
@@ -116,7 +116,7 @@ def test_long_steps_and_event_streams_survive_each_node(cluster, client, fleet, 
         fleet.start(slots=1, url=url)
         ids.append(client.submit(fleet.long_step).id)
         receiver.await_call(task=ids[-1], step="long")
-    create_agent(cluster, silent := unique("silent"), silent)
+    create_agent(cluster, silent := unique("silent_"), silent)
     direct = amas.Client(node_urls(cluster), cluster.key)
     stream = direct.events(ids[0])
     events = [next(stream)]

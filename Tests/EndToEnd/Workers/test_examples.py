@@ -4,7 +4,7 @@ import json
 import re
 import subprocess
 
-from demo_cluster import PROJECT, eventually, request
+from harness import PROJECT, eventually, request
 from support import TIMEOUT, awaited_approval, provider_calls, worker_key
 
 EXAMPLES = PROJECT / "docs/examples"

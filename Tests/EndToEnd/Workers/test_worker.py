@@ -6,8 +6,8 @@ import threading
 
 import amas
 import pytest
-from demo_cluster import eventually
-from support import TIMEOUT, admin_token, create_agent, progress, provider_calls, unique, worker_key
+from harness import eventually, unique
+from support import TIMEOUT, admin_token, create_agent, progress, provider_calls, worker_key
 
 
 def test_a_worker_key_serves_its_queue_and_nothing_else(cluster, client, fleet):
@@ -19,7 +19,7 @@ def test_a_worker_key_serves_its_queue_and_nothing_else(cluster, client, fleet):
             with pytest.raises(amas.AccessDenied):
                 call(task.id)
 
-    create_agent(cluster, other := unique("other"), other)
+    create_agent(cluster, other := unique("other_"), other)
     stranger = amas.Worker(other, url=cluster.url, token=key["key"])
     stranger.agent(other)(lambda ctx: None)
     with pytest.raises(amas.AccessDenied, match=f"not for the queue {other}"):
@@ -105,7 +105,7 @@ def test_a_lost_worker_is_neither_a_failure_nor_a_node_death(cluster, client, fl
 
 
 def test_a_worker_reports_agents_that_it_cannot_serve(cluster, caplog):
-    name, queue = unique("agent"), unique("queue")
+    name, queue = unique("agent_"), unique("queue_")
     create_agent(cluster, name, name)
     worker = amas.Worker(queue, url=cluster.url, token=cluster.key)
     with pytest.raises(ValueError, match="sendMail"):

@@ -4,14 +4,14 @@ import contextlib
 import json
 import re
 import socket
-import subprocess
 import time
 import uuid
 from collections.abc import Iterator
 from dataclasses import dataclass
 from typing import Any
 
-from demo_cluster import Cluster, eventually
+from .cluster import Cluster
+from .waiting import eventually
 
 NODES: tuple[int, ...] = (1, 2, 3)
 TASK: dict[str, Any] = {
@@ -89,17 +89,11 @@ def connections(cluster: Cluster) -> Iterator[list[Connection]]:
         yield [stack.enter_context(contextlib.closing(Connection(cluster, node))) for node in NODES]
 
 
-def psql(cluster: Cluster, *arguments: str) -> str:
-    settings = dict(line.split("=", 1) for line in (cluster.data / "cluster.env").read_text().splitlines())
-    command = ["psql", "-XAtq", "-v", "ON_ERROR_STOP=1", *arguments, settings["AMAS_PG"]]
-    return subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip()
-
-
 def settle(cluster: Cluster) -> None:
     """Waits for the background work on rows that were stored by SQL, which would slow a measurement."""
-    while psql(cluster, "-c", "SELECT 1 FROM rollup_changes LIMIT 1"):
+    while cluster.psql("-c", "SELECT 1 FROM rollup_changes LIMIT 1"):
         time.sleep(2)
-    psql(cluster, "-c", "VACUUM ANALYZE", "-c", "CHECKPOINT")
+    cluster.psql("-c", "VACUUM ANALYZE", "-c", "CHECKPOINT")
 
 
 def archive_early(cluster: Cluster) -> None:

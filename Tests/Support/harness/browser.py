@@ -3,8 +3,9 @@
 import contextlib
 from collections.abc import Iterator
 
-from demo_cluster import PASSWORD
 from playwright.sync_api import Browser, Page, ViewportSize, expect, sync_playwright
+
+from .endpoint import PASSWORD
 
 DESKTOP: ViewportSize = {"width": 1360, "height": 860}
 PHONE: ViewportSize = {"width": 390, "height": 800}

@@ -1,103 +1,56 @@
-"""A real three-node cluster behind HAProxy, for the dashboard's tests, benchmark and screenshots."""
+"""A three-node cluster with PostgreSQL, Redis and HAProxy, started by ./cluster/up."""
 
 import contextlib
-import json
 import os
-import random
-import socket
 import subprocess
 import tempfile
-import time
-import urllib.error
-import urllib.request
-import uuid
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
-from typing import Any, TypeVar
+
+from .endpoint import PASSWORD, Endpoint
+from .processes import execute
+from .transport import request
+from .waiting import eventually
 
 PROJECT: Path = Path(__file__).resolve().parents[3]
-PASSWORD: str = "sample-password-1234"
-FINISHED: set[str] = {"completed", "failed", "cancelled"}
-Value = TypeVar("Value")
+NODES: tuple[str, ...] = ("node1", "node2", "node3")
 
 
-def eventually(read: Callable[[], Value | None], what: str) -> Value:
-    """Returns the first truthy result. The timeout only turns a hang into a failure."""
-    end = time.monotonic() + 60
-    while not (value := read()):
-        if time.monotonic() > end:
-            raise TimeoutError(f"timed out waiting for {what}")
-        time.sleep(0.05)
-    return value
-
-
-def request(method: str, url: str, body: object = None, headers: dict[str, str] | None = None) -> Any:
-    data = None if body is None else json.dumps(body).encode()
-    sent = urllib.request.Request(url, data, {"Content-Type": "application/json", **(headers or {})}, method=method)
-    try:
-        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(sent, timeout=60) as response:
-            return json.loads(response.read() or "null")
-    except urllib.error.HTTPError as error:
-        raise RuntimeError(f"{method} {url}: {error.code} {error.read().decode()}") from None
-
-
-def free_port_range() -> int:
-    """The first of 100 free ports below the ephemeral range."""
-    for first in random.sample(range(20000, 32000, 100), 120):
-        with contextlib.suppress(OSError):
-            for port in range(first, first + 100):
-                socket.create_server(("127.0.0.1", port)).close()
-            return first
-    raise RuntimeError("no 100 consecutive ports are free")
-
-
-class Cluster:
-    def __init__(self, amas: Path, directory: Path, port: int, environment: dict[str, str]) -> None:
+class Cluster(Endpoint):
+    def __init__(
+        self, amas: Path, directory: Path, port: int, environment: dict[str, str], flags: Sequence[str] = ()
+    ) -> None:
+        super().__init__(port)
         self.amas: Path = amas
         self.data: Path = directory / "cluster"
-        self.port: int = port
-        self.url: str = f"http://127.0.0.1:{port}"
         self.simulator_url: str = f"http://127.0.0.1:{port + 80}"
         self.environment: dict[str, str] = environment
+        self.flags: Sequence[str] = flags
 
     @property
     def key(self) -> str:
         return (self.data / "api-key").read_text().strip()
 
-    def script(self, name: str, *arguments: str) -> None:
-        command = [str(PROJECT / "cluster" / name), *arguments, "--data", str(self.data)]
-        result = subprocess.run(command, env=self.environment, capture_output=True, text=True)
-        if result.returncode != 0:
-            raise RuntimeError(f"{' '.join(command)} failed:\n{result.stderr}")
+    @property
+    def variables(self) -> dict[str, str]:
+        """AMAS_URL, AMAS_NODES, AMAS_TOKEN, AMAS_PG and AMAS_PIDS."""
+        return dict(line.split("=", 1) for line in (self.data / "cluster.env").read_text().splitlines())
+
+    def node_url(self, node: str) -> str:
+        return f"http://127.0.0.1:{self.port + int(node.removeprefix('node'))}"
+
+    def pid(self, node: str) -> int:
+        return int((self.data / "nodes" / node / "pid").read_text())
+
+    def script(self, name: str, *arguments: str) -> str:
+        return execute(PROJECT / "cluster" / name, *arguments, "--data", self.data, env=self.environment)
 
     def up(self) -> None:
         """Starts whatever is not running."""
-        self.script("up", "--amas", str(self.amas), "--port", str(self.port), "--no-demo")
+        self.script("up", "--amas", str(self.amas), "--port", str(self.port), "--no-demo", *self.flags)
 
-    def api(self, method: str, path: str, body: object = None, token: str | None = None) -> Any:
-        headers = {"Authorization": f"Bearer {token or self.key}"}
-        if (method, path) == ("POST", "/tasks"):
-            headers["Idempotency-Key"] = uuid.uuid4().hex
-        return request(method, f"{self.url}/api/v1{path}", body, headers)
-
-    def token(self, name: str) -> str:
-        return str(self.api("POST", "/auth/login", {"name": name, "password": PASSWORD})["access_token"])
-
-    def create_user(self, name: str, role: str, **fields: str) -> None:
-        self.api("POST", "/users", {"name": name, "roles": [role], "password": PASSWORD, **fields})
-
-    def submit(self, title: str, token: str | None = None, **fields: object) -> str:
-        task = {"title": title, "task_type": "code_analysis", **fields}
-        if "target" not in task and "parameters" not in task:
-            task["target"] = "Sources/Base/TextEncoding"
-        return str(self.api("POST", "/tasks", task, token)["task_id"])
-
-    def wait_for(self, task_id: str, statuses: set[str] = FINISHED) -> Any:
-        def read() -> Any:
-            task = self.api("GET", f"/tasks/{task_id}?consistency=strong")
-            return task if task["status"] in statuses else None
-
-        return eventually(read, f"{task_id} to be {' or '.join(statuses)}")
+    def psql(self, *arguments: str) -> str:
+        return execute("psql", "-XAtq", "-v", "ON_ERROR_STOP=1", *arguments, self.variables["AMAS_PG"]).strip()
 
     def simulate(self, provider: str, **behaviour: object) -> None:
         """Sets a provider's behaviour and resets its counters; see provider-sim --help."""
@@ -117,14 +70,17 @@ class Cluster:
 
 
 @contextlib.contextmanager
-def running_cluster(amas: Path, simulator: Path | None, port: int, **settings: str) -> Iterator[Cluster]:
-    """Uses 100 ports. With a simulator, the providers groq and openai are configured and point at it."""
+def running_cluster(amas: Path, simulator: Path | None, port: int, *flags: str, **settings: str) -> Iterator[Cluster]:
+    """Uses 100 ports. With a simulator, the providers groq and openai are configured and point at it.
+
+    The flags go to ./cluster/up, and the settings into the environment of the nodes.
+    """
     with contextlib.ExitStack() as stack:
-        directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="amas-dashboard-")))
+        directory = Path(stack.enter_context(tempfile.TemporaryDirectory(prefix="amas-cluster-")))
         (directory / "password").write_text(PASSWORD)
         inherited = {name: value for name, value in os.environ.items() if not name.startswith("AMAS_")}
         environment = {**inherited, "AMAS_ADMIN_PASSWORD_FILE": str(directory / "password"), **settings}
-        cluster = Cluster(amas, directory, port, environment)
+        cluster = Cluster(amas, directory, port, environment, flags)
         if simulator:
             process = stack.enter_context(subprocess.Popen([simulator, f"--port={port + 80}"], stdout=subprocess.PIPE))
             stack.callback(process.terminate)

@@ -8,7 +8,7 @@ from typing import Any
 
 import jsonschema
 import pytest
-from demo_cluster import PROJECT
+from harness import PROJECT
 
 PLATFORMS = PROJECT.parent / "shared/data/platforms"
 

@@ -14,7 +14,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from typing import Any
 from urllib.parse import parse_qsl, unquote, urlsplit
 
-from demo_cluster import eventually
+from harness import eventually
 
 CREDENTIALS: set[str] = set()
 

@@ -3,6 +3,7 @@ import Foundation
 import Glibc
 import JSON
 import LoopbackClient
+import LoopbackServer
 import Programs
 import Synchronization
 import TestSupport
@@ -59,20 +60,10 @@ final class ClusterProcesses: Sendable {
     }
 
     private static func up(_ folder: String, _ environment: [String: String]) async throws {
-        // Below the ports that the kernel hands out, so that only another cluster can be in the way.
-        var last: (any Error)?
-        for _ in 0..<5 {
-            let port = Int.random(in: 110...310) * 100
-            do {
-                try await Script.run(
-                    ["\(project)/cluster/up", "--debug", "--no-demo", "--data", folder, "--port", "\(port)"],
-                    environment: environment)
-                return
-            } catch let error as Script.Failure where error.description.contains("is in use") {
-                last = error
-            }
-        }
-        throw last ?? Script.Failure(description: "no range of ports is free")
+        let port = try TestPort.reserveBlock().lowerBound
+        try await Script.run(
+            ["\(project)/cluster/up", "--debug", "--no-demo", "--data", folder, "--port", "\(port)"],
+            environment: environment)
     }
 
     static let project = Checkout.root

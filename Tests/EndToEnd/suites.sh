@@ -1,0 +1,69 @@
+# shellcheck shell=bash
+# The end-to-end suites and what each needs; sourced by Tests/EndToEnd/run and cluster/test.
+: "${project:?}"
+. "$project/cluster/lib/packages.sh"
+. "$project/cluster/lib/python.sh"
+. "$project/cluster/lib/conda.sh"
+
+# A suite is a directory with pytest files. RealModel runs only with --all or by name. usage: suite_names yes|no
+suite_names() {
+  local file
+  for file in "$project"/Tests/EndToEnd/*/test_*.py; do
+    file=${file%/*}
+    [[ $1 == no && $file == */RealModel ]] || echo "${file##*/}"
+  done | sort -u
+}
+
+suite_needs_amas() { [ "$1" != Scripts ]; }
+suite_needs_simulator() { [[ $1 == Dashboard || $1 == Models || $1 == Workers ]]; }
+
+# Installs what the suite needs, and exports the variables that its tests read. usage: prepare_suite SUITE
+prepare_suite() {
+  add_test_packages pytest
+  case $1 in
+    Dashboard)
+      install_browser
+      add_test_packages axe-playwright-python oidc-provider-mock ;;
+    Integrations)
+      add_test_packages githubkit slack-sdk standardwebhooks 'PyJWT[crypto]' jsonschema cmarkgfm
+      export TEST_GITEA=""
+      if [ "$TEST_ALL" = yes ] && command -v micromamba >/dev/null; then
+        install_conda gitea=1.25.5
+        TEST_GITEA="$conda/gitea/bin/gitea"
+      fi ;;
+    MCP)
+      install_python mcp1 --constraint "$project/Tests/EndToEnd/MCP/sdk1-constraints.txt" mcp
+      export TEST_SDK1_PYTHON=$python
+      # Compiles the SDK now, and not while a node waits for the server to start.
+      "$python" -c 'import mcp.server.fastmcp'
+      add_test_packages mcp jsonschema ;;
+    Models) add_test_packages openai openai-agents anthropic langchain langchain-openai 'pydantic-ai-slim[openai]' ;;
+    QuickStart) require_packages iproute2 jq ;;
+    RealModel) prepare_real_model ;;
+    Workers)
+      require_packages jq
+      add_test_packages openai openai-agents flit_core
+      run_uv pip install --python "$python" --no-index --no-build-isolation --reinstall "$project/Sources/Python" ||
+        fail "cannot install Sources/Python" ;;
+  esac
+}
+
+prepare_real_model() {
+  local repository=HuggingFaceTB/SmolLM2-135M-Instruct
+  add_test_packages openai huggingface_hub
+  command -v micromamba >/dev/null || return 0
+  # One environment each: beside llama.cpp's ggml libraries, Ollama crashes when it loads a model.
+  install_conda 'ollama=0.24.0=cpu*'
+  install_conda 'llama.cpp=9222=cpu*'
+  export TEST_SERVERS=$conda TEST_MODEL="$project/.build/models/${repository#*/}"
+  [ ! -d "$TEST_MODEL" ] || return 0
+  step "downloading $repository"
+  "$python" - "$repository" "$TEST_MODEL.new" <<'PYTHON' || fail "cannot download $repository from Hugging Face"
+import sys
+from huggingface_hub import snapshot_download
+
+snapshot_download(sys.argv[1], local_dir=sys.argv[2], allow_patterns=["*.json", "*.txt", "model.safetensors"],
+                  ignore_patterns=["*/*"])
+PYTHON
+  mv "$TEST_MODEL.new" "$TEST_MODEL"
+}
