@@ -1,0 +1,68 @@
+"""The scheduler of ./cluster/test."""
+
+import itertools
+import re
+import signal
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from harness import PROJECT, eventually, execute
+
+STAGES = PROJECT / "cluster/lib/stages"
+
+
+def command(*stages, slots=2):
+    return [sys.executable, STAGES / "schedule.py", ".", str(slots), *itertools.chain(*stages)]
+
+
+@pytest.fixture(autouse=True)
+def directory(tmp_path, monkeypatch):
+    monkeypatch.chdir(tmp_path)
+
+
+@pytest.mark.parametrize("failure", ["exit 3", "kill -KILL $$"])
+def test_a_failure_shows_its_log_and_skips_only_what_needs_it(failure):
+    plan = command(
+        ("build", "idle", "", f"echo the cause >&2; {failure}"),
+        ("dependent", "timed", "build", "true"),
+        ("other", "alone", "", "true"),
+    )
+    output = execute(*plan, exit_codes=[1])
+    assert "the cause" in output
+    assert re.findall(r"^\w+ .*s  (\w+)$", output, re.M) == ["FAILED", "skipped", "passed"]
+
+
+def test_timed_stages_share_the_slots_and_an_exclusive_stage_runs_alone():
+    kinds = {"a": "timed", "b": "timed", "c": "timed", "d": "alone", "e": "idle"}
+    output = execute(*command(*((name, kind, "", "true") for name, kind in kinds.items())))
+    events = re.findall(r"([▸✓] \w)\b", output)
+    assert events[:3] == ["▸ a", "▸ b", "▸ e"]
+    assert {"✓ a", "✓ b"} & set(events[: events.index("▸ c")])
+    assert events[-2:] == ["▸ d", "✓ d"]
+
+
+def test_the_cpu_time_of_a_daemon_counts():
+    Path("burn.py").write_text("import time\nwhile time.process_time() < 0.6: pass")
+    output = execute(*command(("daemon", "timed", "", f"setsid --fork '{sys.executable}' burn.py")))
+    assert re.search(r"wall, 0m0[1-9]s CPU", output)
+
+
+@pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGKILL])
+def test_an_interrupted_stage_cleans_up_and_no_other_starts(number):
+    first = ("first", "timed", "", "trap 'touch cleaned; exit' INT; touch started; while :; do sleep 0.05; done")
+    plan = command(first, ("second", "timed", "", "true"), slots=1)
+    with subprocess.Popen(["env", "--default-signal", *plan]) as process:
+        eventually(Path("started").exists, "the stage to start")
+        process.send_signal(number)
+    assert process.returncode == (-number if number == signal.SIGKILL else 128 + number)
+    eventually(Path("cleaned").exists, "the stage to clean up")
+    assert not Path("second.log").exists()
+
+
+def test_a_daemon_that_ignores_sigterm_does_not_outlive_its_stage():
+    program = "import supervise; supervise.GRACE_SECONDS = 0.1; supervise.main()"
+    stage = "trap '' TERM; setsid sleep 600 >&- 2>&- & echo $!"
+    output = execute(sys.executable, "-Bc", program, "normal", "bash", "-c", stage, cwd=STAGES, timeout=60)
+    assert not Path("/proc", output.split()[0]).exists()

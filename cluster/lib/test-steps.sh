@@ -1,0 +1,36 @@
+# shellcheck shell=bash
+# The functions that the stages of `test` call. Each stage sources this file in a shell of its own.
+. "$(dirname "${BASH_SOURCE[0]}")/common.sh"
+. "$project/cluster/lib/observe.sh"
+. "$project/cluster/lib/test-targets.sh"
+. "$project/Tests/EndToEnd/suites.sh"
+
+# The suites run copies of the programs, so that a later build cannot relink one that is in use.
+programs="$test_logs/bin"
+
+# usage: build_programs debug|release PRODUCT...
+build_programs() {
+  local product
+  for product in "${@:2}"; do
+    swift_build "$1" --product "$product" --disable-build-manifest-caching
+    cp --reflink=auto ".build/$1/$product" "$programs"
+  done
+}
+
+# Builds the targets in AMAS_TEST_TARGETS, or all, with the programs that they depend on. A cached build plan would
+# ignore that variable. `--build-tests` would also build the tools of the dependencies, which takes minutes.
+build_test_targets() { swift_build debug --product amasPackageTests --disable-build-manifest-caching; }
+
+# Installs the system packages of all stages in one run of apt.
+install_all_packages() {
+  # shellcheck disable=SC2086
+  require_packages $swift_packages $dashboard_packages $target_packages $observe_packages $browser_packages \
+    node-typescript shellcheck nginx-light docker-compose iproute2 jq
+}
+
+# usage: check_manual_and_files AMAS
+check_manual_and_files() {
+  docs/generate --check --amas "$1"
+  cluster/check-config --files --amas "$1"
+  k8s/check
+}
