@@ -22,8 +22,9 @@ prepare_suite() {
   add_test_packages pytest
   case $1 in
     Dashboard)
-      install_browser
-      add_test_packages axe-playwright-python oidc-provider-mock ;;
+      # shellcheck disable=SC2086
+      require_packages chromium-headless-shell $font_packages
+      add_test_packages playwright axe-playwright-python oidc-provider-mock ;;
     Integrations)
       add_test_packages githubkit slack-sdk standardwebhooks 'PyJWT[crypto]' jsonschema cmarkgfm
       export TEST_GITEA=""

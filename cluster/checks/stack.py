@@ -11,7 +11,7 @@ from pathlib import Path
 
 import harness
 import yaml
-from shipped import run, verify
+from shipped import run
 
 CLUSTER = Path(__file__).resolve().parents[1]
 DEBIAN = CLUSTER / "checks/debian.yaml"

@@ -3,7 +3,7 @@
 swift_packages="libpq-dev libcurl4-openssl-dev libssl-dev liblz4-dev libpcre2-dev libcmark-dev libexpat1-dev libxml2-dev libarchive-dev libhiredis-dev libjemalloc-dev pkg-config"
 server_packages="postgresql redis-server haproxy curl openssl git"
 dashboard_packages="esbuild node-react node-react-dom node-chart.js node-marked"
-browser_packages="chromium fonts-inter fonts-dejavu-core"
+font_packages="fonts-inter fonts-dejavu-core"
 image_packages="git binutils ca-certificates tzdata python3"
 
 require_swift() {

@@ -57,9 +57,9 @@ install_test_python() {
     opentelemetry-proto neo4j arcadedb-embedded
 }
 
-# Chromium, and what the dashboard's tests, benchmark and screenshots drive it with.
+# Chromium, and what the dashboard's benchmark and screenshots drive it with.
 install_browser() {
   # shellcheck disable=SC2086
-  require_packages $browser_packages
+  require_packages chromium $font_packages
   add_test_packages playwright
 }

@@ -12,20 +12,20 @@ programs="$test_logs/bin"
 build_programs() {
   local product
   for product in "${@:2}"; do
-    swift_build "$1" --product "$product" --disable-build-manifest-caching
-    cp --reflink=auto ".build/$1/$product" "$programs"
+    swift_build "$1" --product "$product"
+    cp --remove-destination --reflink=auto ".build/$1/$product" "$programs"
   done
 }
 
-# Builds the targets in AMAS_TEST_TARGETS, or all, with the programs that they depend on. A cached build plan would
-# ignore that variable. `--build-tests` would also build the tools of the dependencies, which takes minutes.
-build_test_targets() { swift_build debug --product amasPackageTests --disable-build-manifest-caching; }
+# Builds the targets in AMAS_TEST_TARGETS, or all, with the programs that they depend on.
+# `--build-tests` would also build the tools of the dependencies, which takes minutes.
+build_test_targets() { swift_build debug --product amasPackageTests; }
 
 # Installs the system packages of all stages in one run of apt.
 install_all_packages() {
   # shellcheck disable=SC2086
-  require_packages $swift_packages $dashboard_packages $target_packages $observe_packages $browser_packages \
-    node-typescript shellcheck nginx-light docker-compose iproute2 jq
+  require_packages $swift_packages $dashboard_packages $target_packages $observe_packages $font_packages \
+    chromium-headless-shell node-typescript shellcheck nginx-light docker-compose iproute2 jq
 }
 
 # usage: check_manual_and_files AMAS

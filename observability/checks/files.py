@@ -39,7 +39,8 @@ def check_alerts():
     tests = [unit_test(rules[name], case, fires) for name, case in cases.items() for fires in [False, True]]
     with tempfile.NamedTemporaryFile("w") as file:
         yaml.safe_dump({"rule_files": RULES, "evaluation_interval": "1m", "tests": tests}, file)
-        run("promtool", "test", "rules", file.name)
+        # With its small heap, promtool would spend much of its time collecting garbage.
+        run("env", "GOGC=800", "promtool", "test", "rules", file.name)
     verify(f"{len(tests)} unit tests: each alert fires in one test and stays inactive in another")
 
 

@@ -45,7 +45,7 @@ def cluster(tmp_path_factory):
 
 @pytest.fixture(scope="session")
 def browser():
-    with chromium() as launched:
+    with chromium(headless_shell=True) as launched:
         yield launched
 
 

@@ -35,7 +35,7 @@ def test_a_failure_shows_its_log_and_skips_only_what_needs_it(failure):
 
 
 def test_timed_stages_share_the_slots_and_an_exclusive_stage_runs_alone():
-    kinds = {"a": "timed", "b": "timed", "c": "timed", "d": "alone", "e": "idle"}
+    kinds = {"a": "compile", "b": "timed", "c": "timed", "d": "alone", "e": "idle"}
     output = execute(*command(*((name, kind, "", "true") for name, kind in kinds.items())))
     events = re.findall(r"([▸✓] \w)\b", output)
     assert events[:3] == ["▸ a", "▸ b", "▸ e"]

@@ -14,10 +14,12 @@ expect.set_options(timeout=30_000)
 
 
 @contextlib.contextmanager
-def chromium() -> Iterator[Browser]:
+def chromium(headless_shell: bool = False) -> Iterator[Browser]:
+    """The headless shell is the same engine without the browser's own windows, and uses less CPU time."""
+    program = "/usr/bin/chromium-headless-shell" if headless_shell else "/usr/bin/chromium"
     rules = "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"
     with sync_playwright() as playwright:
-        yield playwright.chromium.launch(executable_path="/usr/bin/chromium", args=["--no-sandbox", rules])
+        yield playwright.chromium.launch(executable_path=program, args=["--no-sandbox", rules])
 
 
 def log_in(page: Page, url: str, name: str = "admin") -> None:

@@ -23,10 +23,20 @@ class Kind(Enum):
     BACKGROUND = "background"
     # Has no timeouts, and uses the CPU time that the other stages leave.
     IDLE = "idle"
-    # Has timeouts, so only SLOTS of this kind run at a time.
+    # Has timeouts, so it waits for one of the SLOTS, which limit the load.
     TIMED = "timed"
+    # Has idle priority, and takes a slot so that the timed stages leave it some CPU time.
+    COMPILE = "compile"
     # Runs while no other stage does.
     ALONE = "alone"
+
+    @property
+    def takes_slot(self) -> bool:
+        return self in (Kind.TIMED, Kind.COMPILE)
+
+    @property
+    def priority(self) -> str:
+        return "idle" if self in (Kind.IDLE, Kind.COMPILE) else "normal"
 
 
 @dataclass
@@ -72,12 +82,12 @@ class Scheduler:
             return False
         if stage.kind is Kind.ALONE:
             return not kinds
-        return stage.kind is not Kind.TIMED or kinds.count(Kind.TIMED) < self.slots
+        return not stage.kind.takes_slot or sum(kind.takes_slot for kind in kinds) < self.slots
 
     def start(self, stage: Stage) -> None:
         self.log(f"▸ {stage.name}")
         command = [sys.executable, str(Path(__file__).with_name("supervise.py"))]
-        command += ["idle" if stage.kind is Kind.IDLE else "normal", "bash", "-c", stage.command]
+        command += [stage.kind.priority, "bash", "-c", stage.command]
         stage.log.write_text("")
         files = [(os.POSIX_SPAWN_OPEN, 0, os.devnull, os.O_RDONLY, 0)]
         if stage.kind is not Kind.FOREGROUND:

@@ -34,6 +34,7 @@ struct LogReplay {
     private(set) var duplicates = 0
     /// Commands of a run of a node that the cluster had already given up.
     private(set) var ofEndedSessions = 0
+    private var tasksWithCompletedSteps: Set<String> = []
 
     /// - Parameter data: the data folder of a node that is down.
     init(data: String, cluster: String, node: UInt64) throws {
@@ -79,8 +80,10 @@ struct LogReplay {
         switch kind {
         case .taskExecutionStarted:
             starts[event.taskID, default: 0] += 1
-            if completions.keys.contains(where: { $0.hasPrefix("\(event.taskID)/") }) { resumed.insert(event.taskID) }
-        case .agentCompleted: completions["\(event.taskID)/\(event.stepID)", default: 0] += 1
+            if tasksWithCompletedSteps.contains(event.taskID) { resumed.insert(event.taskID) }
+        case .agentCompleted:
+            tasksWithCompletedSteps.insert(event.taskID)
+            completions["\(event.taskID)/\(event.stepID)", default: 0] += 1
         default: break
         }
     }
