@@ -1,11 +1,13 @@
-# shellcheck shell=bash disable=SC2154  # `bench` sets project and folder.
-# Measures how long a release build takes; sourced by `bench`.
+# Measures how long a release build takes.
+
+packages="$swift_packages git"
+accepted_flags="--keep"
 
 # Builds amas in a tree and prints the wall-clock and CPU minutes.
 timed_build() (
   TIMEFORMAT='%R %U %S' LC_NUMERIC=C
   cd "$1" || exit
-  { time swift build -c release --product amas >"$folder/build.log" 2>&1; } 2>"$folder/build.time" ||
+  { time swift_build release --product amas >"$folder/build.log" 2>&1; } 2>"$folder/build.time" ||
     fail "the build failed: $(tail -n 20 "$folder/build.log")"
   LC_ALL=C awk '{ print $1 / 60, ($2 + $3) / 60 }' "$folder/build.time"
 )
@@ -16,9 +18,9 @@ build_figure() {
   LC_ALL=C awk '{ printf "%s: %.1f %s; target %d, %s\n", $1, $2, $3, $4, $2 <= $4 ? "met" : "MISSED" }' <<<"$*" >&2
 }
 
-# usage: measure_build NEW_DIRECTORY
-measure_build() {
-  local clone=$1 agent minutes
+measure() {
+  local clone=${keep:-$folder/clone} agent minutes
+  require_swift
   [ ! -e "$clone" ] || fail "$clone already exists; a cold build needs a new directory"
   git -c advice.detachedHead=false clone --quiet "$project" "$clone" || fail "cannot clone $project"
   agent=$(find "$clone/Sources" -name CodeAnalysisAgent.swift)

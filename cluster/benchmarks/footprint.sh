@@ -1,4 +1,10 @@
 # What a node takes of disk and memory, and how soon it is ready; sourced by `bench`.
+. "$benchmarks/lib/etcd.sh"
+
+products="amas"
+packages="$server_packages $etcd_packages binutils procps python3"
+accepted_flags="--amas"
+minutes=${minutes:-60}
 
 footprint_settling_seconds=10
 
@@ -86,4 +92,15 @@ footprint_under_load() {
   footprint_figure tools_loaded MiB "$(tools_mebibytes)"
   ours=$(start_milliseconds amas 1)
   footprint_figure start_node_loaded ms "$ours"
+}
+
+measure() {
+  make_certificates
+  start_etcd "$folder/etcd" "$((port + 100))" "$folder/certs" 50 500
+  start_cluster
+  use_data "$folder/cluster"
+  load_cluster
+  footprint_beside_etcd
+  kill_processes
+  footprint_under_load
 }

@@ -3,11 +3,16 @@
 import statistics
 import time
 
-from demo_cluster import running_cluster
-from small_task import arguments, create_agent, finished, report, submit_batches
+from harness import Cluster, eventually, print_figure, running_cluster
+from options import arguments
+from small_task import create_agent, finished, submit_batches
 
 BATCH: int = 1_000
-PATIENCE_SECONDS: int = 300
+TIMEOUT_SECONDS: int = 300
+
+
+def await_completed(cluster: Cluster, count: int) -> None:
+    eventually(lambda: finished(cluster) >= count, "the tasks to complete", TIMEOUT_SECONDS, interval=0.2)
 
 
 def main() -> None:
@@ -20,13 +25,10 @@ def main() -> None:
             start = time.monotonic()
             submit_batches(cluster, options.tasks, BATCH)
             accepted.append(options.tasks / (time.monotonic() - start))
-            while finished(cluster) < done * options.tasks:
-                if time.monotonic() > start + PATIENCE_SECONDS:
-                    raise RuntimeError("the tasks did not complete")
-                time.sleep(0.2)
+            await_completed(cluster, done * options.tasks)
             completed.append(options.tasks / (time.monotonic() - start))
-    report("batch_accepted", statistics.median(accepted), "tasks/s")
-    report("batch_completed", statistics.median(completed), "tasks/s")
+    print_figure("batch_accepted", statistics.median(accepted), "tasks/s")
+    print_figure("batch_completed", statistics.median(completed), "tasks/s")
 
 
 main()

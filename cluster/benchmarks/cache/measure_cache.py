@@ -1,16 +1,13 @@
 """Measures the hit rate and each level's latency for skewed reads of archived tasks."""
 
-import argparse
 import itertools
-import json
 import random
 import statistics
-import sys
 import time
-from pathlib import Path
 
-from archive import Connection, archive_early, await_archived, await_redis, connections, psql, settle
-from demo_cluster import Cluster, running_cluster
+from harness import Cluster, log, print_figure, running_cluster
+from harness.archive import Connection, archive_early, await_archived, await_redis, connections, settle
+from options import arguments
 
 # The default of YCSB.
 ZIPF_EXPONENT: float = 0.99
@@ -19,24 +16,17 @@ READS_PER_TASK: int = 2
 LEVELS: dict[str, str] = {"memory": "memory", "redis": "redis", "miss": "source"}
 
 
-def report(name: str, value: float, unit: str) -> None:
-    result = {"name": f"cache_{name}", "ours": round(value, 4), "peer": None, "peer_name": None, "ratio": None}
-    print(json.dumps(result | {"unit": unit}, separators=(",", ":")), flush=True)
-
-
 def copy_task(cluster: Cluster, original: str, count: int) -> list[str]:
     """Copies the rows of an archived task under new IDs, and returns those."""
     prefix = original[:-8]
     for table in "tasks", "task_executions":
-        columns = psql(
-            cluster,
+        columns = cluster.psql(
             "-c",
             f"""SELECT string_agg(quote_ident(attname), ', ') FROM pg_attribute WHERE attrelid = '{table}'::regclass
                 AND attnum > 0 AND NOT attisdropped AND attgenerated = '' AND attidentity = ''
                 AND attname <> 'task_id'""",
         )
-        psql(
-            cluster,
+        cluster.psql(
             "-c",
             f"""INSERT INTO {table} (task_id, {columns}) SELECT '{prefix}' || lpad(n::text, 8, '0'), {columns}
                 FROM {table}, generate_series(1, {count}) n WHERE task_id = '{original}'""",
@@ -74,40 +64,36 @@ def measure(nodes: list[Connection], task_ids: list[str]) -> None:
     generator.shuffle(task_ids)
     weights = list(itertools.accumulate(rank**-ZIPF_EXPONENT for rank in range(1, len(task_ids) + 1)))
     reads = READS_PER_TASK * len(task_ids)
-    print(f"▸ {reads} reads from a cold cache, then {reads} measured reads", file=sys.stderr)
+    log(f"▸ {reads} reads from a cold cache, then {reads} measured reads")
     cold = read_all(nodes, generator.choices(task_ids, cum_weights=weights, k=reads))
-    report("hit_rate_from_cold", hit_percent(cold), "%")
+    print_figure("cache_hit_rate_from_cold", hit_percent(cold), "%")
     before = {level: lookup_totals(nodes, level) for level in LEVELS}
     times = read_all(nodes, generator.choices(task_ids, cum_weights=weights, k=reads))
-    report("hit_rate", hit_percent(times), "%")
+    print_figure("cache_hit_rate", hit_percent(times), "%")
     for level, values in times.items():
-        report(f"{level}_share", 100 * len(values) / reads, "%")
+        print_figure(f"cache_{level}_share", 100 * len(values) / reads, "%")
         if len(values) < 2:
             continue
         percentiles = statistics.quantiles(values, n=100, method="inclusive")
         for rank in 50, 95, 99:
-            report(f"{level}_request_p{rank}", percentiles[rank - 1], "ms")
+            print_figure(f"cache_{level}_request_p{rank}", percentiles[rank - 1], "ms")
         seconds, count = (now - then for now, then in zip(lookup_totals(nodes, level), before[level], strict=True))
-        report(f"{level}_lookup_mean", 1000 * seconds / count, "ms")
-    report("redis_errors", sum(node.metric("amas_cache_redis_errors_total") for node in nodes), "commands")
-    report("node_memory", max(node.metric("amas_cache_memory_bytes") for node in nodes) / 1e6, "MB")
+        print_figure(f"cache_{level}_lookup_mean", 1000 * seconds / count, "ms", digits=4)
+    print_figure("cache_redis_errors", sum(node.metric("amas_cache_redis_errors_total") for node in nodes), "commands")
+    print_figure("cache_node_memory", max(node.metric("amas_cache_memory_bytes") for node in nodes) / 1e6, "MB")
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("amas", type=Path)
-    for name in "port", "tasks":
-        parser.add_argument(f"--{name}", type=int, required=True)
-    options = parser.parse_args()
+    options = arguments("tasks").parse_args()
     with running_cluster(options.amas, None, options.port) as cluster:
         archive_early(cluster)
         with connections(cluster) as nodes:
             original = nodes[0].run_task()
             await_archived(cluster, nodes, original)
-            report("response_size", len(nodes[0].read_task(original).body) / 1000, "KB")
-        print(f"▸ storing {options.tasks} tasks", file=sys.stderr)
+            print_figure("cache_response_size", len(nodes[0].read_task(original).body) / 1000, "KB")
+        log(f"▸ storing {options.tasks} tasks")
         task_ids = copy_task(cluster, original, options.tasks)
-        report("archived_tasks", len(task_ids), "tasks")
+        print_figure("cache_archived_tasks", len(task_ids), "tasks")
         with connections(cluster) as nodes:
             await_redis(nodes)
             measure(nodes, task_ids)

@@ -1,19 +1,17 @@
 """Measures the dashboard's size, load time and responsiveness. Prints one JSON object per result."""
 
-import argparse
 import http.client
 import json
 import re
 import statistics
-import sys
 import threading
 import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
-from pathlib import Path
 
-from browser import DESKTOP, chromium, log_in
-from demo_cluster import Cluster, eventually, running_cluster
+from harness import Cluster, eventually, log, print_figure, running_cluster
+from harness.browser import DESKTOP, chromium, log_in
+from options import arguments
 from playwright.sync_api import Browser, BrowserContext
 
 # Three durable events per task: created, started and completed.
@@ -48,11 +46,6 @@ RECORD_ACTIVITY: str = """
 """
 
 
-def report(name: str, value: float, unit: str) -> None:
-    result = {"name": f"dashboard_{name}", "ours": round(value, 3), "peer": None, "peer_name": None, "ratio": None}
-    print(json.dumps(result | {"unit": unit}, separators=(",", ":")), flush=True)
-
-
 def submit(cluster: Cluster, count: int, interval: float = 0) -> None:
     """Submits small tasks over one connection, at most one per interval."""
     connection = http.client.HTTPConnection("127.0.0.1", cluster.port)
@@ -77,7 +70,7 @@ def store_tasks(cluster: Cluster, count: int) -> None:
     with ThreadPoolExecutor(clients) as pool:
         list(pool.map(lambda _: submit(cluster, -(-count // clients)), range(clients)))
     eventually(lambda: cluster.api("GET", "/cluster")["tasks"]["unpersisted"] == 0, "PostgreSQL to store the tasks")
-    report("stored_tasks", cluster.api("GET", "/tasks?limit=1")["total"], "tasks")
+    print_figure("dashboard_stored_tasks", cluster.api("GET", "/tasks?limit=1")["total"], "tasks")
 
 
 def script_size(cluster: Cluster) -> None:
@@ -89,7 +82,7 @@ def script_size(cluster: Cluster) -> None:
             urllib.request.Request(cluster.url + path, None, {"Accept-Encoding": "gzip"})
         ) as file:
             size += len(file.read())
-    report("script_gzipped", size / 1000, "KB")
+    print_figure("dashboard_script_gzipped", size / 1000, "KB")
 
 
 def logged_in(browser: Browser, cluster: Cluster) -> BrowserContext:
@@ -117,7 +110,7 @@ def load_times(browser: Browser, cluster: Cluster, rounds: int) -> None:
                 while not (ready := page.evaluate("window.readyAt")):
                     page.wait_for_timeout(500)
                 times.append(ready)
-        report(f"load_{name}", statistics.median(times), "ms")
+        print_figure(f"dashboard_load_{name}", statistics.median(times), "ms")
 
 
 def responsiveness(browser: Browser, cluster: Cluster, seconds: int) -> None:
@@ -138,21 +131,17 @@ def responsiveness(browser: Browser, cluster: Cluster, seconds: int) -> None:
         activity = page.evaluate("window.activity")
         for thread in threads:
             thread.join()
-    report("events", activity["events"] / seconds, "events/s")
-    report("frame_interval_p99", statistics.quantiles(activity["frames"], n=100)[98], "ms")
-    report("frame_interval_max", max(activity["frames"]), "ms")
-    report("list_update_interval_p50", statistics.median(activity["updates"]), "ms")
+    print_figure("dashboard_events", activity["events"] / seconds, "events/s")
+    print_figure("dashboard_frame_interval_p99", statistics.quantiles(activity["frames"], n=100)[98], "ms")
+    print_figure("dashboard_frame_interval_max", max(activity["frames"]), "ms")
+    print_figure("dashboard_list_update_interval_p50", statistics.median(activity["updates"]), "ms")
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("amas", type=Path)
-    for name in "port", "tasks", "seconds", "rounds":
-        parser.add_argument(f"--{name}", type=int, required=True)
-    options = parser.parse_args()
+    options = arguments("tasks", "seconds", "rounds").parse_args()
     with running_cluster(options.amas, None, options.port) as cluster, chromium() as browser:
         script_size(cluster)
-        print(f"▸ running {options.tasks} tasks", file=sys.stderr)
+        log(f"▸ running {options.tasks} tasks")
         store_tasks(cluster, options.tasks)
         load_times(browser, cluster, options.rounds)
         responsiveness(browser, cluster, options.seconds)

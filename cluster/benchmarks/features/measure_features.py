@@ -7,8 +7,9 @@ import sys
 from collections import defaultdict
 from collections.abc import Iterator
 
-from demo_cluster import PROJECT, Cluster, running_cluster
-from small_task import TASK, arguments, create_agent, finished, node_usage, report, say, throughput
+from harness import PROJECT, Cluster, log, print_figure, running_cluster
+from options import arguments
+from small_task import TASK, create_agent, finished, node_usage, throughput
 
 RULES: int = 100
 WARM_UP_SECONDS: int = 3
@@ -42,7 +43,7 @@ def main() -> None:
     options = arguments("seconds", "rounds").parse_args()
     results: defaultdict[str, list[tuple[float, float]]] = defaultdict(list)
     for feature in ["default", "cache", "rules", "graph"] * options.rounds:
-        say(feature)
+        log(f"▸ {feature}")
         with contextlib.ExitStack() as stack:
             # ./cluster/up configures Redis unless this is set.
             settings = {} if feature == "cache" else {"AMAS_REDIS_URL": ""}
@@ -57,8 +58,8 @@ def main() -> None:
             rate = throughput(cluster, options.seconds)
             results[feature].append((rate, 1_000 * (node_usage(cluster)[1] - cpu) / (finished(cluster) - tasks)))
     for feature, rounds in results.items():
-        report(f"features_{feature}_throughput", statistics.median(rate for rate, _ in rounds), "tasks/s")
-        report(f"features_{feature}_node_cpu", statistics.median(cpu for _, cpu in rounds), "ms per task")
+        print_figure(f"features_{feature}_throughput", statistics.median(rate for rate, _ in rounds), "tasks/s")
+        print_figure(f"features_{feature}_node_cpu", statistics.median(cpu for _, cpu in rounds), "ms per task")
 
 
 main()

@@ -1,6 +1,5 @@
-"""Measures agents on large inputs. usage: measure.py AMAS DIRECTORY SCALE_PERCENT ROUNDS"""
+"""Measures agents on large inputs. usage: measure_inputs.py AMAS DIRECTORY SCALE_PERCENT ROUNDS"""
 
-import json
 import os
 import re
 import shutil
@@ -15,6 +14,7 @@ from importlib.metadata import version
 from pathlib import Path
 from statistics import median
 
+from harness import log, print_figure
 from samples import write_log, write_repository, write_table
 
 PANDAS = """
@@ -86,14 +86,9 @@ def run_pandas(path: Path) -> Cost:
     return Cost(float(seconds), int(kibibytes) * 1_024 / 1e6)
 
 
-def print_figure(name: str, unit: str, ours: list[float], pandas: list[float]) -> None:
-    figure: dict[str, object] = {"name": name, "ours": round(median(ours), 2)}
-    figure |= {"peer": None, "peer_name": None, "ratio": None, "unit": unit}
-    if pandas:
-        figure["peer"] = round(median(pandas), 2)
-        figure["peer_name"] = f"pandas {version('pandas')}"
-        figure["ratio"] = round(median(pandas) / median(ours), 2)
-    print(json.dumps(figure, separators=(",", ":")), flush=True)
+def print_medians(name: str, unit: str, ours: list[float], pandas: list[float]) -> None:
+    peer = (f"pandas {version('pandas')}", median(pandas)) if pandas else None
+    print_figure(name, median(ours), unit, peer, digits=2)
 
 
 def main(amas: str, directory: Path, scale: int, rounds: int) -> None:
@@ -103,7 +98,7 @@ def main(amas: str, directory: Path, scale: int, rounds: int) -> None:
             scratch = Path(tempfile.mkdtemp(dir=directory))
             path = scratch / workload.file
             count = workload.write(path, workload.size * scale * factor // 1_000)
-            print(f"{workload.name} at {factor}x: {count:,} {workload.unit}", file=sys.stderr)
+            log(f"{workload.name} at {factor}x: {count:,} {workload.unit}")
             ours: list[Cost] = []
             pandas: list[Cost] = []
             for _ in range(rounds):
@@ -112,10 +107,12 @@ def main(amas: str, directory: Path, scale: int, rounds: int) -> None:
                     pandas.append(run_pandas(path))
             shutil.rmtree(scratch)
             name = f"inputs_{workload.name}_{factor}x"
-            print_figure(f"{name}_time", "s", [cost.seconds for cost in ours], [cost.seconds for cost in pandas])
-            print_figure(f"{name}_memory", "MB", [cost.megabytes for cost in ours], [cost.megabytes for cost in pandas])
+            print_medians(f"{name}_time", "s", [cost.seconds for cost in ours], [cost.seconds for cost in pandas])
+            print_medians(
+                f"{name}_memory", "MB", [cost.megabytes for cost in ours], [cost.megabytes for cost in pandas]
+            )
             seconds[factor] = median(cost.seconds for cost in ours)
-        print_figure(f"inputs_{workload.name}_time_10x_to_1x", "times", [seconds[10] / seconds[1]], [])
+        print_medians(f"inputs_{workload.name}_time_10x_to_1x", "times", [seconds[10] / seconds[1]], [])
 
 
 if __name__ == "__main__":

@@ -31,3 +31,6 @@ SCRIPT
     "$own/start"
   done
 }
+
+# Sets `peer` to the flags with which amas-bench reaches etcd. usage: compare_with_etcd DIRECTORY PORT
+compare_with_etcd() { peer=(--etcd "$1" --etcd-port "$2" --etcd-name "$(etcd_name)"); }

@@ -1,4 +1,3 @@
-# shellcheck shell=bash
 # The output format of benchmarks that have no peer.
 
 # usage: print_figure NAME VALUE UNIT

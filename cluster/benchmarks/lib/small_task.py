@@ -1,14 +1,11 @@
 """The task of `bench tasks`, and what the capacity benchmarks read of a cluster."""
 
-import argparse
 import json
 import os
 import subprocess
-import sys
-import urllib.request
 from pathlib import Path
 
-from demo_cluster import PROJECT, Cluster
+from harness import Cluster
 
 NODES: tuple[int, ...] = (1, 2, 3)
 CODE: str = """// What the things in the basket cost.
@@ -24,23 +21,6 @@ func total(_ items: [Item]) -> Int {
 TASK: dict[str, object] = {"title": "Notes for later", "task_type": "notes", "parameters": {"code": CODE}}
 
 
-def arguments(*numbers: str) -> argparse.ArgumentParser:
-    parser = argparse.ArgumentParser()
-    parser.add_argument("amas", type=Path)
-    for name in "port", *numbers:
-        parser.add_argument(f"--{name}", type=int, required=True)
-    return parser
-
-
-def report(name: str, value: float, unit: str) -> None:
-    figure = {"name": name, "ours": round(value, 3), "peer": None, "peer_name": None, "ratio": None, "unit": unit}
-    print(json.dumps(figure, separators=(",", ":")), flush=True)
-
-
-def say(line: str) -> None:
-    print(f"▸ {line}", file=sys.stderr, flush=True)
-
-
 def create_agent(cluster: Cluster) -> None:
     agent = {"name": "Notes for later", "prompt": "What is left?", "tools": ["markers"], "task_types": ["notes"]}
     cluster.api("POST", "/agents", agent)
@@ -49,7 +29,7 @@ def create_agent(cluster: Cluster) -> None:
 def throughput(cluster: Cluster, seconds: int) -> float:
     """Tasks per second for 64 clients of the first node that wait for their results."""
     url = f"http://127.0.0.1:{cluster.port + 1}/api/v1/tasks"
-    command = ["wrk", "-t1", "-c64", f"-d{seconds}s", "--timeout", "30s", "-s", str(PROJECT / "cluster/lib/post.lua")]
+    command = ["wrk", "-t1", "-c64", f"-d{seconds}s", "--timeout", "30s", "-s", str(Path(__file__).parent / "post.lua")]
     output = subprocess.check_output([*command, url, "--", cluster.key, json.dumps(TASK), '"status":"completed"'])
     return float(output.rpartition(b"measured ")[2].split()[0])
 
@@ -65,17 +45,11 @@ def submit_batches(cluster: Cluster, count: int, size: int) -> None:
 
 def metric(cluster: Cluster, name: str, label: str = "", node: int = 1) -> float:
     """The sum of the series that have this label."""
-    url = f"http://127.0.0.1:{cluster.port + node}/metrics"
-    lines = text(url, cluster.key).splitlines()
+    reply = cluster.send("GET", "/metrics", url=cluster.node_url(f"node{node}"))
+    lines = reply.require_success("GET /metrics").text.splitlines()
     return sum(
         float(line.split()[-1]) for line in lines if line.startswith((f"{name}{{", f"{name} ")) and label in line
     )
-
-
-def text(url: str, key: str) -> str:
-    sent = urllib.request.Request(url, headers={"Authorization": f"Bearer {key}"})
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(sent, timeout=60) as response:
-        return str(response.read().decode())
 
 
 def finished(cluster: Cluster, status: str = "completed") -> float:
@@ -86,7 +60,7 @@ def node_usage(cluster: Cluster) -> tuple[float, float]:
     """Resident bytes and CPU seconds of all nodes together."""
     resident, ticks = 0, 0
     for node in NODES:
-        pid = (cluster.data / f"nodes/node{node}/pid").read_text().strip()
+        pid = cluster.pid(f"node{node}")
         fields = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
         resident, ticks = resident + int(fields[21]), ticks + int(fields[11]) + int(fields[12])
     return resident * os.sysconf("SC_PAGE_SIZE"), ticks / os.sysconf("SC_CLK_TCK")

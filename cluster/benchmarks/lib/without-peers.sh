@@ -1,10 +1,9 @@
-# shellcheck shell=bash disable=SC2154  # `bench` sets project, folder, seconds and rounds.
-# Measures tasks and router on AMAS alone, with wrk; sourced by `bench`.
+# Measures tasks and router on AMAS alone, with wrk.
 
 # Appends "requests/s p50 p99" to FILE. usage: run_wrk FILE CLIENTS SECONDS URL KEY BODY EXPECTED_TEXT
 run_wrk() {
   local output
-  output=$(wrk -t1 -c"$2" -d"$3"s --timeout 30s -s "$project/cluster/lib/post.lua" "$4" -- "${@:5}")
+  output=$(wrk -t1 -c"$2" -d"$3"s --timeout 30s -s "$benchmarks/lib/post.lua" "$4" -- "${@:5}")
   grep -q '^measured ' <<<"$output" || fail "requests to $4 failed: $output"
   sed -n 's/^measured //p' <<<"$output" >>"$1"
 }
@@ -22,18 +21,4 @@ measure_requests() {
     print_figure "$1_p50_$connections" "$(column_median "$results" 2)" ms
     print_figure "$1_p99_$connections" "$(column_median "$results" 3)" ms
   done
-}
-
-# usage: tasks_without_peers NODE_URL KEY
-tasks_without_peers() {
-  local code='func total(_ items: [Item]) -> Int {\n    // TODO: discounts\n    // FIXME: overflow\n    items.count\n}'
-  measure_requests tasks tasks/s "$1/api/v1/tasks" "$2" \
-    "{\"title\":\"Markers\",\"task_type\":\"notes\",\"parameters\":{\"code\":\"$code\"}}" '"status":"completed"'
-}
-
-# usage: router_without_peers NODE_URL KEY
-router_without_peers() {
-  local url="$1/v1/chat/completions" messages='"messages":[{"role":"user","content":"Which member may fail?"}]'
-  measure_requests router requests/s "$url" "$2" "{\"model\":\"healthy\",$messages}" '"choices"'
-  measure_requests router_stream requests/s "$url" "$2" "{\"model\":\"healthy\",$messages,\"stream\":true}" '[DONE]'
 }

@@ -8,8 +8,9 @@ import statistics
 import time
 from collections import defaultdict, deque
 
-from demo_cluster import Cluster, running_cluster
-from small_task import NODES, TASK, arguments, create_agent, finished, metric, report, say, throughput
+from harness import Cluster, log, print_figure, running_cluster
+from options import arguments
+from small_task import NODES, TASK, create_agent, finished, metric, throughput
 
 FACTOR: int = 5
 CONNECTIONS: int = 3_000
@@ -78,19 +79,19 @@ class OpenLoad:
 
 
 def summarize(phase: str, latencies: Latencies, seconds: float, goodput: float, capacity: float) -> None:
-    report(f"overload_{phase}_goodput", 100 * goodput / capacity, "% of the peak")
+    print_figure(f"overload_{phase}_goodput", 100 * goodput / capacity, "% of the peak")
     names = {201: "accepted", 503: "rejected"}
-    report(
+    print_figure(
         f"overload_{phase}_failed",
         sum(len(times) for status, times in latencies.items() if status not in names),
         "requests",
     )
     for status, name in names.items():
-        report(f"overload_{phase}_{name}", len(latencies[status]) / seconds, "requests/s")
+        print_figure(f"overload_{phase}_{name}", len(latencies[status]) / seconds, "requests/s")
         if len(latencies[status]) > 1:
             percentiles = statistics.quantiles(latencies[status], n=100, method="inclusive")
             for rank in 50, 99:
-                report(f"overload_{phase}_{name}_p{rank}", 1_000 * percentiles[rank - 1], "ms")
+                print_figure(f"overload_{phase}_{name}_p{rank}", 1_000 * percentiles[rank - 1], "ms")
 
 
 def main() -> None:
@@ -101,8 +102,8 @@ def main() -> None:
         create_agent(cluster)
         throughput(cluster, WARM_UP_SECONDS)
         capacity = throughput(cluster, PEAK_SECONDS)
-        report("overload_peak", capacity, "tasks/s")
-        say(f"submitting {FACTOR * capacity:.0f} tasks per second")
+        print_figure("overload_peak", capacity, "tasks/s")
+        log(f"▸ submitting {FACTOR * capacity:.0f} tasks per second")
         load = OpenLoad(cluster, FACTOR * capacity)
         for phase, length in ("onset", ONSET_SECONDS), ("lasting", options.seconds):
             start, before = time.monotonic(), finished(cluster)
@@ -110,7 +111,7 @@ def main() -> None:
             done = finished(cluster) - before
             seconds = time.monotonic() - start
             summarize(phase, latencies, seconds, done / seconds, capacity)
-        report("overload_term", metric(cluster, "amas_raft_term"), "terms")
+        print_figure("overload_term", metric(cluster, "amas_raft_term"), "terms")
 
 
 main()

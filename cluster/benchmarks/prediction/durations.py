@@ -3,19 +3,16 @@
 The cluster is that of AMAS_URL and AMAS_TOKEN, and WORKSPACE is its workspace root.
 """
 
-import json
 import math
 import os
 import random
 import sys
-import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 from statistics import fmean, median
-from typing import Any
 
-from figure import log, print_figure
+from harness import log, print_figure, request
 
 TRAINING, SCORED, CLIENTS = 300, 1_000, 3
 SMALLEST_BYTES, LARGEST_BYTES = 200, 1_000_000
@@ -30,16 +27,9 @@ class Result:
     baseline: float
 
 
-def request(path: str, body: dict[str, str] | None = None) -> Any:
-    headers = {"Authorization": f"Bearer {os.environ['AMAS_TOKEN']}", "Content-Type": "application/json"}
-    data = json.dumps(body).encode() if body else None
-    call = urllib.request.Request(os.environ["AMAS_URL"] + path, data, headers | {"Prefer": "wait=30"})
-    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(call, timeout=60) as response:
-        return json.load(response)
-
-
 def main(sources: Path, workspace: Path, seed: int) -> None:
     code = b"".join(path.read_bytes() for path in sorted(sources.rglob("*.swift")) if "Generated" not in path.parts)
+    headers = {"Authorization": f"Bearer {os.environ['AMAS_TOKEN']}", "Prefer": "wait=30"}
     finished: list[float] = []
 
     def run(number: int) -> Result:
@@ -49,7 +39,8 @@ def main(sources: Path, workspace: Path, seed: int) -> None:
         file = workspace / f"Input{number}.swift"
         file.write_bytes(code[start : start + size].decode(errors="ignore").encode())
         baseline = median(finished or [0.0])
-        task = request("/api/v1/tasks", {"title": "Prediction", "task_type": "code_analysis", "target": file.name})
+        body = {"title": "Prediction", "task_type": "code_analysis", "target": file.name}
+        task = request("POST", f"{os.environ['AMAS_URL']}/api/v1/tasks", body, headers)
         if task["status"] != "completed":
             sys.exit(f"the task for {size} bytes is {task['status']}: {task['error_details']}")
         file.unlink()

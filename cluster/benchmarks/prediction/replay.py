@@ -18,7 +18,7 @@ from importlib.metadata import version
 from pathlib import Path
 from statistics import fmean
 
-from figure import log, print_figure
+from harness import log, print_figure
 from vowpalwabbit import Workspace  # type: ignore[import-not-found]
 
 SCORED_FROM, BINS, SLOWDOWN = 5_000, 15, 1.6
@@ -140,11 +140,13 @@ def main(bench: str, data: Path, seed: int) -> None:
     success, p90, selected = run_amas(bench, rows, seed)
     names = ("prediction_auc", "prediction_brier", "prediction_ece")
     for name, ours, theirs in zip(names, score(rows, success), score(rows, vw_predict(rows)), strict=True):
-        print_figure(name, ours, "score", (f"{peer} logistic", theirs), higher_is_better=name == "prediction_auc")
+        print_figure(
+            name, ours, "score", (f"{peer} logistic", theirs), higher_is_better=name == "prediction_auc", digits=5
+        )
     peer_regret = regret(rows, vw_select(rows, seed))
-    print_figure("selection_regret", regret(rows, selected), "per task", (f"{peer} squarecb", peer_regret))
+    print_figure("selection_regret", regret(rows, selected), "per task", (f"{peer} squarecb", peer_regret), digits=5)
     covered = [row.seconds <= limit for row, limit in zip(rows, p90, strict=True)]
-    print_figure("duration_p90_coverage", fmean(covered[SCORED_FROM:]), "share")
+    print_figure("duration_p90_coverage", fmean(covered[SCORED_FROM:]), "share", digits=5)
 
 
 if __name__ == "__main__":

@@ -1,17 +1,15 @@
 """Measures reads of tasks and statistics at two database sizes. Prints one JSON object per result."""
 
-import argparse
-import json
 import random
 import statistics
-import sys
 import time
 from collections.abc import Callable
 from datetime import UTC, datetime, timedelta
 from pathlib import Path
 
-from archive import Connection, archive_early, await_archived, connections, psql, settle
-from demo_cluster import Cluster, running_cluster
+from harness import Cluster, log, print_figure, running_cluster
+from harness.archive import Connection, archive_early, await_archived, connections, settle
+from options import arguments
 
 WARM_UP: int = 10
 REQUESTS: int = 100
@@ -51,10 +49,10 @@ def paths(tasks: int) -> dict[str, Callable[[], str]]:
 
 
 def store(cluster: Cluster, original: str, first: int, last: int) -> None:
-    print(f"▸ storing tasks {first} to {last}", file=sys.stderr)
+    log(f"▸ storing tasks {first} to {last}")
     variables = [f"--set={name}={value}" for name, value in (("original", original), ("first", first), ("last", last))]
-    psql(cluster, *variables, "--single-transaction", "--file", str(Path(__file__).with_name("seed.sql")))
-    print("▸ waiting for the leader to update the rollups", file=sys.stderr)
+    cluster.psql(*variables, "--single-transaction", "--file", str(Path(__file__).with_name("seed.sql")))
+    log("▸ waiting for the leader to update the rollups")
     settle(cluster)
 
 
@@ -73,16 +71,11 @@ def measure(node: Connection, tasks: int) -> None:
             if reply.level in (None, "miss"):
                 times.append(elapsed * 1000)
         p95 = statistics.quantiles(times[WARM_UP:], n=20, method="inclusive")[-1]
-        result = {"name": f"queries_{name}_{tasks}_p95", "ours": round(p95, 2), "peer": None, "peer_name": None}
-        print(json.dumps(result | {"ratio": None, "unit": "ms"}, separators=(",", ":")), flush=True)
+        print_figure(f"queries_{name}_{tasks}_p95", p95, "ms")
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("amas", type=Path)
-    for name in "port", "tasks":
-        parser.add_argument(f"--{name}", type=int, required=True)
-    options = parser.parse_args()
+    options = arguments("tasks").parse_args()
     with running_cluster(options.amas, None, options.port) as cluster:
         archive_early(cluster)
         with connections(cluster) as nodes:

@@ -55,7 +55,7 @@ start_stand_in() {
   local own="$1/1"
   stand_in_port=$2
   mkdir -p "$own"
-  ln -s "$project/.build/release/provider-sim" "$own/provider-sim"
+  ln -s "$binaries/provider-sim" "$own/provider-sim"
   start_peer "$own" "$own/provider-sim" --port "$stand_in_port"
   await_peer "$own" curl -sf "http://127.0.0.1:$stand_in_port/control"
   break_provider failing-1 '{"kind":"status","status":500}'

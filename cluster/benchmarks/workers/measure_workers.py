@@ -1,6 +1,5 @@
 """Runs a three-step Python function on AMAS and on Temporal's development server, in turns."""
 
-import argparse
 import contextlib
 import json
 import os
@@ -10,11 +9,11 @@ import subprocess
 import sys
 import tempfile
 import time
-import urllib.request
 from collections import defaultdict
 from pathlib import Path
 
-from demo_cluster import Cluster, eventually, running_cluster
+from harness import Cluster, eventually, log, print_figure, running_cluster, send
+from options import arguments
 from workload import QUEUE, SLOTS
 
 HERE: Path = Path(__file__).parent
@@ -68,9 +67,7 @@ def start_temporal(stack: contextlib.ExitStack, program: str, port: int) -> None
 
 
 def check_not_throttled(port: int) -> None:
-    opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-    with opener.open(f"http://127.0.0.1:{port + 2}/metrics", timeout=60) as response:
-        metrics = response.read().decode()
+    metrics = send("GET", f"http://127.0.0.1:{port + 2}/metrics").text
     if "service_requests" not in metrics:
         raise RuntimeError("Temporal reports no metrics")
     if throttled := re.search(r'.*resource_exhausted_cause="[^"]*limit".*', metrics, re.IGNORECASE):
@@ -95,7 +92,7 @@ def measure(seconds: int, rounds: int, environment: dict[str, str]) -> dict[str,
     for side in SIDES:
         load(side, SLOTS, min(seconds, 2), environment)
     for number in range(rounds):
-        print(f"▸ round {number + 1} of {rounds}", file=sys.stderr)
+        log(f"▸ round {number + 1} of {rounds}")
         for side in SIDES:
             time.sleep(SETTLE_SECONDS)
             latencies = load(side, 1, seconds, environment)[1]
@@ -106,27 +103,18 @@ def measure(seconds: int, rounds: int, environment: dict[str, str]) -> dict[str,
 
 
 def report(figures: dict[str, dict[str, list[float]]], version: str) -> None:
+    peer_name = f"Temporal {version} development server (one process on SQLite)"
     for suffix in list(SIDES)[1:]:
         for name, sides in figures.items():
             ours, peer = statistics.median(sides["ours"]), statistics.median(sides[suffix])
             is_latency = name.startswith("latency")
-            result = {
-                "name": f"workers_{name}{suffix}",
-                "ours": round(ours, 3),
-                "peer": round(peer, 3),
-                "peer_name": f"Temporal {version} development server (one process on SQLite)",
-                "ratio": round(peer / ours if is_latency else ours / peer, 3),
-                "unit": "ms" if is_latency else "tasks/s",
-            }
-            print(json.dumps(result, separators=(",", ":")), flush=True)
+            unit = "ms" if is_latency else "tasks/s"
+            print_figure(f"workers_{name}{suffix}", ours, unit, (peer_name, peer), higher_is_better=not is_latency)
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("amas", type=Path)
+    parser = arguments("seconds", "rounds")
     parser.add_argument("temporal")
-    for name in "port", "seconds", "rounds":
-        parser.add_argument(f"--{name}", type=int, required=True)
     options = parser.parse_args()
     version = subprocess.check_output([options.temporal, "--version"], text=True).split("Server ")[1].split(",")[0]
     with running_cluster(options.amas, None, options.port) as cluster, contextlib.ExitStack() as stack:

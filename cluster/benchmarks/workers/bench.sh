@@ -1,0 +1,13 @@
+# Latency and throughput of a Python function with three checkpoints, compared with Temporal.
+. "$project/cluster/lib/conda.sh"
+
+products="amas"
+packages="$server_packages python3"
+accepted_flags="--amas"
+
+measure() {
+  command -v micromamba >/dev/null || fail "Temporal's server comes from conda-forge; install micromamba"
+  install_conda temporalio-cli=1.7.0
+  install_python temporal --constraint "$benchmarks/workers/constraints.txt" temporalio
+  run_python workers/measure_workers.py "$amas" "$conda/temporalio-cli/bin/temporal" --port "$port" --seconds "$seconds" --rounds "$rounds"
+}
