@@ -12,11 +12,11 @@ Name = tuple[str, str]  # group, name
 
 def collect(node: Node) -> set[Name]:
     names = set(command_names(json.loads(execute(node.amas, "--experimental-dump-help"))["command"], "amas"))
-    names.update(api_names(json.loads(node.request("GET", "/openapi.json")[1])))
+    names.update(api_names(node.send("GET", "/openapi.json").json))
     for row in execute(node.amas, "config", "settings").splitlines()[1:]:
         key, variable = row.split()[:2]
         names.add((f"setting {key}", variable))
-    for metric, kind in re.findall(r"^# TYPE (\S+) (\S+)", node.request("GET", "/metrics")[1], re.MULTILINE):
+    for metric, kind in re.findall(r"^# TYPE (\S+) (\S+)", node.send("GET", "/metrics").text, re.MULTILINE):
         names.add((f"metric {metric}", kind))
     for agent in node.api("GET", "/agents")["agents"]:
         names.update((f"task types of {agent['agent_id']}", task_type) for task_type in agent["task_types"])

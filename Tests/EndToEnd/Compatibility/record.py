@@ -1,4 +1,4 @@
-"""Records the public names and sample data of a release; started by `run record`. usage: record.py AMAS DIRECTORY"""
+"""Records the public names and sample data of a release; started by `record`. usage: record.py AMAS DIRECTORY"""
 
 import json
 import lzma
@@ -12,7 +12,9 @@ from pathlib import Path
 from typing import Any
 
 import names
-from servers import PASSWORD, Node, execute, running_postgres, wait_until
+from harness import eventually, log
+from samples import store_features
+from servers import PASSWORD, Node, execute, running_postgres
 
 CODE = 'def parse(line):\n    # FIXME: "naïve" \\ 解析 🐍\n    return eval(line)\n'
 CHECKPOINT_SECONDS = 600
@@ -21,15 +23,16 @@ CHECKPOINT_SECONDS = 600
 def submit(node: Node, title: str, status: str, code: str = CODE, **fields: Any) -> str:
     task = {"title": title, "task_type": "code_analysis", "parameters": {"code": code, "language": "python"}, **fields}
     task_id = node.api("POST", "/tasks", task)["task_id"]
-    node.await_status(task_id, status)
+    node.wait_for(task_id, {status})
     return task_id
 
 
 def force_snapshot(node: Node) -> None:
     """Write one megabyte to the log. Repeating a random text defeats the log's compression but not the archive's."""
     filler = "".join(random.choices(string.ascii_lowercase, k=16_000))
+    applied = node.api("GET", "/cluster")["indices"]["applied"]
     for _ in range(200):
-        if node.api("GET", "/cluster")["indices"]["snapshot"] > 0:
+        if node.api("GET", "/cluster")["indices"]["snapshot"] >= applied:
             return
         agent = node.api(
             "POST", "/agents", {"name": "Filler", "prompt": filler, "tools": ["markers"], "task_types": ["filler"]}
@@ -39,8 +42,8 @@ def force_snapshot(node: Node) -> None:
 
 
 def store_samples(node: Node) -> dict[str, Any]:
-    """Nothing here has an expiry or a deadline, so the test does not depend on the date."""
-    wait_until("the admin user exists", lambda: node.request("GET", "/api/v1/users/admin")[0] == 200)
+    """Nothing here expires or has a deadline, so the test does not depend on the date."""
+    eventually(lambda: node.send("GET", "/api/v1/users/admin").status == 200, "the admin user")
     node.api("POST", "/users", {"name": "sample", "password": PASSWORD, "roles": ["analyst"]}, node.log_in("admin"))
     key = node.api("POST", "/auth/api-keys", {"title": "Sample key"}, node.log_in("sample"))["key"]
     agent = {"name": "Sample agent", "prompt": "List open notes.", "tools": ["markers"], "task_types": ["notes"]}
@@ -51,22 +54,25 @@ def store_samples(node: Node) -> dict[str, Any]:
     approval = submit(node, "Needs approval", "waiting_approval", plan=plan)
     held = [submit(node, "Held, in the snapshot", "pending", auto_execute=False)]
     others = [submit(node, "Completed, in the snapshot: é 🐍", "completed")]
+    features = [store_features(node, "in_snapshot")]
     force_snapshot(node)
+    features.append(store_features(node, "in_log"))
     held.append(submit(node, "Held, in the log, large payload", "pending", code=CODE * 600, auto_execute=False))
     others.append(submit(node, "Completed, in the log", "completed", task_type="notes"))
     others.append(submit(node, "Cancelled", "pending", auto_execute=False))
     node.api("POST", f"/tasks/{others[-1]}/cancel", {})
     paths = [f"/tasks/{task}{suffix}" for task in (approval, *held, *others) for suffix in ("", "/events")]
     paths += ["/users/sample", f"/agents/{agent_id}", "/cluster/settings"]
-    return {"sample_api_key": key, "held": held, "approval": approval, "paths": paths}
+    paths += [path for stored in features for path in stored.pop("paths")]
+    return {"sample_api_key": key, "held": held, "approval": approval, "features": features, "paths": paths}
 
 
 def await_checkpoint(node: Node) -> None:
     """Checkpoints are signed at multiples of the interval. Polling until then would add an audit event per request."""
     seconds = CHECKPOINT_SECONDS - time.time() % CHECKPOINT_SECONDS + 1
-    print(f"waiting {seconds:.0f} s for a signed audit checkpoint", file=sys.stderr)
+    log(f"waiting {seconds:.0f} s for a signed audit checkpoint")
     time.sleep(seconds)
-    wait_until("a checkpoint is signed", lambda: node.api("GET", "/audit?action=audit.checkpoint")["records"])
+    eventually(lambda: node.api("GET", "/audit?action=audit.checkpoint")["records"], "a signed checkpoint")
 
 
 def anonymous(member: tarfile.TarInfo) -> tarfile.TarInfo:

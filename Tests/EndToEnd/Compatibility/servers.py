@@ -1,49 +1,25 @@
 """A temporary PostgreSQL and a single AMAS node, both on loopback."""
 
-import http.client
+import functools
+import hashlib
 import json
 import os
 import shutil
-import socket
-import subprocess
 import tempfile
-import time
-from collections.abc import Callable, Iterator
-from contextlib import closing, contextmanager, suppress
+from collections.abc import Iterator
+from contextlib import contextmanager
 from pathlib import Path
-from typing import Any
+
+import harness
+from harness import Endpoint, free_port_range, running_server
 
 OPERATOR_KEY = "sample-operator-key-for-the-compatibility-test"
 PASSWORD = "sample password for the compatibility test"
+KEYRING = hashlib.sha256(b"sample keyring for the compatibility test").hexdigest()
 # Settings such as AMAS_URL must not leak in from the caller.
 ENVIRONMENT = {"PATH": os.environ["PATH"]}
 
-
-class Failure(Exception):
-    pass
-
-
-def execute(*command: str | Path, user: str | None = None) -> str:
-    result = subprocess.run(command, capture_output=True, encoding="utf-8", env=ENVIRONMENT, cwd="/", user=user)
-    if result.returncode != 0:
-        raise Failure(f"{' '.join(map(str, command))} exited with code {result.returncode}: {result.stderr[-1000:]}")
-    return result.stdout
-
-
-def wait_until(what: str, condition: Callable[[], object], seconds: float = 60) -> None:
-    deadline = time.monotonic() + seconds
-    while not condition():
-        if time.monotonic() > deadline:
-            raise Failure(f"timed out after {seconds} s waiting until {what}")
-        time.sleep(0.1)
-
-
-def unused_ports(count: int) -> list[int]:
-    listeners = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
-    ports = [listener.getsockname()[1] for listener in listeners]
-    for listener in listeners:
-        listener.close()
-    return ports
+execute = functools.partial(harness.execute, env=ENVIRONMENT, cwd="/")
 
 
 class Postgres:
@@ -62,7 +38,7 @@ class Postgres:
 @contextmanager
 def running_postgres() -> Iterator[Postgres]:
     user = "postgres" if os.geteuid() == 0 else None  # PostgreSQL does not run as root.
-    [port] = unused_ports(1)
+    port = free_port_range()
     with tempfile.TemporaryDirectory() as data:
         if user:
             shutil.chown(data, user)
@@ -76,14 +52,14 @@ def running_postgres() -> Iterator[Postgres]:
             execute("pg_ctl", "stop", "--pgdata", data, "--mode=immediate", user=user)
 
 
-class Node:
+class Node(Endpoint):
     """Keeps its configuration in `directory` and its data in `directory`/data."""
 
     def __init__(self, amas: str, directory: Path, database_url: str) -> None:
+        super().__init__(free_port_range())
         self.amas, self.directory, self.config = amas, directory, directory / "amas.yaml"
-        self.port, peer_port = unused_ports(2)
         (directory / "workspace").mkdir(parents=True)
-        for name, secret in ("operator-key", OPERATOR_KEY), ("admin-password", PASSWORD):
+        for name, secret in ("operator-key", OPERATOR_KEY), ("admin-password", PASSWORD), ("keyring", KEYRING):
             (directory / name).touch(0o600)
             (directory / name).write_text(secret)
         settings = {
@@ -92,7 +68,7 @@ class Node:
                 "node": 1,
                 # This address is stored in the data. A single node never connects to it.
                 "members": [{"id": 1, "name": "node1", "peer": "127.0.0.1:7001"}],
-                "listen": f"127.0.0.1:{peer_port}",
+                "listen": f"127.0.0.1:{self.port + 1}",
                 "insecure": True,
                 "data_folder": f"{directory}/data",
                 "log_megabytes": 1,
@@ -104,53 +80,25 @@ class Node:
             },
             "admin": {"password_file": f"{directory}/admin-password"},
             "postgres": {"url": database_url},
+            "egress": {"allow_http": True, "allow_private": ["127.0.0.1/32"]},
+            "inputs": {"upload_hours": 87_600},
             "workspace": {"roots": [f"{directory}/workspace"]},
         }
         self.config.write_text(json.dumps(settings))
 
+    @property
+    def key(self) -> str:
+        return OPERATOR_KEY
+
     @contextmanager
     def running(self) -> Iterator[None]:
+        command = [self.amas, "serve", "--config", self.config]
         log = self.directory / "node.log"
-        with log.open("w") as output:
-            command = [self.amas, "serve", "--config", self.config]
-            process = subprocess.Popen(command, stdout=output, stderr=output, env=ENVIRONMENT)
-
-        def is_ready() -> bool:
-            if process.poll() is not None:
-                raise Failure(f"the node exited with code {process.returncode}: {log.read_text()[-1000:]}")
-            with suppress(ConnectionError):
-                return self.request("GET", "/readyz")[0] == 200
-            return False
-
-        try:
-            wait_until("the node is ready", is_ready)
+        with running_server(command, lambda: self.send("GET", "/readyz").status == 200, log, env=ENVIRONMENT):
             yield
-        finally:
-            process.terminate()
-            try:
-                process.wait(60)
-            finally:
-                process.kill()
-
-    def request(self, method: str, path: str, body: object = None, token: str = OPERATOR_KEY) -> tuple[int, str]:
-        headers = {"Authorization": f"Bearer {token}", "Content-Type": "application/json"}
-        with closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=60)) as connection:
-            connection.request(method, path, None if body is None else json.dumps(body), headers)
-            response = connection.getresponse()
-            return response.status, response.read().decode()
-
-    def api(self, method: str, path: str, body: object = None, token: str = OPERATOR_KEY) -> Any:
-        status, text = self.request(method, f"/api/v1{path}", body, token)
-        if status >= 300:
-            raise Failure(f"{method} {path} returned {status}: {text}")
-        return json.loads(text) if text else None
 
     def client(self, *arguments: str | Path) -> str:
-        url = f"http://127.0.0.1:{self.port}"
-        return execute(self.amas, *arguments, "--url", url, "--token-file", self.directory / "operator-key")
+        return execute(self.amas, *arguments, "--url", self.url, "--token-file", self.directory / "operator-key")
 
     def log_in(self, user: str) -> str:
-        return self.api("POST", "/auth/login", {"name": user, "password": PASSWORD})["access_token"]
-
-    def await_status(self, task: str, status: str) -> None:
-        wait_until(f"{task} is {status}", lambda: self.api("GET", f"/tasks/{task}")["status"] == status)
+        return self.token(user, PASSWORD)
