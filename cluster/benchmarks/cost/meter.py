@@ -1,6 +1,7 @@
 """Counts what a cluster does while it is idle, and what an operation adds to that."""
 
 import contextlib
+import os
 import tempfile
 import time
 from collections import Counter
@@ -9,7 +10,7 @@ from dataclasses import dataclass, field
 from pathlib import Path
 
 from counters import Counters, Key
-from harness import NODES, Cluster, Failure, eventually, running_cluster
+from harness import NODES, Cluster, Failure, eventually, log, running_cluster
 from operations import LEADER_NODE, Operation, connected_clients, repeat
 from small_task import metric
 
@@ -17,6 +18,7 @@ Rates = dict[Key, float]
 # Longer than the interval of the slowest write that follows an operation: the rollups, every two seconds.
 DRAIN_SECONDS: float = 2.5
 WARM_UP_DIVISOR: int = 4
+BUSY_HOST_SHARE: float = 0.5
 # Snapshots, vacuums and checkpoints are rare and large, so one run would include them and the next would not.
 NODE_SETTINGS: dict[str, str] = {"AMAS_CLUSTER_LOG_ENTRIES": "10000000", "AMAS_CLUSTER_LOG_MEGABYTES": "100000"}
 POSTGRES_SETTINGS: dict[str, str] = {"autovacuum": "off", "checkpoint_timeout": "1d", "max_wal_size": "100GB"}
@@ -24,6 +26,17 @@ POSTGRES_SETTINGS: dict[str, str] = {"autovacuum": "off", "checkpoint_timeout": 
 CONSTANT_METRICS: dict[str, int] = {"amas_raft_term": 0, "amas_raft_snapshot_index": 0}
 UNFINISHED_WRITES: str = """SELECT 1 FROM rollup_changes UNION ALL SELECT 1 FROM tasks WHERE status <> 'completed'
     UNION ALL SELECT 1 FROM tasks HAVING count(*) < {tasks} LIMIT 1"""
+
+
+def busy_share(seconds: int) -> float:
+    """Sleeps, and returns the share of the host's CPU time that was used meanwhile."""
+
+    def idle_seconds() -> float:
+        return float(Path("/proc/uptime").read_text().split()[1])
+
+    before = idle_seconds()
+    time.sleep(seconds)
+    return 1 - (idle_seconds() - before) / (seconds * os.sysconf("SC_NPROCESSORS_ONLN"))
 
 
 @dataclass
@@ -50,7 +63,8 @@ class Meter:
     def idle(self, seconds: int) -> Rates:
         """Returns the counts per second."""
         with self._interval({}) as interval:
-            time.sleep(seconds)
+            if (busy := busy_share(seconds)) > BUSY_HOST_SHARE:
+                log(f"warning: the host is {busy:.0%} busy while the cluster is idle, which distorts the counts")
         return {key: count / interval.seconds for key, count in interval.counts.items()}
 
     def cost(self, operation: Operation, idle: Rates) -> Rates:
