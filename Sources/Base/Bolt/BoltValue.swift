@@ -19,7 +19,6 @@ public enum BoltValue: Sendable, Equatable {
     public var integerValue: Int64? { if case .integer(let number) = self { number } else { nil } }
     public var stringValue: String? { if case .string(let text) = self { text } else { nil } }
     public var listValue: [BoltValue]? { if case .list(let items) = self { items } else { nil } }
-    public var mapValue: [String: BoltValue]? { if case .map(let entries) = self { entries } else { nil } }
 }
 
 extension BoltValue: ExpressibleByStringLiteral, ExpressibleByIntegerLiteral, ExpressibleByArrayLiteral,
