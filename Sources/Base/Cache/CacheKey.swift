@@ -1,4 +1,4 @@
-import COpenSSL
+import Digests
 
 /// The SHA-256 of a kind and a caller's key. Redis never sees the key itself.
 struct CacheKey: Sendable, Hashable {
@@ -7,7 +7,7 @@ struct CacheKey: Sendable, Hashable {
 
     init(_ kind: TieredCache.Kind, _ key: String) {
         self.kind = kind
-        digest = sha256(Array("\(kind.rawValue):\(key)".utf8))
+        digest = Digest.sha256(Array("\(kind.rawValue):\(key)".utf8))
     }
 
     /// The name in Redis. `v1` is the version of ``SealedValue``'s format.
@@ -21,11 +21,4 @@ struct CacheKey: Sendable, Hashable {
     }
 
     private static let hexDigits: [UInt8] = Array("0123456789abcdef".utf8)
-}
-
-func sha256(_ bytes: [UInt8]) -> [UInt8] {
-    [UInt8](unsafeUninitializedCapacity: Int(SHA256_DIGEST_LENGTH)) { output, count in
-        SHA256(bytes, bytes.count, output.baseAddress)
-        count = Int(SHA256_DIGEST_LENGTH)
-    }
 }

@@ -1,4 +1,5 @@
 import CLZ4
+import Digests
 import Telemetry
 
 /// A value as Redis stores it: a checksum, the expiry time, the length, and the bytes as an LZ4 block.
@@ -20,7 +21,7 @@ struct SealedValue: Equatable {
 
     init?(stored: [UInt8], for key: CacheKey, largestBytes: Int) {
         guard stored.count > Self.headerBytes,
-            sha256(key.digest + stored[Self.checksumBytes...])[...] == stored[..<Self.checksumBytes]
+            Digest.sha256(key.digest + stored[Self.checksumBytes...])[...] == stored[..<Self.checksumBytes]
         else { return nil }
         func number(at offset: Int) -> Int64 { stored[offset..<offset + 8].reduce(0) { $0 << 8 | Int64($1) } }
         let length = Int(number(at: Self.checksumBytes + 8))
@@ -42,6 +43,6 @@ struct SealedValue: Equatable {
             Array($0)
         }
         let body = header + block.prefix(Int(written))
-        return sha256(key.digest + body) + body
+        return Digest.sha256(key.digest + body) + body
     }
 }

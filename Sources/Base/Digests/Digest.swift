@@ -17,10 +17,3 @@ public enum Digest {
         }
     }
 }
-
-extension [UInt8] {
-    /// Whether both are the same. It takes as long wherever they differ, so that nobody can guess byte by byte.
-    func isSameSecret(as other: [UInt8]) -> Bool {
-        count == other.count && CRYPTO_memcmp(self, other, count) == 0
-    }
-}

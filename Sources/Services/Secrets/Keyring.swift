@@ -1,5 +1,6 @@
 import COpenSSL
 import ClusterState
+import Digests
 import TextEncoding
 
 /// AES-256-GCM keys. The first one seals; all of them open.
@@ -52,14 +53,7 @@ public struct Keyring: Sendable {
 
     /// For each key, another one of 32 bytes that serves only this purpose.
     func derivedKeys(for purpose: String) -> [[UInt8]] {
-        keys.map { key in
-            var (derived, length) = ([UInt8](repeating: 0, count: Self.keyBytes), UInt32(0))
-            HMAC(
-                EVP_sha256(), key.bytes, Int32(key.bytes.count), Array(purpose.utf8), purpose.utf8.count, &derived,
-                &length)
-            precondition(length == Self.keyBytes, "OpenSSL cannot compute HMAC-SHA-256")
-            return derived
-        }
+        keys.map { KeyedHash.code(key: $0.bytes, Array(purpose.utf8)) }
     }
 
     private static func random(_ count: Int) -> [UInt8] { (0..<count).map { _ in .random(in: .min ... .max) } }

@@ -1,4 +1,5 @@
 import ClusterState
+import Digests
 import FoundationEssentials
 import SwiftProtobuf
 import Testing

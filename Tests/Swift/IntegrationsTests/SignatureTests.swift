@@ -1,4 +1,5 @@
 import COpenSSL
+import Digests
 import Egress
 import FoundationEssentials
 import Integrations

@@ -1,4 +1,5 @@
 import CPlatform
+import Digests
 
 /// `amas_<id>_<secret><checksum>`: a program's way in. The checksum refuses a typing error without a look at the state,
 /// and lets scanners tell a key that was published from any other text.

@@ -1,4 +1,5 @@
 public import ClusterState
+import Digests
 import FoundationEssentials
 import SwiftProtobuf
 
@@ -81,7 +82,7 @@ extension AccessControl {
         let state = log.state
         guard let key = APIKey(text), let credential = state.credential(tenant: tenant, id: key.id), credential.isKey
         else { throw .invalid }
-        guard key.digest.isSameSecret(as: [UInt8](credential.record.spec.key.secretSha256)),
+        guard KeyedHash.areEqual(key.digest, [UInt8](credential.record.spec.key.secretSha256)),
             let caller = principal(with: key.id, in: state)
         else { throw .invalid }
         noteUse(of: credential)

@@ -1,4 +1,5 @@
 public import ClusterState
+import Digests
 import TextEncoding
 
 /// `amas_lease_SECRET_REVISION_STEP_TASK`: a worker's hold on one step. The state has only the digest of the secret.

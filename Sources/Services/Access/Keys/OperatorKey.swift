@@ -1,3 +1,5 @@
+import Digests
+
 /// The key of the nodes' configuration, with which a cluster begins: it opens everything, and needs neither user nor
 /// log.
 public struct OperatorKey: AccessPolicy {
@@ -15,6 +17,6 @@ public struct OperatorKey: AccessPolicy {
         guard let token = authorization.flatMap(BearerToken.init) else { return .failure(.missing) }
         // Digests have one length, so the comparison tells nothing about that of the key.
         let given = Digest.sha256(Array(token.text.utf8))
-        return given.isSameSecret(as: digest) ? .success(owner) : .failure(.invalid)
+        return KeyedHash.areEqual(given, digest) ? .success(owner) : .failure(.invalid)
     }
 }

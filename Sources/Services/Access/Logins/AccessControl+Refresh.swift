@@ -1,4 +1,5 @@
 public import ClusterState
+import Digests
 import FoundationEssentials
 import SwiftProtobuf
 
@@ -17,11 +18,11 @@ extension AccessControl {
                 let user = log.state.user(tenant: tenant, name: login.record.spec.owner), !user.record.spec.isDisabled
             else { throw .refused(.invalid) }
             let spec = login.record.spec.login
-            if token.digest.isSameSecret(as: [UInt8](spec.refreshSha256)) {
+            if KeyedHash.areEqual(token.digest, [UInt8](spec.refreshSha256)) {
                 guard let next = try await replace(token, of: login) else { continue }
                 return try tokens(for: user, next)
             }
-            if token.digest.isSameSecret(as: [UInt8](spec.previousSha256)),
+            if KeyedHash.areEqual(token.digest, [UInt8](spec.previousSha256)),
                 clock() <= spec.refreshedWall + configuration.repeatedRefreshSeconds * 1_000_000
             {
                 return try tokens(for: user, token.next(salt: [UInt8](spec.salt)))

@@ -1,3 +1,5 @@
+import Digests
+
 /// `<login>.<secret>`, 32 random bytes each. The first part stays the same for a login, and the state has only a digest
 /// of it, as the login's id: whoever shows it has been given a refresh token of this login, be it an old one.
 struct RefreshToken {

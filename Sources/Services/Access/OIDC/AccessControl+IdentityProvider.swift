@@ -1,4 +1,5 @@
 import ClusterState
+import Digests
 
 /// Where a browser is sent that wants to log in with the identity provider, and how it is known when it comes back.
 public struct ProviderLogin: Sendable {
@@ -52,7 +53,7 @@ extension AccessControl {
             throw .refused(error)
         }
         let login = PendingLogin(id: claims.id)
-        guard Array(answer.state.utf8).isSameSecret(as: Array(login.state.utf8)),
+        guard KeyedHash.areEqual(Array(answer.state.utf8), Array(login.state.utf8)),
             answer.issuer ?? identityProvider.settings.issuer == identityProvider.settings.issuer
         else { throw .refused(.invalid) }
         // Before anything is written: strangers without a code fill no log.

@@ -1,3 +1,5 @@
+import Digests
+
 /// A login that has gone to the identity provider and not come back. One secret is all of it, and travels in a signed
 /// cookie: the browser can come back to any node, and no node keeps anything.
 struct PendingLogin {

@@ -1,3 +1,5 @@
+import Digests
+
 // What has a checksum of its own: bank accounts and addresses of currencies.
 extension PIIScanner {
     // MARK: IBAN

@@ -1,3 +1,4 @@
+import Digests
 import TextEncoding
 
 /// What is done with a finding.

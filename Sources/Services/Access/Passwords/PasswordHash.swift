@@ -1,4 +1,5 @@
 import COpenSSL
+import Digests
 
 /// A password as it is kept, as a PHC string: `$scrypt$ln=15,r=8,p=3$salt$digest`.
 ///
@@ -41,7 +42,7 @@ struct PasswordHash: Equatable, Sendable {
 
     /// Nil if there is no memory to tell.
     func matches(_ password: String) -> Bool? {
-        Self.digest(password, salt, cost).map { $0.isSameSecret(as: digest) }
+        Self.digest(password, salt, cost).map { KeyedHash.areEqual($0, digest) }
     }
 
     /// Nil if there is no memory for it.

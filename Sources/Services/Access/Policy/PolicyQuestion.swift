@@ -1,3 +1,5 @@
+import Digests
+
 /// What Open Policy Agent is asked: its `input`. The same question has the same answer for a moment, so nothing in it
 /// changes with every request.
 public struct PolicyQuestion: Encodable, Sendable {

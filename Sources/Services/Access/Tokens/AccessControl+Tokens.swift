@@ -1,4 +1,5 @@
 import ClusterState
+import Digests
 import Synchronization
 
 /// Access tokens: whoever has logged in shows one with each request, on any node.

@@ -1,4 +1,5 @@
 public import AnalysisKit
+import Digests
 import TextEncoding
 
 /// An outbound message of Salesforce, or the answer to one: a SOAP envelope, as far as a receiver checks it.

@@ -1,3 +1,4 @@
+import Digests
 import Egress
 import TextEncoding
 

@@ -1,3 +1,4 @@
+import Digests
 public import Egress
 
 /// Signs requests as the Standard Webhooks specification describes.

@@ -1,4 +1,4 @@
-import COpenSSL
+import Digests
 import Egress
 import JSON
 import TextEncoding
@@ -29,24 +29,18 @@ extension Webhook {
     static func tokenFault(_ token: String?, _ account: Account) -> String? {
         guard let secret = account["webhook_secret"] else { return noSecret }
         guard let token else { return "missing token" }
-        return KeyedHash.areEqual(digest(Array(token.utf8)), digest(Array(secret.reveal().utf8)))
+        return KeyedHash.areEqual(Digest.sha256(Array(token.utf8)), Digest.sha256(Array(secret.reveal().utf8)))
             ? nil : "invalid token"
     }
 
     /// The de-duplication key of a delivery id.
     static func key(id: String) -> String {
-        "id:" + (id.utf8.count <= 128 ? id : Hexadecimal.text(digest(Array(id.utf8))))
+        "id:" + (id.utf8.count <= 128 ? id : Hexadecimal.text(Digest.sha256(Array(id.utf8))))
     }
 
     /// The de-duplication key of the body.
-    var bodyKey: String { "body:" + Hexadecimal.text(Self.digest(body)) }
+    var bodyKey: String { "body:" + Hexadecimal.text(Digest.sha256(body)) }
 
     /// For a platform that signs only the body: a replay can change the id, but not the digest.
     func keys(id: String?) -> [String] { (id.flatMap { $0.isEmpty ? nil : [Self.key(id: $0)] } ?? []) + [bodyKey] }
-
-    private static func digest(_ bytes: [UInt8]) -> [UInt8] {
-        var digest = [UInt8](repeating: 0, count: 32)
-        SHA256(bytes, bytes.count, &digest)
-        return digest
-    }
 }

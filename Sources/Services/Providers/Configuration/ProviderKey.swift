@@ -1,4 +1,4 @@
-import COpenSSL
+import Digests
 public import Egress
 
 /// One key of a provider, with a number that may be shown, replicated and compared in its place.
@@ -14,15 +14,5 @@ public struct ProviderKey: Sendable, Hashable {
         let text = Array("amas provider key\0\(provider.text)\0\(baseURL)\0\(secret.reveal())".utf8)
         let first = Digest.sha256(text).prefix(8).reduce(UInt64(0)) { $0 << 8 | UInt64($1) }
         fingerprint = max(1, first)
-    }
-}
-
-/// Digests by OpenSSL, of bytes in memory: these calls cannot fail.
-enum Digest {
-    static func sha256(_ bytes: [UInt8]) -> [UInt8] {
-        [UInt8](unsafeUninitializedCapacity: Int(SHA256_DIGEST_LENGTH)) { output, count in
-            SHA256(bytes, bytes.count, output.baseAddress)
-            count = Int(SHA256_DIGEST_LENGTH)
-        }
     }
 }

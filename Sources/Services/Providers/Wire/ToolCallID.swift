@@ -1,3 +1,5 @@
+import Digests
+
 extension ToolCallIDForm {
     /// The id, or always the same other one where the server would refuse it.
     func fitting(_ id: String) -> String {

@@ -1,4 +1,5 @@
 import AgentRuntime
+import Digests
 import Egress
 import FoundationEssentials
 import Integrations

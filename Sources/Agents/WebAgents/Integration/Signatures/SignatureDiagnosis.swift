@@ -1,4 +1,5 @@
 import AnalysisKit
+import Digests
 import Integrations
 import TextEncoding
 

@@ -1,5 +1,6 @@
 import AgentRuntime
 import AnalysisKit
+import Digests
 import Egress
 import FoundationEssentials
 import Integrations
