@@ -2,7 +2,7 @@ import Egress
 import FoundationEssentials
 import Logging
 
-/// Three members of etcd on loopback, as `cluster/lib/etcd.sh` has prepared them: member `i` answers gRPC over TLS on port
+/// Three members of etcd on loopback, as `cluster/benchmarks/lib/etcd.sh` has prepared them: member `i` answers gRPC over TLS on port
 /// `port + 10 i`, its JSON gateway without on the port after that, and the other members on the next.
 struct Etcd: Sendable {
     struct Status: Decodable {

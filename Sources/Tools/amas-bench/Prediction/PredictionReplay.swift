@@ -1,7 +1,7 @@
 import ArgumentParser
 import Learning
 
-/// Runs the learners over a workload, predicting each row before learning from it. `cluster/lib/prediction/replay.py`
+/// Runs the learners over a workload, predicting each row before learning from it. `cluster/benchmarks/prediction/replay.py`
 /// supplies the rows and scores the output.
 struct PredictionReplay: ParsableCommand {
     static let configuration = CommandConfiguration(

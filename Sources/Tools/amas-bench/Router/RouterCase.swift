@@ -1,5 +1,5 @@
 /// What is measured of a gateway. The name is that of the model: behind each stand two providers, the first of which is as the
-/// name says (`cluster/lib/gateways.sh`).
+/// name says (`cluster/benchmarks/router/gateways.sh`).
 enum RouterCase: String, CaseIterable, Sendable {
     case healthy
     /// Both are well, and the answer comes in pieces.

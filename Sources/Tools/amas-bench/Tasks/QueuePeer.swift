@@ -1,6 +1,6 @@
 import FoundationEssentials
 
-/// A task queue whose tasks and results are in Redis (`cluster/lib/queues.py`).
+/// A task queue whose tasks and results are in Redis (`cluster/benchmarks/tasks/queues.py`).
 struct QueuePeer: Sendable {
     /// When Redis writes what it was told to its disk.
     enum Syncs: String, CaseIterable, Sendable {

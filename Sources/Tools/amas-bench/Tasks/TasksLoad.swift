@@ -10,7 +10,7 @@ struct TasksLoad: AsyncParsableCommand {
     @Option(help: "The cluster directory.") var data: String
     @Option(help: "Its API key.") var key: String
     @Option(help: "A task type handled by an agent with the `markers` tool.") var type: String
-    @Option(help: "Runs cluster/lib/queues.py.") var queues: String
+    @Option(help: "Runs cluster/benchmarks/tasks/queues.py.") var queues: String
     @Option(help: "Where Redis, Dramatiq and Celery run.") var queuesFolder: String
     @Option(help: "Dramatiq's version.") var dramatiq: String
     @Option(help: "Celery's version.") var celery: String
