@@ -1,6 +1,7 @@
 import ClusterState
 import Integrations
 import Logging
+public import Orchestration
 import SwiftProtobuf
 
 /// On the leader, works off the queues of documents: deliveries, events, schedules and tasks with `run_at`.
@@ -19,6 +20,7 @@ public struct Dispatcher: Sendable {
     private struct Plan {
         var concurrency: Int
         var interval = Duration.zero
+        var notBefore: Wall = 0
         var work: @Sendable (StoredDocument) async throws(AutomationError) -> Progress
     }
 
@@ -38,22 +40,36 @@ public struct Dispatcher: Sendable {
 
     private let automation: Automation
     private let intake: any TaskIntake
+    private let clockCheckInterval: Duration
 
-    public init(_ automation: Automation, intake: any TaskIntake) {
-        (self.automation, self.intake) = (automation, intake)
+    /// - Parameter clockCheckInterval: the longest wait for a due time, because the wall clock can be set forward.
+    public init(_ automation: Automation, intake: any TaskIntake, clockCheckInterval: Duration = .seconds(1)) {
+        self.automation = automation
+        self.intake = intake
+        self.clockCheckInterval = clockCheckInterval
     }
 
     /// Until it is cancelled. Requests in flight are finished first, so that a restart leaves no outcome unknown.
-    public func run() async {
+    public func run(on cluster: any DutyHost) async {
         let (signals, signal) = AsyncStream<Signal>.makeStream()
+        let duty = LeaderDuty(
+            name: "dispatch automation work", wakesOn: { $0.documentChangeCount },
+            timing: LeaderDuty.Timing(minimumInterval: Self.tick)
+        ) { _ in
+            guard let due = earliestDue() else { return .idle }
+            let now = automation.now
+            guard due <= now else { return .after(min(.microseconds(due - now), clockCheckInterval)) }
+            signal.yield(.tick)
+            return .sleep(Self.tick)
+        }
         await withDiscardingTaskGroup { group in
-            group.addTask { while (try? await Task.sleep(for: Self.tick)) != nil { signal.yield(.tick) } }
+            group.addTask { await duty.run(on: cluster, logger: automation.logger) }
             var queues: [String: Queue] = [:]
             for await next in signals {
                 var names: [String] = []
                 switch next {
                 case .tick:
-                    if automation.log.leads { names = automation.log.state.queues(tenant) }
+                    if cluster.leads { names = automation.log.state.queues(tenant) }
                     queues = queues.filter { !$1.running.isEmpty || !$1.resting.isEmpty || $1.nextStart > .now }
                 case .rests(let name, let id):
                     queues[name]?.running.remove(id)
@@ -61,7 +77,7 @@ public struct Dispatcher: Sendable {
                 case .ended(let name, let id):
                     queues[name]?.running.remove(id)
                     queues[name]?.resting.remove(id)
-                    if automation.log.leads { names = [name] }
+                    if cluster.leads { names = [name] }
                 }
                 for name in names {
                     for (document, plan) in due(in: name, &queues[name, default: Queue()]) {
@@ -77,13 +93,25 @@ public struct Dispatcher: Sendable {
         }
     }
 
+    /// When the first document may start. Nil if none can start before a document changes.
+    private func earliestDue() -> Wall? {
+        let state = automation.log.state
+        return state.queues(tenant).compactMap { name -> Wall? in
+            var documents = state.documents(tenant, in: name).makeIterator()
+            guard let first = documents.next(), let plan = plan(for: name, in: state) else { return nil }
+            return max(first.record.dueWall, plan.notBefore)
+        }.min()
+    }
+
     /// The documents to start now, which it marks as running.
     private func due(in name: String, _ queue: inout Queue) -> [(StoredDocument, Plan)] {
         let (state, now) = (automation.log.state, automation.now)
         var due = state.documents(tenant, in: name).prefix { $0.record.dueWall <= now }.makeIterator()
         var (started, known): ([(StoredDocument, Plan)], Plan?) = ([], nil)
         while queue.nextStart <= .now, let document = due.next() {
-            guard let plan = known ?? plan(for: name, in: state), queue.running.count < plan.concurrency else { break }
+            guard let plan = known ?? plan(for: name, in: state), plan.notBefore <= now,
+                queue.running.count < plan.concurrency
+            else { break }
             known = plan
             guard !queue.resting.contains(document.id), queue.running.insert(document.id).inserted else { continue }
             // Within one tick, starts may catch up, so that the tick does not bound the rate.
@@ -94,7 +122,7 @@ public struct Dispatcher: Sendable {
         return started
     }
 
-    /// Nil if nothing of this queue may run now.
+    /// Nil if the queue is paused or disabled, or holds no work.
     private func plan(for name: String, in state: ClusterState) -> Plan? {
         let (automation, intake) = (automation, intake)
         if name == DocumentName.start {
@@ -118,9 +146,8 @@ public struct Dispatcher: Sendable {
             }
         }
         let lane = Lane(name, in: state)
-        guard lane.notBefore <= automation.now else { return nil }
         let concurrency = lane.isBroken ? 1 : integration?.platform.connector.concurrency ?? 8
-        return Plan(concurrency: concurrency, interval: integration?.interval ?? .zero) {
+        return Plan(concurrency: concurrency, interval: integration?.interval ?? .zero, notBefore: lane.notBefore) {
             document throws(AutomationError) in
             guard var attempt = DeliveryAttempt(automation, document) else { return .later }
             return try await attempt.run()

@@ -12,6 +12,14 @@ public struct GraphService: Sendable {
         public init(cluster: ClusterIdentity, isLeader: Bool) { (self.cluster, self.isLeader) = (cluster, isLeader) }
     }
 
+    /// What one call of `synchronize` leaves for the next.
+    public struct Progress: Sendable {
+        var nextProbe = ContinuousClock.now
+        var synchronized: Position?
+
+        public init() {}
+    }
+
     let neo4j: Neo4jGraph?
     private let feed: ChangeFeed
     private let metrics: GraphMetrics
@@ -31,9 +39,13 @@ public struct GraphService: Sendable {
 
     public var status: GraphStatus { neo4j?.status ?? .disabled }
 
-    /// Watches Neo4j and, on the leader, writes to it, until the task is cancelled.
-    /// - Parameter role: nil until the cluster exists.
-    public func run(role: () -> Role?) async { await neo4j?.run(role: role) }
+    /// Checks Neo4j if that is due and, on the leader, writes at most one transaction to it.
+    /// - Returns: the time until the next call.
+    public func synchronize(as role: Role, _ progress: inout Progress) async -> Duration {
+        await neo4j?.synchronize(as: role, &progress) ?? feed.limits.probeInterval
+    }
+
+    public func closeIdleConnections() { neo4j?.closeIdleConnections() }
 
     /// The JSON response to a query.
     public func response(to request: GraphRequest, of cluster: ClusterIdentity) async throws(GraphError) -> [UInt8] {

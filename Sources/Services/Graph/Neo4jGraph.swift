@@ -28,26 +28,23 @@ final class Neo4jGraph: Sendable {
 
     // MARK: Projection
 
-    func run(role: () -> GraphService.Role?) async {
-        var (nextProbe, synchronized): (ContinuousClock.Instant, Position?) = (.now, nil)
-        while !Task.isCancelled {
-            if let role = role() {
-                var isDue = nextProbe <= .now
-                if !isDue, role.isLeader, let synchronized {
-                    let source = try? await projector.feed.state(of: role.cluster)
-                    isDue = source?.position != synchronized || source?.build == nil
-                }
-                if isDue {
-                    let outcome = await step(role)
-                    synchronized = outcome.complete
-                    nextProbe = outcome.hasBacklog ? .now : .now + limits.probeInterval
-                    if outcome.hasBacklog { continue }
-                }
-            }
-            try? await Task.sleep(for: limits.pollInterval)
+    func synchronize(as role: GraphService.Role, _ progress: inout GraphService.Progress) async -> Duration {
+        var isDue = progress.nextProbe <= .now
+        if !isDue, role.isLeader, let synchronized = progress.synchronized {
+            let source = try? await projector.feed.state(of: role.cluster)
+            isDue = source?.position != synchronized || source?.build == nil
         }
-        projector.client.closeIdleConnections()
+        if isDue {
+            let outcome = await step(role)
+            progress.synchronized = outcome.complete
+            progress.nextProbe = outcome.hasBacklog ? .now : .now + limits.probeInterval
+        }
+        let untilProbe = max(.zero, ContinuousClock.now.duration(to: progress.nextProbe))
+        // The change feed is in PostgreSQL, where any node can also request a rebuild.
+        return role.isLeader && progress.synchronized != nil ? min(limits.pollInterval, untilProbe) : untilProbe
     }
+
+    func closeIdleConnections() { projector.client.closeIdleConnections() }
 
     /// Checks the graph and updates the status. The leader also writes one transaction.
     @discardableResult

@@ -150,7 +150,11 @@ extension DatabaseTests {
     func backgroundService() async throws {
         try await Fixture.with { fixture in
             let service = Task {
-                await fixture.service.run { GraphService.Role(cluster: Fixture.cluster, isLeader: true) }
+                let role = GraphService.Role(cluster: Fixture.cluster, isLeader: true)
+                var progress = GraphService.Progress()
+                while !Task.isCancelled {
+                    try? await Task.sleep(for: fixture.service.synchronize(as: role, &progress))
+                }
             }
             for count in 1...2 {
                 try await fixture.write(TestTask(id: "t\(count)"))

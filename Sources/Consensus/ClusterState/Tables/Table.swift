@@ -44,6 +44,8 @@ struct Table<Key: TableKey, Held: TableRow>: Sendable {
 
     let id: TableID
     private(set) var rows = OrderedMap<Key, Held>()
+    /// The number of writes and removals since this value was created or restored. Not replicated.
+    private(set) var changeCount: UInt64 = 0
 
     init(_ id: TableID) {
         self.id = id
@@ -59,6 +61,7 @@ struct Table<Key: TableKey, Held: TableRow>: Sendable {
     mutating func put(_ record: Record, at key: Key, _ changes: inout ChangeLog) -> Int {
         let byteCount = changes.put(table: id, key: key, record: record)
         rows.updateValue(Held(record, encoded: changes.last(byteCount)), forKey: key)
+        changeCount += 1
         return byteCount
     }
 
@@ -67,6 +70,7 @@ struct Table<Key: TableKey, Held: TableRow>: Sendable {
     mutating func remove(_ key: Key, _ changes: inout ChangeLog) -> Held? {
         guard let row = rows.removeValue(forKey: key) else { return nil }
         changes.remove(table: id, key: key)
+        changeCount += 1
         return row
     }
 

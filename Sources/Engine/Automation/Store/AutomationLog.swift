@@ -5,7 +5,6 @@ public import RaftServer
 /// What automation needs of the cluster.
 public protocol AutomationLog: Sendable {
     var state: ClusterState { get }
-    var leads: Bool { get }
     /// The state with every write that was acknowledged before the call.
     func newest() async throws(RequestError) -> ClusterState
     /// Returns once this node has applied the command.

@@ -17,6 +17,8 @@ final class StandingWatch: Sendable {
 
     private let state = Mutex(State())
 
+    var standing: Standing { state.withLock { $0.standing } }
+
     func changed(_ standing: Standing) {
         let followers: [AsyncStream<Standing>.Continuation] = state.withLock { state in
             if standing.role != state.standing.role || standing.term != state.standing.term {

@@ -1,5 +1,4 @@
 import ClusterState
-public import Logging
 import RaftServer
 public import Storage
 
@@ -9,25 +8,20 @@ public struct FileExpiry: Sendable {
 
     private let files: FileStore
     private let cluster: Cluster
-    private let logger: Logger
 
-    public init(_ files: FileStore, cluster: Cluster, logger: Logger) {
-        (self.files, self.cluster, self.logger) = (files, cluster, logger)
+    public init(_ files: FileStore, cluster: Cluster) {
+        self.files = files
+        self.cluster = cluster
     }
 
-    /// Until it is cancelled.
-    public func run() async {
-        while (try? await Task.sleep(for: Self.interval)) != nil {
+    public var duty: LeaderDuty {
+        LeaderDuty(name: "remove expired files", wakesOn: LeaderDuty.timeOnly, timing: .paced(by: Self.interval)) { _ in
+            guard cluster.state.machineVersion >= ClusterState.inputsSince else { return .idle }
             // A strong read, so that a deposed leader does not overlook a task that needs an upload.
-            guard cluster.status?.isLeader == true, cluster.state.machineVersion >= ClusterState.inputsSince,
-                (try? await cluster.read(.strong)) != nil
-            else { continue }
-            do throws(FileStoreError) {
+            if (try? await cluster.read(.strong)) != nil {
                 while !Task.isCancelled, try await files.removeExpired(inUse: { cluster.state.uploadsInUse }) > 0 {}
-            } catch {
-                // The task projection reports an outage.
-                logger.debug("cannot remove expired files", metadata: ["error": "\(error)"])
             }
+            return .sleep(Self.interval)
         }
     }
 }

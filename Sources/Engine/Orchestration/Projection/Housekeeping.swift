@@ -1,5 +1,4 @@
 import ClusterState
-public import Logging
 import RaftServer
 public import Storage
 import SwiftProtobuf
@@ -12,65 +11,80 @@ public struct Housekeeping: Sendable {
     /// Longer than the state keeps a delivery, which would otherwise be written again.
     private static let deletionFeedDays: UInt32 = 8
 
+    private struct Periods: Equatable {
+        let taskDays: UInt32
+        let eventDays: UInt32
+
+        init(of state: ClusterState) {
+            taskDays = state.settings.taskRetentionDays
+            eventDays = state.settings.eventRetentionDays
+        }
+    }
+
+    /// When the cutoffs are advanced next, unless the periods change before.
+    private struct NextCutoff {
+        var due = ContinuousClock.now
+        var periods: Periods?
+    }
+
     private let cluster: Cluster
     private let maintenance: Maintenance
     private let expired: CounterFamily
-    private let logger: Logger
 
-    public init(cluster: Cluster, maintenance: Maintenance, registry: MetricsRegistry, logger: Logger) {
-        (self.cluster, self.maintenance, self.logger) = (cluster, maintenance, logger)
+    public init(cluster: Cluster, maintenance: Maintenance, registry: MetricsRegistry) {
+        self.cluster = cluster
+        self.maintenance = maintenance
         expired = registry.counters(
             "amas_retention_deleted_total", help: "Tasks that retention has deleted, or whose events it has deleted.",
             labels: [.known("kind", ["tasks", "events"])])
     }
 
-    /// Until it is cancelled.
-    public func run() async {
-        await withDiscardingTaskGroup { group in
-            group.addTask { await fold() }
-            group.addTask { await retain() }
+    public var duties: [LeaderDuty] {
+        let timing = LeaderDuty.Timing.paced(by: Self.interval)
+        let rollups = LeaderDuty(name: "update the rollups in PostgreSQL", wakesOn: LeaderDuty.timeOnly, timing: timing)
+        {
+            _ in try await fold()
         }
+        let retention = LeaderDuty(
+            name: "apply the retention periods in PostgreSQL", wakesOn: { Periods(of: $0) }, timing: timing,
+            progress: NextCutoff()
+        ) { _, next in
+            try await retain(&next)
+        }
+        return [rollups, retention]
     }
 
     /// Nil unless this node leads a cluster that has these features.
     private var identity: ClusterIdentity? {
         let state = cluster.state
-        guard cluster.status?.isLeader == true, cluster.hasRecovered, state.machineVersion >= ClusterState.deletionSince
-        else { return nil }
-        return ClusterIdentity(state)
+        return cluster.leads && state.machineVersion >= ClusterState.deletionSince ? ClusterIdentity(state) : nil
     }
 
-    private func fold() async {
-        while (try? await Task.sleep(for: Self.interval)) != nil {
-            await attempt("cannot update the rollups in PostgreSQL") { () async throws(StorageError) in
-                while let identity, !Task.isCancelled, try await maintenance.fold(of: identity) == Maintenance.foldBatch
-                {}
-            }
-        }
+    /// Runs on a timer, because the changes to fold are in PostgreSQL and not in the state.
+    private func fold() async throws(StorageError) -> LeaderDuty.Next {
+        while let identity, !Task.isCancelled, try await maintenance.fold(of: identity) == Maintenance.foldBatch {}
+        return .sleep(Self.interval)
     }
 
-    private func retain() async {
-        var (due, periods) = (ContinuousClock.now, [UInt32]())
-        while (try? await Task.sleep(for: Self.interval)) != nil {
-            guard let identity else { continue }
-            let state = cluster.state
-            let current = [state.settings.taskRetentionDays, state.settings.eventRetentionDays]
-            let isDue = due <= .now || current != periods
-            if isDue, state.settings.hasRetention || state.tasksExpiredWall + state.eventsExpiredWall > 0 {
-                guard case .done? = try? await cluster.propose(.retentionAdvanced(RetentionAdvanced())) else {
-                    continue
-                }
-            }
-            if isDue { (due, periods) = (.now + Self.cutoffInterval, current) }
-            await attempt("cannot apply the retention periods in PostgreSQL") { () async throws(StorageError) in
-                // Also while the cutoff stands, because PostgreSQL may have gone back in time.
-                try await inBatches { cluster async throws(StorageError) in try await expireTasks(of: cluster) }
-                guard isDue else { return }
-                try await inBatches { cluster async throws(StorageError) in try await expireEvents(of: cluster) }
-                let oldest = Self.time(Settings.cutoff(days: Self.deletionFeedDays, at: Self.now) ?? 0)
-                while try await maintenance.pruneDeletions(before: oldest, of: identity) > 0, !Task.isCancelled {}
+    private func retain(_ next: inout NextCutoff) async throws(StorageError) -> LeaderDuty.Next {
+        guard let identity else { return .sleep(Self.interval) }
+        let state = cluster.state
+        let periods = Periods(of: state)
+        let isDue = next.due <= .now || periods != next.periods
+        if isDue, state.settings.hasRetention || state.tasksExpiredWall + state.eventsExpiredWall > 0 {
+            guard case .done? = try? await cluster.propose(.retentionAdvanced(RetentionAdvanced())) else {
+                return .sleep(Self.interval)
             }
         }
+        if isDue { next = NextCutoff(due: .now + Self.cutoffInterval, periods: periods) }
+        // Also while the cutoff stands, because PostgreSQL may have gone back in time.
+        try await inBatches { cluster async throws(StorageError) in try await expireTasks(of: cluster) }
+        if isDue {
+            try await inBatches { cluster async throws(StorageError) in try await expireEvents(of: cluster) }
+            let oldest = Self.time(Settings.cutoff(days: Self.deletionFeedDays, at: Self.now) ?? 0)
+            while try await maintenance.pruneDeletions(before: oldest, of: identity) > 0, !Task.isCancelled {}
+        }
+        return .after(state.settings.hasRetention ? Self.interval : ContinuousClock.now.duration(to: next.due))
     }
 
     private func inBatches(_ batch: (ClusterIdentity) async throws(StorageError) -> Int) async throws(StorageError) {
@@ -114,14 +128,4 @@ public struct Housekeeping: Sendable {
     private static var now: UInt64 { UInt64(clamping: WallTime.system().microsecondsSince1970) }
 
     private static func time(_ wall: UInt64) -> WallTime { WallTime(microsecondsSince1970: Int64(clamping: wall)) }
-
-    private func attempt(_ failure: Logger.Message, _ work: () async throws(StorageError) -> Void) async {
-        do throws(StorageError) {
-            try await work()
-        } catch {
-            // The task projection reports an outage, and migrates the schema.
-            let level: Logger.Level = if case .failed = error { .warning } else { .debug }
-            logger.log(level: level, failure, metadata: ["error": "\(error)"])
-        }
-    }
 }

@@ -26,7 +26,7 @@ public final class Projector: Sendable {
     public struct Limits: Sendable {
         public var firstPause = Duration.milliseconds(100)
         public var longestPause = Duration.seconds(5)
-        /// Looks again even if nothing has happened: a confirmation of the state's hash brings no batch.
+        /// The time between passes while entries wait for the confirmation of the state's hash, which brings no batch.
         public var idlePause = Duration.milliseconds(25)
         /// After a write that was no full batch: what happens to a task in a short time is written once.
         public var gatheringPause = Duration.milliseconds(200)
@@ -48,6 +48,37 @@ public final class Projector: Sendable {
         var condition = Condition.idle
         var losses = 0
         var loop: Task<Void, Never>?
+    }
+
+    /// What the projector knows of PostgreSQL. It is read again after a failure, and for each term, machine version
+    /// and generation.
+    private struct Cursor {
+        let version: UInt32
+        let identity: ClusterIdentity
+        var watermark: Revision
+        var mark: HistoryMark?
+        var stored: HistoryMark?
+        var verifiedAt = ContinuousClock.now
+        /// What was written and is not yet seen to have left the outbox.
+        var written: [TaskKey: (revision: Revision, at: ContinuousClock.Instant)] = [:]
+        /// The confirmed index at the last pass.
+        var settled = LogIndex.zero
+        /// Waits for its confirmation: a state that has diverged would strand valid tasks.
+        var uncompared: ClusterState?
+        var comparisonAt: ContinuousClock.Instant? = .now
+    }
+
+    private struct Progress {
+        var cursor: Cursor?
+        var backoff: Duration
+    }
+
+    /// The result of one pass that did not fail.
+    private enum Step {
+        /// PostgreSQL was not contacted.
+        case waited(LeaderDuty.Next)
+        case succeeded(LeaderDuty.Next)
+        case cursorOutdated
     }
 
     private let cluster: Cluster
@@ -72,7 +103,7 @@ public final class Projector: Sendable {
     }
 
     public func start() {
-        let loop = Task { await run() }
+        let loop = Task { await duty.run(on: cluster, logger: logger) }
         state.withLock { $0.loop = loop }
     }
 
@@ -105,30 +136,39 @@ public final class Projector: Sendable {
         }
     }
 
-    private func run() async {
-        var pause = limits.firstPause
-        while !Task.isCancelled {
-            guard leads else {
-                become(.idle)
-                try? await Task.sleep(for: limits.firstPause)
-                continue
-            }
-            do throws(StorageError) {
-                let version = cluster.state.machineVersion
-                try await prepare(version)
-                try await project(version) { pause = limits.firstPause }
-                continue
-            } catch {
-                if !Task.isCancelled { become(Self.condition(after: error)) }
-            }
-            // Many nodes must not come back to a database in step.
-            try? await Task.sleep(for: pause * Double.random(in: 0.5...1))
-            pause = min(pause * 2, limits.longestPause)
+    private var duty: LeaderDuty {
+        var duty = LeaderDuty(
+            name: "write tasks to PostgreSQL", wakesOn: { $0.index },
+            timing: LeaderDuty.Timing(minimumInterval: limits.idlePause), progress: Progress(backoff: limits.firstPause)
+        ) { _, progress in
+            await self.pass(&progress)
         }
-        become(.idle)
+        duty.onStepDown = { self.become(.idle) }
+        return duty
     }
 
-    private var leads: Bool { cluster.status?.isLeader == true && cluster.state.clusterID != nil }
+    private func pass(_ progress: inout Progress) async -> LeaderDuty.Next {
+        do throws(StorageError) {
+            guard var cursor = progress.cursor.take() else {
+                progress.cursor = try await readCursor()
+                return progress.cursor == nil ? .idle : .after(.zero)
+            }
+            switch try await project(&cursor) {
+            case .cursorOutdated: return .after(.zero)
+            case .waited(let next):
+                progress.cursor = cursor
+                return next
+            case .succeeded(let next):
+                progress = Progress(cursor: cursor, backoff: limits.firstPause)
+                return next
+            }
+        } catch {
+            if !Task.isCancelled { become(Self.condition(after: error)) }
+            defer { progress.backoff = min(progress.backoff * 2, limits.longestPause) }
+            // Many nodes must not come back to a database in step.
+            return .sleep(progress.backoff * Double.random(in: 0.5...1))
+        }
+    }
 
     private static func condition(after error: StorageError) -> Condition {
         switch error {
@@ -138,69 +178,87 @@ public final class Projector: Sendable {
         }
     }
 
-    /// Writes until this node no longer leads, or the cluster's machine version or generation is another. Throws on the
-    /// first failure; the caller begins again.
-    private func project(_ version: UInt32, _ succeeded: () -> Void) async throws(StorageError) {
-        guard let identity = ClusterIdentity(cluster.state) else { return }
-        var watermark = try await projection.watermark(of: identity)
+    /// Migrates the schema and reads how far PostgreSQL has come. Nil before the cluster is created.
+    private func readCursor() async throws(StorageError) -> Cursor? {
+        let version = cluster.state.machineVersion
+        try await prepare(version)
+        guard let identity = ClusterIdentity(cluster.state) else { return nil }
+        let watermark = try await projection.watermark(of: identity)
         // A deposed leader would write tasks again that its successor has deleted.
         guard watermark <= cluster.state.revision else { throw .ahead(watermark) }
         become(.writing)
         if watermark < cluster.state.projectedThrough { rewind(to: watermark) }
         var mark: HistoryMark?
         if version >= ClusterState.accessSince { mark = try await projection.historyMark(in: cluster.state) }
-        var (stored, verifiedAt) = (mark, ContinuousClock.now)
-        /// What was written and is not yet seen to have left the outbox.
-        var written: [TaskKey: (revision: Revision, at: ContinuousClock.Instant)] = [:]
-        /// What was confirmed at the last look.
-        var settled = LogIndex.zero
-        /// Waits for its confirmation: a state that has diverged would strand what is sound.
-        var uncompared: ClusterState?
-        var comparisonAt: ContinuousClock.Instant? = .now
-        while leads, !Task.isCancelled {
-            let state = cluster.state
-            guard state.machineVersion == version, state.generation == identity.generation else { return }
-            let confirmed = cluster.confirmedIndex
-            if let due = comparisonAt, due <= .now { (uncompared, comparisonAt) = (state, nil) }
-            if let compared = uncompared, compared.index <= confirmed {
-                uncompared = nil
-                if await !endStranded(in: compared) { comparisonAt = .now + limits.strandedPause }
-            }
-            let items = due(state, through: confirmed, settled: settled, written: &written)
-            settled = confirmed
-            let history = mark.map { HistoryBatch(after: $0, of: state, through: confirmed) }
-            guard !items.isEmpty || history?.isEmpty == false else {
-                mark = history?.end
-                if verifiedAt.duration(to: .now) >= limits.verificationPause {
-                    try await projection.verify(watermark, stored: stored)
-                    // The proposal to rewind was lost, or an earlier leader has written since the watermark was read.
-                    if watermark < state.projectedThrough { return }
-                    verifiedAt = .now
-                    succeeded()
-                }
-                if history?.isFull != true { try? await Task.sleep(for: limits.idlePause) }
-                continue
-            }
-            let batch = try await Self.traced(items, of: state) { () async throws(StorageError) in
-                try await projection.write(items, of: state, after: watermark, history: history, stored: stored)
-            }
-            (watermark, stored, verifiedAt) = (batch.watermark, batch.stored, .now)
-            mark = history?.end
-            if let history { reportLoss(in: history) }
-            if let number = batch.differingRecord {
-                logger.critical(
-                    "audit chain mismatch: a record in PostgreSQL differs from the cluster's and was modified",
-                    metadata: ["number": "\(number)"])
-            }
-            for task in batch.tasks { written[task.key] = (task.revision, ContinuousClock.now) }
-            if !batch.tasks.isEmpty || batch.auditNumber > state.auditHead.persistedNumber {
-                cluster.proposeOnce(.persisted(batch.persisted))
-            }
-            succeeded()
-            if items.count < limits.batchTasks, history?.isFull != true {
-                try? await Task.sleep(for: limits.gatheringPause)
-            }
+        return Cursor(version: version, identity: identity, watermark: watermark, mark: mark, stored: mark)
+    }
+
+    /// Writes one batch. With nothing to write, it checks from time to time that PostgreSQL has lost nothing.
+    private func project(_ cursor: inout Cursor) async throws(StorageError) -> Step {
+        let state = cluster.state
+        guard state.machineVersion == cursor.version, state.generation == cursor.identity.generation else {
+            return .cursorOutdated
         }
+        let confirmed = cluster.confirmedIndex
+        await searchForStranded(in: state, confirmed: confirmed, &cursor)
+        let items = due(state, through: confirmed, settled: cursor.settled, written: &cursor.written)
+        cursor.settled = confirmed
+        let history = cursor.mark.map { HistoryBatch(after: $0, of: state, through: confirmed) }
+        if !items.isEmpty || history?.isEmpty == false {
+            try await write(items, history, of: state, &cursor)
+            let isFull = items.count >= limits.batchTasks || history?.isFull == true
+            return .succeeded(.sleep(isFull ? .zero : limits.gatheringPause))
+        }
+        cursor.mark = history?.end
+        let verifies = cursor.verifiedAt.duration(to: .now) >= limits.verificationPause
+        if verifies {
+            try await projection.verify(cursor.watermark, stored: cursor.stored)
+            // The proposal to rewind was lost, or an earlier leader has written since the watermark was read.
+            if cursor.watermark < state.projectedThrough { return .cursorOutdated }
+            cursor.verifiedAt = .now
+        }
+        let next: LeaderDuty.Next =
+            if history?.isFull == true {
+                .after(.zero)
+            } else if state.outboxCount > 0 || confirmed < state.index {
+                .sleep(limits.idlePause)
+            } else {
+                .after(limits.verificationPause - cursor.verifiedAt.duration(to: .now))
+            }
+        return verifies ? .succeeded(next) : .waited(next)
+    }
+
+    private func write(
+        _ items: [OutboxItem], _ history: HistoryBatch?, of state: ClusterState, _ cursor: inout Cursor
+    ) async throws(StorageError) {
+        let batch = try await Self.traced(items, of: state) { [cursor] () async throws(StorageError) in
+            try await projection.write(
+                items, of: state, after: cursor.watermark, history: history, stored: cursor.stored)
+        }
+        cursor.watermark = batch.watermark
+        cursor.stored = batch.stored
+        cursor.verifiedAt = .now
+        cursor.mark = history?.end
+        if let history { reportLoss(in: history) }
+        if let number = batch.differingRecord {
+            logger.critical(
+                "audit chain mismatch: a record in PostgreSQL differs from the cluster's and was modified",
+                metadata: ["number": "\(number)"])
+        }
+        for task in batch.tasks { cursor.written[task.key] = (task.revision, ContinuousClock.now) }
+        if !batch.tasks.isEmpty || batch.auditNumber > state.auditHead.persistedNumber {
+            cluster.proposeOnce(.persisted(batch.persisted))
+        }
+    }
+
+    private func searchForStranded(in state: ClusterState, confirmed: LogIndex, _ cursor: inout Cursor) async {
+        if let due = cursor.comparisonAt, due <= .now {
+            cursor.uncompared = state
+            cursor.comparisonAt = nil
+        }
+        guard let compared = cursor.uncompared, compared.index <= confirmed else { return }
+        cursor.uncompared = nil
+        if await !endStranded(in: compared) { cursor.comparisonAt = .now + limits.strandedPause }
     }
 
     /// Has what PostgreSQL had after the watermark offered again.

@@ -129,7 +129,7 @@ public final class ProviderAgreement: Sendable {
 
     /// The leader's part. Proposed again until it shows.
     private func openCircuits() {
-        guard cluster.status?.isLeader == true else { return }
+        guard cluster.leads else { return }
         let trips = router.trips
         guard !trips.isEmpty else { return }
         let now = ContinuousClock.now

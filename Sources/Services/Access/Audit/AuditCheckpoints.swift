@@ -4,7 +4,6 @@ public import Logging
 public import Raft
 import RaftServer
 import SwiftProtobuf
-import Synchronization
 
 /// Has the leader sign every so often how far the audit chain has come, while there is anything new. Whoever has a
 /// checkpoint can tell later that nothing before it was changed, even if all the hashes were made anew.
@@ -20,7 +19,6 @@ public final class AuditCheckpoints: Sendable {
     private let clock: @Sendable () -> UInt64
     private let limits: AuditLimits
     private let logger: Logger
-    private let loop = Mutex<Task<Void, Never>?>(nil)
 
     /// - Parameters:
     ///   - tenant: whose records the checkpoints are among.
@@ -42,29 +40,17 @@ public final class AuditCheckpoints: Sendable {
         self.logger = logger
     }
 
-    public func start() {
-        let task = Task { await run() }
-        loop.withLock { $0 = task }
-    }
-
-    public func stop() async {
-        let task = loop.withLock { $0 }
-        task?.cancel()
-        await task?.value
-    }
-
-    private func run() async {
+    /// Signs a checkpoint if a new period has begun since the last call. Periods begin at the same wall times on every
+    /// node, so a change of leaders does not shift them.
+    /// - Parameter lastPeriod: nil at the first call.
+    /// - Returns: the time until the next period.
+    public func signIfDue(lastPeriod: inout UInt64?) async -> Duration {
         let interval = UInt64(max(1, limits.checkpointInterval / .microseconds(1)))
-        while !Task.isCancelled {
-            // The same moments on every node: a change of leaders neither doubles a checkpoint nor leaves one out.
-            let left = interval - clock() % interval
-            do {
-                try await Task.sleep(for: .microseconds(Int64(left)))
-            } catch {
-                return
-            }
-            await note()
-        }
+        let period = clock() / interval
+        if let lastPeriod, lastPeriod != period { await note() }
+        lastPeriod = period
+        let end = (period + 1) * interval
+        return .microseconds(end - min(end, clock()))
     }
 
     /// Signs the end of the chain, unless another node leads or the end is a checkpoint.
