@@ -1,57 +1,36 @@
-import ClusterState
+public import ClusterState
 import Integrations
 import JSON
-import Logging
 public import Orchestration
-import RaftServer
 public import Storage
 import SwiftProtobuf
 
-/// On the leader, copies integrations and deliveries to PostgreSQL.
-public struct IntegrationProjector: Sendable {
-    private static let interval = Duration.seconds(1)
-    /// Even without changes, because PostgreSQL may have gone back in time.
-    private static let checkInterval = Duration.seconds(30)
+/// Copies integrations and deliveries to PostgreSQL.
+public struct IntegrationProjector: Mirror {
     private static let batch: Int = 500
 
-    private let cluster: Cluster
+    public let subject = "deliveries"
+    public let interval = Duration.seconds(1)
+    public let checkInterval = Duration.seconds(30)
     private let tables: IntegrationTables
-    private let logger: Logger
 
-    public init(_ automation: Automation, cluster: Cluster, tables: IntegrationTables) {
-        (self.cluster, self.tables, logger) = (cluster, tables, automation.logger)
-    }
+    public init(tables: IntegrationTables) { self.tables = tables }
 
-    /// Until it is cancelled.
-    public func run() async {
-        var (written, nextCheck) = ([UInt64](), ContinuousClock.now)
-        while (try? await Task.sleep(for: Self.interval)) != nil {
-            let state = cluster.state
-            guard cluster.status?.isLeader == true, cluster.hasRecovered, let identity = ClusterIdentity(state) else {
-                continue
-            }
-            let deliveries = state.documents(.delivery).lazy.map(\.record.revision).max()
-            let newest = state.documents(.integration).map(\.record.revision) + (deliveries.map { [$0] } ?? [])
-            guard newest != written || nextCheck <= .now && state.machineVersion >= ClusterState.documentsSince else {
-                continue
-            }
-            do throws(StorageError) {
-                if try await write(state, identity) { (written, nextCheck) = (newest, .now + Self.checkInterval) }
-            } catch {
-                // The task projection reports an outage.
-                logger.debug("cannot write deliveries to PostgreSQL", metadata: ["error": "\(error)"])
-            }
-        }
+    public func changeKey(of state: ClusterState) -> UInt64 { state.documentChangeCount }
+
+    /// The revisions of the integrations and of the newest delivery.
+    public func content(of state: ClusterState) -> [UInt64]? {
+        guard state.machineVersion >= ClusterState.documentsSince else { return nil }
+        let deliveries = state.documents(.delivery).lazy.map(\.record.revision).max()
+        return state.documents(.integration).map(\.record.revision) + (deliveries.map { [$0] } ?? [])
     }
 
     /// The newest row is the cursor.
-    /// - Returns: whether PostgreSQL has caught up with the state.
-    private func write(_ state: ClusterState, _ identity: ClusterIdentity) async throws(StorageError) -> Bool {
-        let confirmed = Revision(generation: state.generation, index: cluster.confirmedIndex).rawValue
+    public func write(
+        _: [UInt64], of state: ClusterState, as identity: ClusterIdentity
+    ) async throws(StorageError) -> Bool {
+        guard let cursor = try await tables.newestDelivery(of: identity) else { return false }
         let integrations = Array(state.documents(.integration))
-        guard let cursor = try await tables.newestDelivery(of: identity),
-            integrations.allSatisfy({ $0.record.revision <= confirmed })
-        else { return false }
         let rows = integrations.compactMap { document in
             document.decoded(Integration.self)?.json(in: state, publicURL: "", now: 0).row(document)
         }
@@ -60,8 +39,7 @@ public struct IntegrationProjector: Sendable {
             $0.record.revision < $1.record.revision
         }
         // One entry changes at most one delivery, so a batch may end anywhere.
-        var rest = pending.prefix { $0.record.revision <= confirmed }
-        let isComplete = rest.count == pending.count
+        var rest = pending[...]
         while !rest.isEmpty, !Task.isCancelled {
             var (rows, tasks, bytes) = ([JSONValue](), [TaskKey](), 0)
             while rows.count < Self.batch, bytes < 4 << 20, let document = rest.popFirst() {
@@ -73,14 +51,13 @@ public struct IntegrationProjector: Sendable {
             }
             try await tables.writeDeliveries(JSONValue.array(rows).written(), about: tasks, in: state)
         }
-        return isComplete
+        return rest.isEmpty
     }
 }
 
 extension JSONValue {
-    /// PostgreSQL stores no U+0000.
     fileprivate func row(_ document: StoredDocument) -> JSONValue {
         appending(["tenant": .string(tenant), "revision": .integer(Int64(clamping: document.record.revision))])
-            .mappingStrings { $0.utf8.contains(0) ? $0.replacing("\0", with: "\u{FFFD}") : $0 }
+            .mappingStrings { $0.storable }
     }
 }

@@ -20,7 +20,7 @@ struct Credentials: Codable, Sendable, CustomReflectable {
     /// The credential `webhook_secret` that a platform has offered, until a user has collected it.
     var offer: String?
 
-    var customMirror: Mirror { Mirror(self, children: []) }
+    var customMirror: Swift.Mirror { Swift.Mirror(self, children: []) }
 
     func account(of integration: Integration) -> Account {
         Account(config: integration.config, credentials: values.mapValues(Secret.init))

@@ -34,5 +34,5 @@ extension Envelope.Trace {
 
 extension Command.OneOf_Body {
     /// That of the case, such as `stepCompleted`.
-    var name: String { Mirror(reflecting: self).children.first?.label ?? "" }
+    var name: String { Swift.Mirror(reflecting: self).children.first?.label ?? "" }
 }

@@ -2,68 +2,53 @@ import API
 import AgentRuntime
 import ClusterState
 import JSON
-import Logging
 import Orchestration
 import Raft
-import RaftServer
 import Storage
 import SwiftProtobuf
 import Telemetry
 
-/// On the leader, copies users, API keys, agents and cluster settings to PostgreSQL, without any secret or hash.
-struct DirectoryProjector: Sendable {
-    private static let interval = Duration.seconds(2)
-    /// Even without changes, because PostgreSQL may have gone back in time.
-    private static let checkInterval = Duration.seconds(10)
+/// Copies users, API keys, agents and cluster settings to PostgreSQL, without any secret or hash.
+struct DirectoryProjector: Mirror {
     private static let rowsPerStatement: Int = 1_000
     private static let tenant: String = Cluster.defaultTenant
 
-    let cluster: Cluster
+    let subject = "users and agents"
+    let interval = Duration.seconds(2)
+    let checkInterval = Duration.seconds(10)
     let catalog: AgentCatalog
     let tables: DirectoryTables
-    let logger: Logger
 
-    private struct Content: Equatable {
+    struct Content: Equatable {
         var users: [String: UserRecord]
         var keys: [String: CredentialRecord]
         var agents: [String: AgentRecord]
         var settings: Settings
     }
 
-    /// Until it is cancelled.
-    func run() async {
-        var (written, nextCheck): ((content: Content, revision: Revision)?, ContinuousClock.Instant) = (nil, .now)
-        while (try? await Task.sleep(for: Self.interval)) != nil {
-            let state = cluster.state
-            guard cluster.status?.isLeader == true, cluster.hasRecovered, let identity = ClusterIdentity(state),
-                state.machineVersion >= ClusterState.deletionSince
-            else { continue }
-            let content = Self.content(of: state)
-            do throws(StorageError) {
-                if let written, written.content == content {
-                    guard nextCheck <= .now else { continue }
-                    nextCheck = .now + Self.checkInterval
-                    if try await tables.revision(of: identity) == written.revision { continue }
-                }
-                try await tables.replace(with: rows(of: content, in: state), asOf: state.revision, of: identity)
-                written = (content, state.revision)
-            } catch {
-                // The task projection reports an outage, and migrates the schema.
-                let level: Logger.Level = if case .failed = error { .warning } else { .debug }
-                logger.log(level: level, "cannot write users and agents to PostgreSQL", metadata: ["error": "\(error)"])
-            }
-        }
+    func changeKey(of state: ClusterState) -> UInt64 { state.directoryChangeCount }
+
+    func isIntact(asOf revision: Revision, of cluster: ClusterIdentity) async throws(StorageError) -> Bool {
+        try await tables.revision(of: cluster) == revision
     }
 
-    private static func content(of state: ClusterState) -> Content {
+    func write(
+        _ content: Content, of state: ClusterState, as cluster: ClusterIdentity
+    ) async throws(StorageError) -> Bool {
+        try await tables.replace(with: rows(of: content, in: state), asOf: state.revision, of: cluster)
+        return true
+    }
+
+    func content(of state: ClusterState) -> Content? {
+        guard state.machineVersion >= ClusterState.deletionSince else { return nil }
         var content = Content(users: [:], keys: [:], agents: [:], settings: state.settings)
-        for user in state.users(tenant: tenant) {
+        for user in state.users(tenant: Self.tenant) {
             content.users[user.name] = user.record
-            for credential in state.credentials(tenant: tenant, owner: user.name) {
+            for credential in state.credentials(tenant: Self.tenant, owner: user.name) {
                 if case .key = credential.record.spec.kind { content.keys[credential.id] = credential.record }
             }
         }
-        for agent in state.agents(tenant: tenant) { content.agents[agent.id] = agent.record }
+        for agent in state.agents(tenant: Self.tenant) { content.agents[agent.id] = agent.record }
         return content
     }
 
@@ -120,8 +105,7 @@ struct DirectoryProjector: Sendable {
 }
 
 extension JSONValue {
-    /// PostgreSQL stores no U+0000.
-    fileprivate static func stored(_ text: String) -> JSONValue { .string(text.replacing("\0", with: "\u{FFFD}")) }
+    fileprivate static func stored(_ text: String) -> JSONValue { .string(text.storable) }
 
     fileprivate static func text(_ text: String) -> JSONValue { text.isEmpty ? .null : .stored(text) }
 

@@ -184,7 +184,7 @@ extension PostgresValue {
 extension String {
     /// Text as PostgreSQL can hold it: a zero byte, which it cannot, becomes the replacement character. The state takes
     /// such text, so it must not be able to hold up the projection.
-    var storable: String {
+    public var storable: String {
         guard containsZeroByte else { return self }
         var scalars = UnicodeScalarView()
         for scalar in unicodeScalars { scalars.append(scalar.value == 0 ? "\u{FFFD}" : scalar) }
