@@ -17,10 +17,12 @@ extension Cluster {
     func reportHash() {
         let state = machine.state
         guard state.index > .zero, let membership = server.status?.membership else { return }
-        let (recipients, disputed) = hashes.withLock { hashes in
+        let (recipients, disputed, isAgreed) = hashes.withLock { hashes in
             hashes.forgetAll(but: membership.members)
-            return (hashes.recipients(among: membership), hashes.disputed)
+            let recipients = hashes.recipients(among: membership)
+            return (recipients, hashes.disputed, hashes.isAgreed(through: state.index, by: recipients))
         }
+        guard hashPace.withLock({ $0.isDue(at: state.index, isAgreed: isAgreed) }) else { return }
         let round = HashExchange.round(before: state.index)
         var comparable: [(EphemeralTopic, LogIndex)] = [
             (.stateHash, round), (.stateHash, state.index), (.confirmedHash, confirmedIndex),

@@ -4,6 +4,7 @@ public import Raft
 public import RaftServer
 import SwiftProtobuf
 import Synchronization
+import Threads
 
 /// The cluster as the rooms above see it: one state to read, one way to propose, whoever leads.
 ///
@@ -19,6 +20,7 @@ public final class Cluster: Sendable {
     let pace = DutyPace()
     let contact = LeaderContact()
     let hashes: Mutex<HashExchange>
+    let hashPace = Mutex(HashReportPace())
     let reports = MemberReports()
     let refusals: Refusals
     let returning: ReturningMembers
@@ -28,6 +30,7 @@ public final class Cluster: Sendable {
     let logger: Logger
     private let observers: Observers
     private let bus: EphemeralBus
+    private let ticker = Ticker()
     private let condition = Mutex(Condition())
 
     private struct Condition {
@@ -35,7 +38,6 @@ public final class Cluster: Sendable {
         var isToldToLeave = false
         var hasToldOfDistrust = false
         var isWithdrawn = false
-        var duties: [Task<Void, Never>] = []
     }
 
     /// What the process must do, or wants to know, that is not the cluster's own business.
@@ -166,23 +168,14 @@ public final class Cluster: Sendable {
         bus.subscribe(.transferLeadership) { [weak self] node, bytes in self?.receiveTransferRequest(bytes, from: node)
         }
         let address = try await server.start()
-        let duties = [
-            Task { [weak self] in await Self.repeatedly({ $0.dutyMilliseconds }, self) { $0.performDuties() } },
-            Task { [weak self] in await Self.repeatedly({ $0.hashReportMilliseconds }, self) { $0.reportHash() } },
-        ]
-        condition.withLock { $0.duties = duties }
-        return address
-    }
-
-    private static func repeatedly(
-        _ interval: (ClusterLimits) -> UInt64, _ cluster: Cluster?, _ duty: (Cluster) -> Void
-    ) async {
-        guard let cluster else { return }
-        let pause = Duration.milliseconds(interval(cluster.configuration.limits))
-        while !Task.isCancelled {
-            duty(cluster)
-            try? await Task.sleep(for: pause)
+        let limits = configuration.limits
+        let ticksPerHashReport = max(1, limits.hashReportMilliseconds / limits.dutyMilliseconds)
+        let isTicking = ticker.start("amas-member", intervalMilliseconds: limits.dutyMilliseconds) { [self] tick in
+            performDuties()
+            if tick.isMultiple(of: ticksPerHashReport) { reportHash() }
         }
+        precondition(isTicking, "cannot create the thread amas-member")
+        return address
     }
 
     /// Takes no new tasks from now on; what runs goes on. `status` says so, and why the node is not ready.
@@ -205,12 +198,8 @@ public final class Cluster: Sendable {
     /// Says goodbye, so that what is still assigned here moves at once; hands over leadership if it is held; then closes
     /// everything. What waits fails.
     public func stop() async {
-        let duties = condition.withLock { condition in
-            condition.isDraining = true
-            return condition.duties
-        }
-        for duty in duties { duty.cancel() }
-        for duty in duties { await duty.value }
+        condition.withLock { $0.isDraining = true }
+        ticker.stop()
         sessionGate.shut(.stopped(reason: "the node is stopping"))
         await leave()
         await server.stop()

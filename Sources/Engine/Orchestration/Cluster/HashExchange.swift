@@ -95,6 +95,11 @@ struct HashExchange: Sendable {
         voters.quorumValue { $0 == node ? applied : agreed[$0] ?? .zero } ?? .zero
     }
 
+    /// Whether all of these members are known to share this node's hash at `index`.
+    func isAgreed(through index: LogIndex, by members: [NodeID]) -> Bool {
+        dissenters.isEmpty && members.allSatisfy { agreed[$0, default: .zero] >= index }
+    }
+
     /// Whom this node reports to. A gateway's word counts for nothing with another, and their reports would grow with the square
     /// of their number.
     func recipients(among membership: Membership) -> [NodeID] {
