@@ -1,22 +1,15 @@
 public import ClusterState
-public import Orchestration
 public import Raft
 public import RaftServer
 
-/// What this room needs of the cluster. `Cluster` is the one in service; tests bring a single node without disk and
+/// What the API and the workers need of the cluster. `Cluster` is the one in service; tests bring a single node without disk and
 /// peers.
-public protocol ClusterService: Sendable {
+public protocol ClusterService: DutyHost {
     var identity: ServerIdentity { get }
-    /// The state after the last batch applied here.
-    var state: ClusterState { get }
-    /// Whether the state is one to be shown, not merely the part of the log that has been read since the start.
-    var hasRecovered: Bool { get }
     /// Whether this node has not heard a leader for so long that it may have been replaced.
     var isFenced: Bool { get }
     /// Nil until the node's first moment.
     var status: ClusterStatus? { get }
-    /// This node's standing, then every change of it.
-    var standings: AsyncStream<Standing> { get }
 
     /// What people call a member.
     func name(of node: NodeID) -> String
@@ -37,9 +30,6 @@ public protocol ClusterService: Sendable {
     func waitForTask(
         _ key: TaskKey, milliseconds: UInt64, until isMet: @escaping @Sendable (TaskView?) -> Bool
     ) async -> ClusterState
-    /// Calls the handler with every batch from now on, on the thread that applies: it must not wait.
-    func observe(_ handler: @escaping @Sendable (AppliedBatch) -> Void) -> ObserverToken
-    func remove(_ token: ObserverToken)
     /// Sends an ephemeral message to every node that can be reached, this one included.
     func broadcast(_ topic: EphemeralTopic, _ bytes: [UInt8])
     /// Calls the handler with every ephemeral message of the topic, of this node and of others.

@@ -1,11 +1,11 @@
 import AgentRuntime
-import ClusterState
+package import ClusterState
 import SwiftProtobuf
 
 extension Aggregation {
     /// The end of the task, if no step but this one is open.
     /// - Parameter report: nil for a step that is skipped.
-    static func finishIfLast(
+    package static func finishIfLast(
         _ ordinal: UInt32?, _ report: StepReport?, of key: TaskKey, in state: ClusterState
     ) async throws(PayloadError) -> Finish? {
         let steps = state.steps(of: key)

@@ -16,7 +16,7 @@ import TextEncoding
 /// - recommendations: of all agents, in the order of their steps, each once.
 ///
 /// A step is called by its agent's name, or by its own where the agent has several. What several say alike is said once.
-enum Aggregation {
+package enum Aggregation {
     static let keyFindings = 20
     static let recommendations = 20
     static let contradictions = 10

@@ -1,20 +1,20 @@
 import AgentRuntime
-import ClusterState
+package import ClusterState
 
 /// What running one step has brought, ready to become a checkpoint.
-struct StepReport: Sendable {
-    var outcome: StepOutcomeCode
+package struct StepReport: Sendable {
+    package var outcome: StepOutcomeCode
     /// The agent's result as JSON; nil if there is none.
     var result: AgentResult?
-    var payload: Payload?
-    var summary: String
+    package var payload: Payload?
+    package var summary: String
     var usage: StepUsage?
     var durationMilliseconds: UInt64
-    var failure: Failure?
+    package var failure: Failure?
     /// Whether another attempt may go better.
     var retry = Retry.never
 
-    enum Retry: Sendable {
+    package enum Retry: Sendable {
         case never
         /// It failed in a way that passes.
         case afterPause
@@ -27,7 +27,7 @@ struct StepReport: Sendable {
     }
 
     /// Parts in a million of the quality score.
-    var qualityPpm: UInt32? { result.map { Ppm.of($0.qualityScore) } }
+    package var qualityPpm: UInt32? { result.map { Ppm.of($0.qualityScore) } }
 }
 
 /// Scores in the log are integers: parts in a million.

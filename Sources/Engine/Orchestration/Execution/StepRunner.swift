@@ -139,7 +139,7 @@ public struct StepRunner: Sendable {
             description: spec.description_p)
     }
 
-    static func report(_ result: AgentResult, after milliseconds: UInt64) -> StepReport {
+    package static func report(_ result: AgentResult, after milliseconds: UInt64) -> StepReport {
         StepReport(
             outcome: result.success ? .completed : .failed, result: result, payload: Payload(bytes: result.json),
             summary: result.summary,
@@ -161,7 +161,7 @@ public struct StepRunner: Sendable {
         return failures.isEmpty ? result.summary : failures.joined(separator: "; ")
     }
 
-    static func failed(
+    package static func failed(
         _ message: String, after milliseconds: UInt64, retry: StepReport.Retry = .never
     ) -> StepReport {
         StepReport(

@@ -22,7 +22,7 @@ extension TaskRun {
     static let effectWordsBytes = Limits.version1.effectOutcomeBytes
 
     /// Results up to this size fit into one command.
-    static let inlineResultBytes = Limits.version1.chunkBytes
+    package static let inlineResultBytes = Limits.version1.chunkBytes
     private static let firstPause = Duration.milliseconds(50)
     private static let longestPause = Duration.seconds(1)
 

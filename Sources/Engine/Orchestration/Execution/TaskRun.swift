@@ -14,7 +14,7 @@ import Tracing
 ///
 /// `TaskRun+Steps` runs and completes steps, `TaskRun+Commit` speaks to the log. It is a class, because every async
 /// frame of a waiting task would hold a copy of a struct.
-final class TaskRun: Sendable {
+package final class TaskRun: Sendable {
     let key: TaskKey
     let epoch: Epoch
     let cluster: Cluster
