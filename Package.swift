@@ -18,6 +18,9 @@ let settings: [SwiftSetting] = [
 // For large modules that are not performance-critical: they compile faster this way.
 let optimizedForSize: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
+// For small modules whose loops dominate the tests: optimizing them takes less time than it saves. Assertions stay on.
+let alwaysOptimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
+
 let nio: [Target.Dependency] = [
     .product(name: "NIOCore", package: "swift-nio"),
     .product(name: "NIOPosix", package: "swift-nio"),
@@ -28,9 +31,6 @@ let protobuf = Target.Dependency.product(name: "SwiftProtobuf", package: "swift-
 let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 let agentBase: [Target.Dependency] = ["AgentRuntime", "AnalysisKit", "Egress", "JSON", "TextEncoding"]
 let agentModules: [Target.Dependency] = ["BuiltinAgents", "CodeAgents", "OpsAgents", "SecurityAgents", "WebAgents"]
-let tokens: [Target.Dependency] = [
-    .product(name: "Crypto", package: "swift-crypto"), .product(name: "CryptoExtras", package: "swift-crypto"),
-]
 
 // A release runs where no Swift is installed. Unlike --static-swift-stdlib this changes the link alone, so one build serves
 // the tests, the benchmarks and the image; the libraries are those that the shared Foundation has inside it.
@@ -47,7 +47,7 @@ let staticRuntime: [LinkerSetting] = [
 
 // Configured in CPlatform/allocator.c. It must be the shared library: the symbols of an archive are hidden, so the C libraries
 // would keep glibc's malloc.
-let allocator: LinkerSetting = .linkedLibrary("jemalloc", .when(configuration: .release))
+let allocator: LinkerSetting = .linkedLibrary("jemalloc")
 
 func room(
     _ name: String, imports dependencies: [Target.Dependency] = [], exclude: [String] = [], resources: [Resource] = [],
@@ -86,15 +86,15 @@ let shims: [Target] = [
 ]
 
 let base: [Target] = [
-    room("TextEncoding"),
+    room("TextEncoding", also: alwaysOptimized),
+    room("Digests", imports: ["COpenSSL"]),
     room("Threads", imports: ["CPlatform"]),
-    room("JSON", imports: ["TextEncoding"]),
+    room("JSON", imports: ["TextEncoding"], also: alwaysOptimized),
     room("Postgres", imports: ["CPostgres", "Threads", logging]),
     room(
         "Telemetry",
         imports: [
             "JSON", "TextEncoding", "Threads", logging, tracing,
-            .product(name: "CoreMetrics", package: "swift-metrics"),
         ]),
     room(
         "Redis", imports: ["CHiredis", "COpenSSL", logging, .product(name: "NIOSSL", package: "swift-nio-ssl")] + nio),
@@ -102,12 +102,12 @@ let base: [Target] = [
     room("SecretFormats"),
     room("Programs", imports: ["CPlatform", "Threads"]),
     room("Egress", imports: ["CCurl", "Threads", logging]),
-    room("Cache", imports: ["CLZ4", "COpenSSL", "Redis", "Telemetry", logging]),
+    room("Cache", imports: ["CLZ4", "Digests", "Redis", "Telemetry", logging]),
 ]
 
 let consensus: [Target] = [
-    room("Raft"),
-    room("WriteAheadLog", imports: ["CPlatform"]),
+    room("Raft", also: alwaysOptimized),
+    room("WriteAheadLog", imports: ["CPlatform"], also: alwaysOptimized),
     room(
         "ClusterState", imports: ["JSON", "Raft", "TextEncoding", "COpenSSL", "CLZ4", protobuf], exclude: ["Schema"]
     ),
@@ -122,7 +122,7 @@ let consensus: [Target] = [
 let services: [Target] = [
     room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams]),
     room(
-        "Integrations", imports: ["AnalysisKit", "CCmark", "COpenSSL", "Egress", "JSON", "TextEncoding"],
+        "Integrations", imports: ["AnalysisKit", "CCmark", "COpenSSL", "Digests", "Egress", "JSON", "TextEncoding"],
         also: optimizedForSize),
     room(
         "AgentRuntime",
@@ -131,13 +131,13 @@ let services: [Target] = [
         "Access",
         imports: [
             "Raft", "ClusterState", "RaftServer", "Egress", "SecretFormats", "TextEncoding", "Threads",
-            "COpenSSL", "CPlatform", logging, protobuf,
+            "COpenSSL", "CPlatform", "Digests", logging, protobuf,
         ], exclude: ["Policy/Rego"]),
     room(
-        "Providers", imports: ["Cache", "Egress", "JSON", "Telemetry", "COpenSSL", logging, tracing],
+        "Providers", imports: ["Cache", "Egress", "JSON", "Telemetry", "Digests", logging, tracing],
         resources: [.embedInCode("Catalogue/providers.yaml")]
     ),
-    room("Secrets", imports: ["COpenSSL", "ClusterState", "Egress", "TextEncoding", "Threads", protobuf]),
+    room("Secrets", imports: ["COpenSSL", "ClusterState", "Digests", "Egress", "TextEncoding", "Threads", protobuf]),
     room(
         "Storage",
         imports: ["Postgres", "ClusterState", "JSON", "Raft", "Telemetry", "TextEncoding", "Threads", logging, protobuf]),
@@ -156,7 +156,7 @@ let agents: [Target] = [
     room("CodeAgents", imports: agentBase + ["CCmark", "TOMLKit"], also: optimizedForSize),
     room("OpsAgents", imports: agentBase + ["CExpat", yams], also: optimizedForSize),
     room(
-        "WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", "Integrations", yams],
+        "WebAgents", imports: agentBase + ["CCmark", "COpenSSL", "CPCRE2", "CXML2", "Digests", "Integrations", yams],
         also: optimizedForSize),
     room(
         "SecurityAgents",
@@ -182,15 +182,20 @@ let engine: [Target] = [
             "Orchestration", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TextEncoding", "Threads",
             logging, protobuf,
         ], also: optimizedForSize),
+    room(
+        "Workers",
+        imports: [
+            "AgentRuntime", "AnalysisKit", "ClusterState", "Orchestration", "Raft", "RaftServer", "Telemetry",
+            "TextEncoding", logging, protobuf,
+        ]),
 ]
 
 let server: [Target] = [
     room(
-        "API",
+        "APICore",
         imports: [
-            "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON", "Access",
-            "Automation", "Cache", "Egress", "Graph", "Inputs", "Integrations", "Learning", "MCP", "Providers", "Secrets",
-            "Storage", "Telemetry", "TextEncoding", logging, protobuf, tracing,
+            "Access", "ClusterState", "Digests", "Egress", "JSON", "Orchestration", "Raft", "RaftServer", "Storage",
+            "Telemetry", "TextEncoding", logging, protobuf, tracing,
             .product(name: "HummingbirdCore", package: "hummingbird"),
             .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
             .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -201,14 +206,26 @@ let server: [Target] = [
             .product(name: "NIOHTTP2", package: "swift-nio-http2"),
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
             .product(name: "NIOTLS", package: "swift-nio"),
+        ] + nio),
+    room(
+        "API",
+        imports: [
+            "APICore", "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON",
+            "Access", "Automation", "Cache", "Egress", "Graph", "Inputs", "Integrations", "Learning", "MCP", "Providers",
+            "Secrets", "Storage", "Telemetry", "TextEncoding", "Digests", "Workers", logging, protobuf, tracing,
+            .product(name: "HummingbirdCore", package: "hummingbird"),
+            .product(name: "HTTPTypes", package: "swift-http-types"),
+            .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
+            .product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras"),
+            .product(name: "NIOHTTP1", package: "swift-nio"),
             .product(name: "NIOWebSocket", package: "swift-nio"),
         ] + nio),
     room(
         "Node",
         imports: [
-            "API", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
+            "API", "APICore", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
             "Automation", "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
-            "Bolt", "Cache", "Graph", "MCP", "RaftServer", "Redis", "Secrets", "SecurityAgents",
+            "Bolt", "Cache", "Graph", "MCP", "RaftServer", "Redis", "Secrets", "SecurityAgents", "Workers",
             "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
         ] + nio, also: optimizedForSize),
 ]
@@ -217,7 +234,7 @@ let command: [Target] = [
     room(
         "CLI",
         imports: [
-            "API", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON", "Node",
+            "API", "APICore", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON", "Node",
             "Orchestration", "Postgres", "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TextEncoding",
             "Graph", "WriteAheadLog", logging, protobuf, yams,
             .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -241,7 +258,7 @@ let tools: [Target] = [
             .product(name: "NIOHTTPTypesHTTP2", package: "swift-nio-extras"),
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
         ]),
-    room("RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState", protobuf]),
+    room("RaftSimulation", imports: ["Raft", "WriteAheadLog", "ClusterState", protobuf], also: alwaysOptimized),
     .executableTarget(
         name: "amas-bench",
         dependencies: [
@@ -272,7 +289,7 @@ let tools: [Target] = [
 let testSupport: [Target] = [
     .target(
         name: "TestSupport", dependencies: ["LoopbackServer"], exclude: ["Python"],
-        swiftSettings: settings),
+        swiftSettings: settings, linkerSettings: [allocator]),
     .target(
         name: "DiskFaults", dependencies: ["WriteAheadLog"], swiftSettings: settings),
     .target(name: "ThreadStop"),
@@ -299,7 +316,7 @@ let testTargets: [Target] = [
     tests(
         of: "Telemetry",
         with: [
-            "JSON", "TestSupport", "TextEncoding", logging, tracing, .product(name: "CoreMetrics", package: "swift-metrics"),
+            "JSON", "TestSupport", "TextEncoding", logging, tracing,
         ]),
     tests(of: "ClusterState", with: ["Raft", "TestSupport", protobuf]),
     tests(of: "RaftServer", with: ["DiskFaults", "Raft", "TestSupport", "WriteAheadLog", logging] + nio),
@@ -326,7 +343,7 @@ let testTargets: [Target] = [
         name: "DrillTests",
         dependencies: ["amas-drill", "LoopbackClient", "Programs", "RaftSimulation", "TestSupport"] + nio,
         swiftSettings: settings),
-    tests(of: "Integrations", with: ["AnalysisKit", "CCmark", "COpenSSL", "Egress", "JSON", "TextEncoding"]),
+    tests(of: "Integrations", with: ["AnalysisKit", "CCmark", "COpenSSL", "Digests", "Egress", "JSON", "TextEncoding"]),
     tests(of: "Automation", with: ["Integrations", "JSON"]),
     tests(of: "Learning"),
     tests(of: "Bolt", with: ["LoopbackServer", "TestSupport"] + nio),
@@ -339,16 +356,15 @@ let testTargets: [Target] = [
     .testTarget(
         name: "AgentsTests",
         dependencies: agentBase + agentModules + [
-            "CArchive", "CCmark", "Integrations", "LoopbackServer", "PlantedFaults", "TestSupport", "faulty-worker",
+            "CArchive", "CCmark", "Digests", "Integrations", "LoopbackServer", "PlantedFaults", "TestSupport", "faulty-worker",
             logging,
         ],
         swiftSettings: settings),
     tests(
         of: "Access",
         with: [
-            "ClusterState", "Egress", "LoopbackServer", "Raft", "RaftServer", "TestSupport", logging, protobuf,
-            .product(name: "JWTKit", package: "jwt-kit"),
-        ] + tokens),
+            "ClusterState", "Digests", "Egress", "LoopbackServer", "Raft", "RaftServer", "TestSupport", logging, protobuf,
+        ]),
     tests(
         of: "Orchestration",
         with: [
@@ -362,6 +378,7 @@ let testTargets: [Target] = [
         of: "API",
         with: [
             "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "LoopbackClient",
+            "APICore", "Digests", "Workers",
             "Automation", "Cache", "Graph", "Integrations", "LoopbackServer", "Orchestration", "Postgres",
             "Providers", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TestSupport", "TextEncoding",
             "WriteAheadLog", logging, protobuf, .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -379,6 +396,7 @@ let testTargets: [Target] = [
         of: "amas",
         with: [
             "Bolt", "BuiltinAgents", "CLI", "Node", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "LoopbackClient",
+            "API", "APICore", "Automation", "ClusterState", "Orchestration", "Postgres", "Storage", protobuf,
             "LoopbackServer", "PlantedFaults", "Raft", "RaftServer",
             "TestSupport", "TextEncoding", "provider-sim", logging,
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
@@ -388,6 +406,12 @@ let testTargets: [Target] = [
 // SwiftPM links all test targets into one program. `./cluster/test --filter` names those that it runs, so that the
 // others are not built.
 let selectedTests = Context.environment["AMAS_TEST_TARGETS"]?.split(separator: " ").map(String.init)
+
+// SwiftPM searches the index for XCTest cases, so the test targets need one even when `./cluster/swift` disables it.
+if let store = Context.environment["TEST_INDEX_STORE"] {
+    let flags = ["-index-store-path", store, "-index-ignore-system-modules", "-index-ignore-clang-modules"]
+    for target in testTargets { target.swiftSettings = settings + [.unsafeFlags(flags)] }
+}
 
 let groups: [[Target]] = [
     group("Sources/Shims", shims),
@@ -412,11 +436,8 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-nio-http2", exact: "1.46.0"),
         .package(url: "https://github.com/apple/swift-http-types", exact: "1.8.0"),
         .package(url: "https://github.com/apple/swift-log", exact: "1.16.2"),
-        .package(url: "https://github.com/apple/swift-metrics", exact: "2.13.0"),
         .package(url: "https://github.com/apple/swift-distributed-tracing", exact: "1.7.3"),
         .package(url: "https://github.com/apple/swift-protobuf", exact: "1.39.0"),
-        .package(url: "https://github.com/apple/swift-crypto", exact: "4.5.2"),
-        .package(url: "https://github.com/vapor/jwt-kit", exact: "5.7.1"),
         .package(url: "https://github.com/apple/swift-argument-parser", exact: "1.8.2"),
         .package(url: "https://github.com/hummingbird-project/hummingbird", exact: "2.28.1", traits: []),
         .package(url: "https://github.com/swift-server/swift-service-lifecycle", exact: "2.13.0"),

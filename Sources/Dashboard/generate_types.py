@@ -101,7 +101,7 @@ def main() -> None:
     }
     print("// Generated from /openapi.json by ./cluster/dashboard --types. Do not edit.\n")
     print(f"export interface Schemas {typescript(record(document['components']['schemas']), '')}\n")
-    print(f"export interface Operations {typescript(record(operations), '')}")
+    print(f"export interface Operations {typescript(record(dict(sorted(operations.items()))), '')}")
 
 
 main()

@@ -1,15 +1,21 @@
 import ClusterState
+import Orchestration
 import Synchronization
 
 /// The claims that wait on this node. It wakes only as many as there are jobs, so idle workers add no log entries.
-final class ClaimWaiters: Sendable {
-    struct Queue: Hashable, Sendable {
-        var tenant: String
-        var name: String
+package final class ClaimWaiters: Sendable {
+    package struct Queue: Hashable, Sendable {
+        package var tenant: String
+        package var name: String
+
+        package init(tenant: String, name: String) {
+            self.tenant = tenant
+            self.name = name
+        }
     }
 
     /// Jobs that one claim of this node is about to take, by queue.
-    typealias Share = [Queue: Int]
+    package typealias Share = [Queue: Int]
 
     private struct Waiter {
         var queues: [Queue]
@@ -52,12 +58,12 @@ final class ClaimWaiters: Sendable {
     init(cluster: any ClusterService) { self.cluster = cluster }
 
     /// Empty if there is no job. A share must be given back with `release`.
-    func reserve(_ queues: [Queue], limit: Int) -> Share {
+    package func reserve(_ queues: [Queue], limit: Int) -> Share {
         state.withLock { $0.reserve(queues, limit: limit, in: cluster.state) }
     }
 
     /// Waits for a share; empty at the deadline, and if the calling task is cancelled.
-    func wait(_ queues: [Queue], limit: Int, until deadline: ContinuousClock.Instant) async -> Share {
+    package func wait(_ queues: [Queue], limit: Int, until deadline: ContinuousClock.Instant) async -> Share {
         let number = state.withLock { state in
             state.lastNumber += 1
             return state.lastNumber
@@ -80,7 +86,7 @@ final class ClaimWaiters: Sendable {
         }
     }
 
-    func release(_ share: Share) {
+    package func release(_ share: Share) {
         state.withLock { state in
             for (queue, count) in share {
                 state.reserved[queue, default: 0] -= count
@@ -91,7 +97,7 @@ final class ClaimWaiters: Sendable {
     }
 
     /// Called after each batch of the log.
-    func wake() {
+    package func wake() {
         let woken: [(Waiter, Share)] = state.withLock { state in
             guard !state.lines.isEmpty else { return [] }
             let current = cluster.state

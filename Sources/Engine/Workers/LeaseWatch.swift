@@ -1,7 +1,7 @@
-import ClusterState
+package import ClusterState
 import FoundationEssentials
 import Logging
-import Orchestration
+package import Orchestration
 import Raft
 import RaftServer
 import SwiftProtobuf
@@ -32,7 +32,7 @@ struct LeaseClock {
 }
 
 /// Heartbeats travel beside the log. Only the expiry of a lease is logged, by the leader.
-final class LeaseWatch: Sendable {
+package final class LeaseWatch: Sendable {
     private static let interval: Duration = .milliseconds(200)
 
     private let cluster: any ClusterService
@@ -47,9 +47,11 @@ final class LeaseWatch: Sendable {
             help: "Leases that this node, as the leader, ended for lack of a heartbeat.")
     }
 
-    func renew(_ leases: [StateHash]) { if !leases.isEmpty { cluster.broadcast(.heartbeats, leases.flatMap(\.bytes)) } }
+    package func renew(_ leases: [StateHash]) {
+        if !leases.isEmpty { cluster.broadcast(.heartbeats, leases.flatMap(\.bytes)) }
+    }
 
-    func run() async {
+    package func listen() {
         cluster.subscribe(.heartbeats) { [weak self] _, bytes in
             let now = ContinuousClock.now
             self?.clock.withLock { clock in
@@ -60,22 +62,28 @@ final class LeaseWatch: Sendable {
                 }
             }
         }
-        while (try? await Task.sleep(for: Self.interval)) != nil { await check() }
     }
 
-    private func check() async {
+    package var duty: LeaderDuty {
+        LeaderDuty(name: "expire worker leases", wakesOn: { $0.hasLeasedJobs }) { [self] leadership in
+            await check(in: leadership.term)
+            return cluster.state.hasLeasedJobs ? .sleep(Self.interval) : .idle
+        }
+    }
+
+    private func check(in term: Term) async {
         let jobs = Array(cluster.state.leasedJobs.map(\.record))
         // A leader without a quorum misses the heartbeats that other nodes receive.
-        guard !jobs.isEmpty, let status = cluster.status, status.isLeader, !cluster.isFenced else {
+        guard !jobs.isEmpty, !cluster.isFenced else {
             return clock.withLock { $0 = LeaseClock() }
         }
         let leases = jobs.compactMap { job in
             job.leaseID.map { (id: $0, timeout: Duration.milliseconds(job.lease.timeoutMilliseconds)) }
         }
-        var expired = clock.withLock { $0.expired(among: leases, term: status.standing.term, at: .now) }[...]
+        var expired = clock.withLock { $0.expired(among: leases, term: term, at: .now) }[...]
         while !expired.isEmpty {
             var command = LeasesExpired()
-            command.proposerTerm = status.standing.term.rawValue
+            command.proposerTerm = term.rawValue
             command.leaseSha256 = expired.prefix(Limits.version1.movesPerEntry).map { Data($0.bytes) }
             expired = expired.dropFirst(command.leaseSha256.count)
             guard

@@ -1,6 +1,7 @@
 import AgentRuntime
 import AnalysisKit
 package import ClusterState
+import Orchestration
 import SwiftProtobuf
 import TextEncoding
 

@@ -5,11 +5,17 @@ import Raft
 import Synchronization
 
 /// The workers that are asking any node for jobs. For display only: nothing is decided by it.
-final class WorkerPresence: Sendable {
-    struct Worker: Codable, Hashable, Sendable {
-        var tenant: String
-        var name: String
-        var queues: [String]
+package final class WorkerPresence: Sendable {
+    package struct Worker: Codable, Hashable, Sendable {
+        package var tenant: String
+        package var name: String
+        package var queues: [String]
+
+        package init(tenant: String, name: String, queues: [String]) {
+            self.tenant = tenant
+            self.name = name
+            self.queues = queues
+        }
     }
 
     private struct State {
@@ -28,7 +34,7 @@ final class WorkerPresence: Sendable {
 
     init(cluster: any ClusterService) { self.cluster = cluster }
 
-    func claimBegins(_ worker: Worker) {
+    package func claimBegins(_ worker: Worker) {
         let isNew = state.withLock { state in
             state.claims[worker, default: 0] += 1
             return state.seen[worker] == nil
@@ -36,15 +42,15 @@ final class WorkerPresence: Sendable {
         if isNew { report([worker]) }
     }
 
-    func claimEnds(_ worker: Worker) { state.withLock { $0.claims[worker, default: 0] -= 1 } }
+    package func claimEnds(_ worker: Worker) { state.withLock { $0.claims[worker, default: 0] -= 1 } }
 
-    func workers(tenant: String) -> [Worker] { state.withLock { $0.seen.keys.filter { $0.tenant == tenant } } }
+    package func workers(tenant: String) -> [Worker] { state.withLock { $0.seen.keys.filter { $0.tenant == tenant } } }
 
-    func serves(_ queue: String, tenant: String) -> Bool {
+    package func serves(_ queue: String, tenant: String) -> Bool {
         state.withLock { $0.seen.keys.contains { $0.tenant == tenant && $0.queues.contains(queue) } }
     }
 
-    func run() async {
+    package func run() async {
         cluster.subscribe(.workers) { [weak self] _, bytes in
             let workers = (try? AgentJSON.decode([Worker].self, from: bytes)) ?? []
             self?.state.withLock { state in

@@ -23,8 +23,6 @@ public struct APIConfiguration: Sendable {
     public var requiresLoopbackHost = false
     /// Threads that serve requests, one for each processor.
     public var eventLoops = max(2, System.coreCount)
-    /// Empty: `/ui/` explains how to build the dashboard.
-    public var dashboard: [EmbeddedFile] = []
     public var version: String
     public var limits = APILimits()
     public var rates = RateLimits()

@@ -1,4 +1,4 @@
-import JSON
+package import JSON
 
 /// Every limit of this room, with its unit.
 public struct APILimits: Sendable {
@@ -203,7 +203,7 @@ public struct APILimits: Sendable {
 }
 
 extension APILimits {
-    var json: JSONLimits {
+    package var json: JSONLimits {
         var limits = JSONLimits()
         limits.depth = jsonDepth
         limits.stringBytes = jsonStringBytes
@@ -212,7 +212,7 @@ extension APILimits {
     }
 
     /// Prompts are long: a string may fill the body.
-    var promptJSON: JSONLimits {
+    package var promptJSON: JSONLimits {
         var limits = json
         limits.stringBytes = promptBytes
         // A token array has a value for every few bytes.

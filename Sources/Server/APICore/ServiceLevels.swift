@@ -11,7 +11,7 @@ import Telemetry
 /// Counts the requests of the last hour against the service level objectives, for clusters without Prometheus.
 /// The recording rules in `observability/prometheus` use the same definitions. Each node broadcasts its counts, so
 /// that any node can report the sum.
-final class ServiceLevels: Sendable {
+final class ServiceLevels: RouteGroup {
     struct Counts: Equatable {
         var requests: UInt64 = 0
         /// Requests with a 5xx response.
@@ -94,9 +94,12 @@ final class ServiceLevels: Sendable {
 
     private var minute: Int64 { max(0, clock().microsecondsSince1970) / 60_000_000 }
 
-    var route: Route {
+    var routes: [Route] { [route] }
+    var schemas: [NamedSchema] { Schemas.serviceLevels }
+
+    private var route: Route {
         Route(
-            method: .get, path: "/api/v1/system/service-levels", access: .needs(.monitorSystem), isProbe: true,
+            method: .get, path: "/api/v1/system/service-levels", access: .needs(.monitorSystem), traits: .probe,
             operation: "read_service_levels",
             summary: "Get the cluster's requests of the last hour, counted against the service level objectives.",
             responses: [.init(200, "The service levels.", schema: "ServiceLevels")]
@@ -125,7 +128,7 @@ final class ServiceLevels: Sendable {
 }
 
 extension Schemas {
-    static let serviceLevels: [(name: String, schema: JSONValue)] = [
+    static let serviceLevels: [NamedSchema] = [
         ("ServiceLevel", record(["objective": number, "requests": integer, "violations": integer])),
         (
             "ServiceLevels",

@@ -5,6 +5,7 @@ import LoopbackClient
 import Testing
 
 @testable import API
+@testable import APICore
 
 /// Every route and every channel against every role, from the table that the router is made of.
 @Suite("Access")

@@ -1,4 +1,5 @@
 @testable import API
+@testable import APICore
 import Access
 import ClusterState
 import JSON

@@ -7,6 +7,7 @@ import Synchronization
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("The cluster as a model of the OpenAI API")
 struct ChatTests {

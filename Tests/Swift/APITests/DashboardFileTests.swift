@@ -13,7 +13,7 @@ struct DashboardFileTests {
             EmbeddedFile(path: "assets/app-1.js", base64: "cGxhaW4="),
             EmbeddedFile(path: "assets/app-1.js.gz", base64: "cGFja2Vk"),
         ]
-        try await TestNode.run(configure: { $0.dashboard = files }, body)
+        try await TestNode.run(dashboard: files, body)
     }
 
     @Test("every page is the index, revalidated and under a strict policy", arguments: ["", "tasks/task_1?tab=input"])

@@ -5,6 +5,7 @@ import SwiftProtobuf
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("The events of a task over HTTP")
 struct EventHistoryTests {

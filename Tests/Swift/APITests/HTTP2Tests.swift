@@ -4,6 +4,7 @@ import LoopbackClient
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("HTTP/2")
 struct HTTP2Tests {

@@ -8,6 +8,7 @@ import TestSupport
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("Logins with an identity provider")
 struct IdentityProviderTests {

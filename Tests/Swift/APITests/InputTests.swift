@@ -9,6 +9,7 @@ import SwiftProtobuf
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("Uploads, secrets and remote targets")
 struct InputTests {

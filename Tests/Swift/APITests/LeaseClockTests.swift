@@ -2,7 +2,7 @@ import ClusterState
 import Raft
 import Testing
 
-@testable import API
+@testable import Workers
 
 @Suite("When a lease expires")
 struct LeaseClockTests {

@@ -5,6 +5,7 @@ import RaftServer
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("Listeners")
 struct ListenerTests {

@@ -8,6 +8,7 @@ import Synchronization
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("Pages")
 struct PageTests {
@@ -119,7 +120,7 @@ struct PageTests {
                 let title = "<h3>\(route.method.rawValue) \(route.path.replacing("*}", with: "}"))</h3>"
                 #expect(page.text.contains(title), "\(route.operation)")
             }
-            for (name, _) in Schemas.all { #expect(page.text.contains("<h3 id=\"\(name)\">"), "\(name)") }
+            for (name, _) in node.server.contract.schemas { #expect(page.text.contains("<h3 id=\"\(name)\">"), "\(name)") }
         }
     }
 

@@ -5,6 +5,7 @@ import LoopbackServer
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("The operator's policy")
 struct PolicyTests {

@@ -6,6 +6,7 @@ import SwiftProtobuf
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("What clients hear of providers")
 struct ProviderEventTests {

@@ -6,6 +6,7 @@ import Testing
 import TestSupport
 
 @testable import API
+@testable import APICore
 
 @Suite("Limits of callers")
 struct RateTests {

@@ -7,6 +7,7 @@ import Testing
 import TextEncoding
 
 @testable import API
+@testable import APICore
 
 /// A client that has lost the answer asks again, with the same `Idempotency-Key`, and another node may answer.
 @Suite("Repeated creations")
@@ -94,7 +95,7 @@ struct RepeatedCreationTests {
     func refusedKeys() async throws {
         try await TestNode.runWithUsers { node async throws in
             var refused: Set<String> = []
-            for route in node.server.routes where route.method == .post && !route.asksModels {
+            for route in node.server.routes where route.method == .post && !route.traits.isProxied {
                 let reply = try await node.post(route.path.filter { !"{}".contains($0) }, "{}", Self.headers)
                 let isTaken = route.headers.contains("Idempotency-Key")
                 #expect((reply.fields == ["Idempotency-Key"]) == !isTaken, "\(route.operation): \(reply.text)")

@@ -4,6 +4,7 @@ import LoopbackClient
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("What clients send, and how slowly")
 struct RequestTests {

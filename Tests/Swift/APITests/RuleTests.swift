@@ -9,6 +9,7 @@ import Telemetry
 import Testing
 
 @testable import API
+@testable import APICore
 
 /// Each rule of "Rules that hold on every route".
 @Suite("Rules that hold on every route")
@@ -231,7 +232,7 @@ struct RuleTests {
         let route = Route(
             method: .get, path: "/old", access: .open, deprecation: deprecation, operation: "old", summary: "Old.",
             responses: [], handler: { _ in .json([]) })
-        let document = try JSONReader.read(OpenAPI.document([route], version: "1"))
+        let document = try JSONReader.read(OpenAPI(version: "1", groups: []).document([route]))
         #expect(document["paths"]?["/old"]?["get"]?["deprecated"]?.bool == true)
     }
 

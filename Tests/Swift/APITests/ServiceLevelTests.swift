@@ -6,6 +6,7 @@ import Telemetry
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("Service levels")
 struct ServiceLevelTests {

@@ -6,6 +6,7 @@ import Telemetry
 import Testing
 
 @testable import API
+@testable import APICore
 
 /// Lets in whoever says who it is and for how many seconds: `ann.90`.
 private final class TimedAccess: AccessPolicy {

@@ -5,6 +5,7 @@ import Raft
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("Parts of the WebSocket")
 struct SocketPartTests {

@@ -1,5 +1,6 @@
 import Access
 import ClusterState
+import Digests
 import JSON
 import LoopbackClient
 import SwiftProtobuf
@@ -8,6 +9,7 @@ import Testing
 import TextEncoding
 
 @testable import API
+@testable import APICore
 
 @Suite("WebSocket")
 struct SocketTests {

@@ -5,6 +5,7 @@ import Providers
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("Answers that stream")
 struct StreamTests {

@@ -8,6 +8,7 @@ import Synchronization
 import Testing
 
 @testable import API
+@testable import APICore
 
 @Suite("Submissions under load")
 struct SubmissionTests {

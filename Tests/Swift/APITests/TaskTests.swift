@@ -1,4 +1,5 @@
 @testable import API
+@testable import APICore
 import ClusterState
 import JSON
 import LoopbackClient

@@ -4,6 +4,7 @@ import Testing
 import TextEncoding
 
 @testable import API
+@testable import APICore
 
 @Suite("Who the client is")
 struct TrustedProxyTests {

@@ -1,4 +1,4 @@
-import API
+import APICore
 import CoreFoundation
 import Glibc
 import Node

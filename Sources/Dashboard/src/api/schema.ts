@@ -1,409 +1,151 @@
 // Generated from /openapi.json by ./cluster/dashboard --types. Do not edit.
 
 export interface Schemas {
+  "APIKey": {
+    "created_at"?: string;
+    "expires_at"?: string | null;
+    "key_id": string;
+    "last_used_at"?: string | null;
+    "queues"?: Array<string>;
+    "scopes": Array<string>;
+    "title": string;
+  };
+  "APIKeyList": {
+    "api_keys": Array<Schemas["APIKey"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "Account": {
+    "credential": {
+      "id"?: string;
+      "kind": "operator_key" | "login" | "api_key" | "identity_provider";
+    };
+    "expires_at"?: string | null;
+    "name": string;
+    "permissions": Array<string>;
+    "reaches_all_tasks"?: boolean;
+    "user": Schemas["User"] | null;
+  };
+  "Agent": {
+    "agent_id": string;
+    "behind"?: Array<{
+      "agent_id": string;
+      "task_type": string;
+    }>;
+    "built_in": boolean;
+    "created_at"?: string;
+    "created_by"?: string;
+    "description"?: string;
+    "figures"?: Schemas["RunFigures"] | null;
+    "max_turns"?: number | null;
+    "model"?: string | null;
+    "name": string;
+    "needs_any_of"?: Array<string>;
+    "needs_one_of"?: Array<string>;
+    "parameters"?: Array<{
+      "description": string;
+      "name": string;
+      "schema": Record<string, unknown>;
+    }>;
+    "prompt"?: string;
+    "queue"?: string | null;
+    "revision"?: number;
+    "takes_any_input"?: boolean;
+    "target"?: Array<string>;
+    "task_types": Array<string>;
+    "tools": Array<{
+      "description": string;
+      "name": string;
+    }>;
+    "updated_at"?: string;
+    "updated_by"?: string;
+    "version"?: number;
+  };
+  "AgentChange": {
+    "description"?: string;
+    "max_turns"?: number;
+    "model"?: string;
+    "name"?: string;
+    "prompt"?: string;
+    "queue"?: string | null;
+    "task_types"?: Array<string>;
+    "tools"?: Array<string>;
+  };
+  "AgentFiguresList": {
+    "agents": Array<{
+      "agent_id": string;
+      "buckets": Array<{
+        "cost_usd": number;
+        "count": number;
+        "duration_seconds": {
+          "p50": number | null;
+          "p95": number | null;
+        };
+        "quality_score": number | null;
+        "start": string;
+        "statuses": Record<string, number>;
+        "success_rate": number | null;
+        "tokens": {
+          "input": number;
+          "output": number;
+        };
+      }>;
+      "totals": Schemas["RunFigures"];
+    }>;
+    "bucket": "minute" | "hour" | "day" | "week";
+    "from": string;
+    "next_cursor": string | null;
+    "to": string;
+    "total": number;
+  };
+  "AgentList": {
+    "agents": Array<Schemas["Agent"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "AuditList": {
+    "next_cursor": string | null;
+    "partial"?: boolean;
+    "records": Array<Schemas["AuditRecord"]>;
+    "total": number;
+  };
+  "AuditRecord": {
+    "action": string;
+    "actor": string;
+    "address"?: string;
+    "count"?: number;
+    "details"?: string;
+    "hash": string;
+    "number": number;
+    "occurred_at"?: string;
+    "request_id"?: string;
+    "resource"?: string;
+    "result": "done" | "refused" | "failed";
+    "revision"?: number;
+    "tenant"?: string;
+    "time_us"?: number;
+  };
+  "AuditVerdict": {
+    "checkpoints"?: number;
+    "detail"?: string | null;
+    "first_broken": number | null;
+    "next_present"?: number | null;
+    "reason"?: string | null;
+    "sound": boolean;
+    "sound_records": number;
+  };
+  "AutomationStatus": {
+    "pause_reason": "operator" | "restore" | null;
+    "paused": boolean;
+    "pending_deliveries": number;
+    "pending_events": number;
+    "uncertain_deliveries": number;
+  };
+  "CallbackKeys": {
+    "keys": Array<string>;
+  };
   "Cancellation": {
     "reason"?: string;
-  };
-  "Cluster": {
-    "alarms": Array<{
-      "alarm": string;
-      "member": string;
-    }>;
-    "changing": Array<number>;
-    "cluster_id": string | null;
-    "failure_tolerance": number;
-    "generation": number;
-    "has_quorum": boolean;
-    "indices": Record<string, unknown>;
-    "leader": string | null;
-    "machine_version": number;
-    "members": Array<{
-      "availability": string | null;
-      "boot_id": number | null;
-      "http_address": string | null;
-      "lag_entries": number | null;
-      "last_contact_seconds": number | null;
-      "leader": boolean;
-      "machine_version_max": number | null;
-      "match_index": number | null;
-      "member_id": number;
-      "name": string;
-      "peer_address": string | null;
-      "reachable": boolean;
-      "role": "voter" | "joining" | "gateway";
-      "round_trip_seconds": number | null;
-      "self": boolean;
-      "slots": number | null;
-      "status": "available" | "suspended" | "left" | "joining" | "lagging" | "unreachable";
-      "used_slots": number | null;
-      "version": string | null;
-      "waits_for": string | null;
-    }>;
-    "next_cursor": string | null;
-    "node": string;
-    "ready": boolean;
-    "role": string;
-    "seen_by": string;
-    "seen_seconds_ago": number;
-    "state_hash": string;
-    "tasks": Record<string, number>;
-    "term": number;
-    "total": number;
-    "unready_reason": string | null;
-    "waits_for": string | null;
-  };
-  "Decision": {
-    "reason"?: string;
-    "request"?: string;
-    "step"?: string;
-  };
-  "Drain": {
-    "drain"?: boolean;
-  };
-  "Execution": {
-    "agent": string;
-    "attempt": number;
-    "completed_at": string | null;
-    "cost_usd": number;
-    "duration_seconds": number | null;
-    "epoch": number | null;
-    "error_details": {
-      "message": string | null;
-      "reason": string;
-      "subject": string | null;
-    } | null;
-    "model": string | null;
-    "node": string | null;
-    "provider": string | null;
-    "provider_attempts": Array<{
-      "cost_usd"?: number;
-      "elapsed_ms": number;
-      "error"?: string;
-      "outcome": string;
-      "provider": string;
-      "tokens"?: {
-        "input": number;
-        "output": number;
-      };
-    }>;
-    "started_at": string | null;
-    "status": string;
-    "step": string;
-    "summary": string | null;
-    "tokens": {
-      "input": number;
-      "output": number;
-    };
-    "tools": Array<{
-      "duration_seconds": number;
-      "error"?: string;
-      "name": string;
-      "ok": boolean;
-    }>;
-  };
-  "ExecutionList": {
-    "executions": Array<Schemas["Execution"]>;
-    "next_cursor": string | null;
-    "total": number;
-  };
-  "Health": {
-    "components": Array<{
-      "detail": string | null;
-      "name": string;
-      "status": string;
-    }>;
-    "draining": boolean;
-    "node": string | null;
-    "status": "ok" | "degraded" | "down";
-    "time": string;
-    "version": string;
-  };
-  "LeadershipTransfer": {
-    "member_id"?: number;
-  };
-  "ClusterSettings": {
-    "admission_limit_bytes"?: number;
-    "admission_limit_tasks"?: number;
-    "cancel_timeout_milliseconds"?: number;
-    "default_max_attempts"?: number;
-    "event_retention_days"?: number;
-    "event_window_bytes"?: number;
-    "event_window_count"?: number;
-    "eviction_grace_milliseconds"?: number;
-    "idempotency_limit"?: number;
-    "idempotency_milliseconds"?: number;
-    "learned_selection"?: number;
-    "poison_node_deaths"?: number;
-    "result_limit_bytes"?: number;
-    "retained_limit_bytes"?: number;
-    "task_retention_days"?: number;
-    "tasks_per_user"?: number;
-    "tombstone_limit"?: number;
-    "tombstone_milliseconds"?: number;
-    "type_limits"?: Record<string, number>;
-  };
-  "ClusterSettingsChange": {
-    "admission_limit_bytes"?: number | null;
-    "admission_limit_tasks"?: number | null;
-    "cancel_timeout_milliseconds"?: number | null;
-    "default_max_attempts"?: number | null;
-    "event_retention_days"?: number | null;
-    "event_window_bytes"?: number | null;
-    "event_window_count"?: number | null;
-    "eviction_grace_milliseconds"?: number | null;
-    "idempotency_limit"?: number | null;
-    "idempotency_milliseconds"?: number | null;
-    "learned_selection"?: number | null;
-    "poison_node_deaths"?: number | null;
-    "result_limit_bytes"?: number | null;
-    "retained_limit_bytes"?: number | null;
-    "task_retention_days"?: number | null;
-    "tasks_per_user"?: number | null;
-    "tombstone_limit"?: number | null;
-    "tombstone_milliseconds"?: number | null;
-    "type_limits"?: Record<string, number | null>;
-  };
-  "MemberChange": {
-    "done"?: boolean;
-    "member_ids"?: Array<number>;
-    "tolerance"?: number;
-    "tolerance_before"?: number;
-    "voters"?: number;
-    "waits_for"?: string | null;
-  };
-  "NewMember": {
-    "member_id": number;
-    "name"?: string;
-    "peer_address": string;
-    "role"?: "voter" | "gateway";
-  };
-  "NewTask": {
-    "agents"?: Array<string>;
-    "auto_execute"?: boolean;
-    "baseline_task_id"?: string;
-    "budget_usd"?: number;
-    "callback_secret"?: string;
-    "callback_url"?: string;
-    "concurrency_key"?: string;
-    "concurrency_limit"?: number;
-    "deadline_seconds"?: number;
-    "depends_on"?: Array<string>;
-    "description"?: string;
-    "max_attempts"?: number;
-    "parameters"?: Record<string, unknown>;
-    "plan"?: {
-      "steps": Array<{
-        "agent": string;
-        "id": string;
-        "needs"?: Array<string>;
-        "parameters"?: Record<string, unknown>;
-        "requires_approval"?: boolean;
-      }>;
-    };
-    "priority"?: number;
-    "run_at"?: string;
-    "secret"?: string;
-    "selection"?: "table" | "learned";
-    "strategy"?: "auto" | "parallel" | "sequential";
-    "target"?: string | null;
-    "task_type": string;
-    "title": string;
-  };
-  "Nothing": Record<string, never>;
-  "Problem": {
-    "detail"?: string;
-    "error"?: {
-      "code"?: string;
-      "message"?: string;
-      "param"?: string | null;
-      "type"?: string;
-    };
-    "errors"?: Array<{
-      "field": string;
-      "message": string;
-    }>;
-    "instance"?: string;
-    "request_id": string;
-    "status": number;
-    "title": string;
-    "type": string;
-  };
-  "ProblemKind": {
-    "retry_after_seconds"?: number | null;
-    "status"?: number;
-    "title"?: string;
-    "type"?: string;
-  };
-  "Progress": {
-    "attempt": number;
-    "concurrency_key": string | null;
-    "concurrency_limit": number | null;
-    "current_step": string | null;
-    "depends_on": Array<string>;
-    "elapsed_seconds": number | null;
-    "estimated_remaining_seconds": number | null;
-    "first_attempt": number;
-    "node": string | null;
-    "progress": number;
-    "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
-    "steps": Array<Schemas["Step"]>;
-    "task_id": string;
-    "waiting": Schemas["Waiting"] | null;
-  };
-  "Replacement": {
-    "member_id": number;
-    "name"?: string;
-    "peer_address": string;
-  } | {
-    "incarnation": string;
-  };
-  "Status": {
-    "status"?: string;
-  };
-  "Step": {
-    "agent": string;
-    "approval": {
-      "asked_at": string | null;
-      "decided_at": string | null;
-      "decided_by": string | null;
-      "parameters": Record<string, unknown> | null;
-      "reason": string | null;
-      "request": string | null;
-      "state": "awaited" | "approved" | "rejected";
-      "subject": string | null;
-    } | null;
-    "attempt": number | null;
-    "checkpoints": number;
-    "completed_at": string | null;
-    "id": string;
-    "job": {
-      "claims": number;
-      "queue": string;
-      "worker": string | null;
-    } | null;
-    "needs": Array<string>;
-    "started_at": string | null;
-    "status": string;
-  };
-  "Task": {
-    "agent_results": Record<string, {
-      "artifacts"?: Array<{
-        "content": string;
-        "media_type": string;
-        "name": string;
-      }>;
-      "attempts": Array<Record<string, unknown>>;
-      "baseline_findings"?: number;
-      "confidence": number;
-      "cost_usd": number;
-      "coverage"?: {
-        "bytes_read": number;
-        "checks_not_run": Array<string>;
-        "files_read": number;
-        "partial": boolean;
-        "skipped": Array<{
-          "count": number;
-          "examples": Array<string>;
-          "reason": "dependency_directory" | "binary" | "too_large" | "symbolic_link" | "special_file" | "protected" | "unreadable" | "outside_archive" | "too_deep" | "beyond_limits" | "unsupported_language";
-        }>;
-      };
-      "data"?: unknown;
-      "duration_seconds": number;
-      "finding_counts": Record<string, number>;
-      "findings": Array<{
-        "certainty": "measured" | "likely" | "possible";
-        "cwe"?: string;
-        "description": string;
-        "evidence": string;
-        "fingerprint"?: string;
-        "id": string;
-        "location": {
-          "line": number;
-          "path": string;
-          "pointer"?: string;
-        };
-        "remediation": string;
-        "role"?: "product" | "test" | "example" | "documentation" | "generated" | "vendored";
-        "rule": string;
-        "severity": "critical" | "high" | "medium" | "low" | "info";
-        "title": string;
-      }>;
-      "findings_list"?: Record<string, unknown>;
-      "model": string;
-      "model_error"?: string;
-      "notes"?: Array<string>;
-      "omitted_findings": number;
-      "output": string;
-      "provider": string;
-      "quality_score": number;
-      "recommendations": Array<string>;
-      "safety": Record<string, unknown>;
-      "success": boolean;
-      "summary": string;
-      "suppressed_findings"?: number;
-      "tokens": Record<string, unknown>;
-      "tools": Array<Record<string, unknown>>;
-    }>;
-    "assigned_agents": Array<string>;
-    "completed_at": string | null;
-    "created_at": string;
-    "created_by": string;
-    "description": string;
-    "duration_seconds": number | null;
-    "error_details": {
-      "message": string | null;
-      "reason": string;
-      "subject": string | null;
-    } | null;
-    "execution_metadata": {
-      "attempt": number;
-      "cost_usd": number;
-      "epoch": number | null;
-      "model_version": string | null;
-      "node": string | null;
-      "providers": Array<string>;
-      "selection": Array<string>;
-      "selection_policy": "table" | "learned" | null;
-      "selection_propensity": number | null;
-      "tokens": {
-        "input": number;
-        "output": number;
-      };
-    };
-    "output": string | null;
-    "parameters": Record<string, unknown>;
-    "prediction": Schemas["Prediction"] | null;
-    "priority": number;
-    "quality_score": number | null;
-    "result": unknown;
-    "revision": number;
-    "started_at": string | null;
-    "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
-    "strategy": "auto" | "parallel" | "sequential" | "plan";
-    "success_rate": number | null;
-    "summary": string | null;
-    "target": string | null;
-    "task_id": string;
-    "task_type": string;
-    "title": string;
-    "updated_at": string;
-    "waiting"?: Schemas["Waiting"] | null;
-  };
-  "TaskList": {
-    "next_cursor": string | null;
-    "partial": boolean;
-    "status_counts"?: Record<string, number>;
-    "tasks": Array<Schemas["Task"]>;
-    "total": number;
-  };
-  "Waiting": {
-    "message": string;
-    "reason": "approval" | "held" | "dependencies" | "retry" | "limit" | "capacity" | "worker";
-    "task_ids": Array<string>;
-    "until": string | null;
-  };
-  "Trace": {
-    "resourceSpans": Array<Record<string, unknown>>;
   };
   "ChatCompletion": {
     "choices"?: Array<{
@@ -511,6 +253,173 @@ export interface Schemas {
     "top_p"?: number | null;
     "web_search_options"?: never | null;
   };
+  "Checkpoint": {
+    "name": string;
+    "value": unknown;
+  };
+  "Cluster": {
+    "alarms": Array<{
+      "alarm": string;
+      "member": string;
+    }>;
+    "changing": Array<number>;
+    "cluster_id": string | null;
+    "failure_tolerance": number;
+    "generation": number;
+    "has_quorum": boolean;
+    "indices": Record<string, unknown>;
+    "leader": string | null;
+    "machine_version": number;
+    "members": Array<{
+      "availability": string | null;
+      "boot_id": number | null;
+      "http_address": string | null;
+      "lag_entries": number | null;
+      "last_contact_seconds": number | null;
+      "leader": boolean;
+      "machine_version_max": number | null;
+      "match_index": number | null;
+      "member_id": number;
+      "name": string;
+      "peer_address": string | null;
+      "reachable": boolean;
+      "role": "voter" | "joining" | "gateway";
+      "round_trip_seconds": number | null;
+      "self": boolean;
+      "slots": number | null;
+      "status": "available" | "suspended" | "left" | "joining" | "lagging" | "unreachable";
+      "used_slots": number | null;
+      "version": string | null;
+      "waits_for": string | null;
+    }>;
+    "next_cursor": string | null;
+    "node": string;
+    "ready": boolean;
+    "role": string;
+    "seen_by": string;
+    "seen_seconds_ago": number;
+    "state_hash": string;
+    "tasks": Record<string, number>;
+    "term": number;
+    "total": number;
+    "unready_reason": string | null;
+    "waits_for": string | null;
+  };
+  "ClusterSettings": {
+    "admission_limit_bytes"?: number;
+    "admission_limit_tasks"?: number;
+    "cancel_timeout_milliseconds"?: number;
+    "default_max_attempts"?: number;
+    "event_retention_days"?: number;
+    "event_window_bytes"?: number;
+    "event_window_count"?: number;
+    "eviction_grace_milliseconds"?: number;
+    "idempotency_limit"?: number;
+    "idempotency_milliseconds"?: number;
+    "learned_selection"?: number;
+    "poison_node_deaths"?: number;
+    "result_limit_bytes"?: number;
+    "retained_limit_bytes"?: number;
+    "task_retention_days"?: number;
+    "tasks_per_user"?: number;
+    "tombstone_limit"?: number;
+    "tombstone_milliseconds"?: number;
+    "type_limits"?: Record<string, number>;
+  };
+  "ClusterSettingsChange": {
+    "admission_limit_bytes"?: number | null;
+    "admission_limit_tasks"?: number | null;
+    "cancel_timeout_milliseconds"?: number | null;
+    "default_max_attempts"?: number | null;
+    "event_retention_days"?: number | null;
+    "event_window_bytes"?: number | null;
+    "event_window_count"?: number | null;
+    "eviction_grace_milliseconds"?: number | null;
+    "idempotency_limit"?: number | null;
+    "idempotency_milliseconds"?: number | null;
+    "learned_selection"?: number | null;
+    "poison_node_deaths"?: number | null;
+    "result_limit_bytes"?: number | null;
+    "retained_limit_bytes"?: number | null;
+    "task_retention_days"?: number | null;
+    "tasks_per_user"?: number | null;
+    "tombstone_limit"?: number | null;
+    "tombstone_milliseconds"?: number | null;
+    "type_limits"?: Record<string, number | null>;
+  };
+  "CreatedAPIKey": {
+    "created_at"?: string;
+    "expires_at"?: string | null;
+    "key": string | null;
+    "key_id": string;
+    "last_used_at"?: string | null;
+    "queues"?: Array<string>;
+    "scopes": Array<string>;
+    "title": string;
+  };
+  "DeadLetter": {
+    "attempts"?: number;
+    "created_by"?: string;
+    "failed_at": string;
+    "message"?: string;
+    "reason": "deadline" | "max_attempts" | "poison";
+    "task_id": string;
+    "task_type"?: string;
+    "title"?: string;
+  };
+  "DeadLetterList": {
+    "dead_letters": Array<Schemas["DeadLetter"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "Decision": {
+    "reason"?: string;
+    "request"?: string;
+    "step"?: string;
+  };
+  "Delivery": {
+    "action": string;
+    "attempts": number;
+    "created_at": string;
+    "delivery_id": string;
+    "error": string | null;
+    "exchanges"?: Array<Schemas["Exchange"]>;
+    "integration": string | null;
+    "integration_id": string | null;
+    "marker": string;
+    "next_attempt_at": string | null;
+    "parameters"?: Record<string, unknown>;
+    "platform": string;
+    "result": unknown;
+    "source": string;
+    "status": "pending" | "sending" | "delivered" | "failed" | "uncertain";
+    "task_id": string | null;
+    "updated_at": string;
+  };
+  "DeliveryList": {
+    "deliveries": Array<Schemas["Delivery"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "Drain": {
+    "drain"?: boolean;
+  };
+  "DryRun": {
+    "context": Record<string, unknown>;
+    "firings": Array<{
+      "error": string | null;
+      "parameters": Record<string, unknown> | null;
+      "task": Record<string, unknown> | null;
+    }>;
+    "matches": boolean;
+    "reason": string | null;
+  };
+  "DryRunRequest": {
+    "event"?: Record<string, unknown> | null;
+    "event_id"?: string | null;
+    "event_type"?: string | null;
+    "task_id"?: string | null;
+  };
   "EmbeddingRequest": {
     "dimensions"?: number | null;
     "encoding_format"?: "float" | "base64" | null;
@@ -531,11 +440,357 @@ export interface Schemas {
       "total_tokens"?: number;
     };
   };
-  "Model": {
-    "created"?: number;
-    "id"?: string;
-    "object"?: string;
-    "owned_by"?: string;
+  "Event": {
+    "channel": string;
+    "data": Record<string, unknown>;
+    "epoch": string;
+    "event": string;
+    "occurred_at": string;
+    "offset": string;
+    "task_id"?: string | null;
+    "traceparent"?: string | null;
+    "type": "event";
+  };
+  "EventList": {
+    "events": Array<Schemas["Event"]>;
+    "next_cursor": string | null;
+    "partial": boolean;
+    "total": number;
+  };
+  "EventType": {
+    "example": Record<string, unknown>;
+    "name": string;
+    "summary": string;
+  };
+  "Exchange": {
+    "duration_ms": number;
+    "error": string | null;
+    "method": string;
+    "request_body": string;
+    "response_body": string | null;
+    "status": number | null;
+    "time": string;
+    "url": string;
+  };
+  "Execution": {
+    "agent": string;
+    "attempt": number;
+    "completed_at": string | null;
+    "cost_usd": number;
+    "duration_seconds": number | null;
+    "epoch": number | null;
+    "error_details": {
+      "message": string | null;
+      "reason": string;
+      "subject": string | null;
+    } | null;
+    "model": string | null;
+    "node": string | null;
+    "provider": string | null;
+    "provider_attempts": Array<{
+      "cost_usd"?: number;
+      "elapsed_ms": number;
+      "error"?: string;
+      "outcome": string;
+      "provider": string;
+      "tokens"?: {
+        "input": number;
+        "output": number;
+      };
+    }>;
+    "started_at": string | null;
+    "status": string;
+    "step": string;
+    "summary": string | null;
+    "tokens": {
+      "input": number;
+      "output": number;
+    };
+    "tools": Array<{
+      "duration_seconds": number;
+      "error"?: string;
+      "name": string;
+      "ok": boolean;
+    }>;
+  };
+  "ExecutionList": {
+    "executions": Array<Schemas["Execution"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "Feedback": {
+    "comment": string | null;
+    "given_at": string | null;
+    "given_by": string | null;
+    "score": number | null;
+    "task_id": string;
+  };
+  "FindingList": {
+    "complete": boolean;
+    "findings": Array<{
+      "certainty": "measured" | "likely" | "possible";
+      "cwe"?: string;
+      "description": string;
+      "evidence": string;
+      "fingerprint"?: string;
+      "id": string;
+      "location": {
+        "line": number;
+        "path": string;
+        "pointer"?: string;
+      };
+      "remediation": string;
+      "role"?: "product" | "test" | "example" | "documentation" | "generated" | "vendored";
+      "rule": string;
+      "severity": "critical" | "high" | "medium" | "low" | "info";
+      "step": string;
+      "title": string;
+    }>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "Firing": {
+    "delivery_id": string | null;
+    "error": string | null;
+    "outcome": "submitted" | "queued" | "duplicate" | "loop" | "failed";
+    "rule_id": string;
+    "task_id": string | null;
+    "time": string;
+  };
+  "GraphQueries": {
+    "neo4j": {
+      "detail": string | null;
+      "lag_seconds": number;
+      "state": "disabled" | "connecting" | "current" | "behind" | "rebuilding" | "unavailable" | "refused";
+    };
+    "queries": Array<{
+      "name": "dependencies" | "critical-path" | "execution-path" | "similar-tasks" | "shortest-path" | "agent-performance" | "best-agents" | "affinity" | "collaboration" | "blast-radius";
+      "parameters": Array<{
+        "description": string;
+        "name": string;
+        "required": boolean;
+        "schema": Record<string, unknown>;
+      }>;
+      "summary": string;
+    }>;
+  };
+  "GraphResult": {
+    "columns": Array<{
+      "name": string;
+      "type": "text" | "task" | "status" | "time" | "list" | "boolean" | "integer" | "number" | "share" | "seconds" | "dollars";
+    }>;
+    "edges": Array<{
+      "from": string;
+      "to": string;
+      "type": string;
+      "weight": number | null;
+    }>;
+    "from": string | null;
+    "nodes": Array<{
+      "id": string;
+      "kind": "task" | "agent" | "provider" | "target" | "user" | "task_type";
+      "label": string;
+      "name": string;
+      "status": string | null;
+    }>;
+    "query": "dependencies" | "critical-path" | "execution-path" | "similar-tasks" | "shortest-path" | "agent-performance" | "best-agents" | "affinity" | "collaboration" | "blast-radius";
+    "rows": Array<Record<string, unknown>>;
+    "source": "neo4j" | "postgresql";
+    "summary": Record<string, number | null>;
+    "to": string | null;
+    "truncated": boolean;
+  };
+  "Handshake": {
+    "status": "waiting" | "received";
+    "verification_token": string | null;
+  };
+  "Health": {
+    "components": Array<{
+      "detail": string | null;
+      "name": string;
+      "status": string;
+    }>;
+    "draining": boolean;
+    "node": string | null;
+    "status": "ok" | "degraded" | "down";
+    "time": string;
+    "version": string;
+  };
+  "InboundEvent": {
+    "data": Record<string, unknown>;
+    "event_id": string;
+    "firings": Array<Schemas["Firing"]>;
+    "processed": boolean;
+    "received_at": string;
+    "type": string;
+  };
+  "InboundEventList": {
+    "events": Array<Schemas["InboundEvent"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "Integration": {
+    "config": Record<string, unknown>;
+    "created_at": string;
+    "created_by": string;
+    "credential_names": Array<string>;
+    "enabled": boolean;
+    "integration_id": string;
+    "name": string;
+    "pending_deliveries": number;
+    "platform": string;
+    "status": "active" | "disabled" | "rate_limited" | "failing";
+    "updated_at": string;
+    "waits_until": string | null;
+    "webhook_url": string;
+  };
+  "IntegrationChange": {
+    "config"?: Record<string, unknown> | null;
+    "credentials"?: Record<string, unknown> | null;
+    "enabled"?: boolean | null;
+    "name"?: string;
+    "platform"?: "github" | "slack" | "n8n" | "notion" | "jira" | "salesforce";
+  };
+  "IntegrationList": {
+    "integrations": Array<Schemas["Integration"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "IntegrationTest": {
+    "details": unknown;
+    "error": string | null;
+    "exchanges": Array<Schemas["Exchange"]>;
+    "ok": boolean;
+  };
+  "Job": {
+    "agent": string;
+    "approvals": Record<string, {
+      "approved_by": string;
+      "details": Record<string, unknown>;
+      "reason": string;
+      "subject": string;
+    }>;
+    "attempt": number;
+    "budget_left_usd": number | null;
+    "checkpoints": Record<string, unknown>;
+    "created_by": string;
+    "deadline": string | null;
+    "description": string;
+    "idempotency_key": string;
+    "inputs": Record<string, unknown>;
+    "lease": string;
+    "lease_seconds": number;
+    "model": string;
+    "parameters": Record<string, unknown>;
+    "prompt": string;
+    "queue": string;
+    "step": string;
+    "target": string | null;
+    "task_id": string;
+    "task_type": string;
+    "title": string;
+    "traceparent": string | null;
+  };
+  "Jobs": {
+    "jobs": Array<Schemas["Job"]>;
+  };
+  "KeySet": {
+    "keys": Array<Record<string, unknown>>;
+  };
+  "LeadershipTransfer": {
+    "member_id"?: number;
+  };
+  "LearnedModels": {
+    "calibration": Array<{
+      "observed": number;
+      "predicted": number;
+      "samples": number;
+    }>;
+    "drifts": number;
+    "duration_p90_coverage": number | null;
+    "examples": number;
+    "health": "healthy" | "worse_than_base_rate" | "damaged";
+    "model_version": string;
+    "models": Array<{
+      "baseline": string;
+      "baseline_error": number | null;
+      "error": number | null;
+      "metric": string;
+      "name": string;
+      "samples": number;
+    }>;
+    "ratings": Array<{
+      "agent_id": string;
+      "feedback_samples": number;
+      "quality": number | null;
+      "samples": number;
+      "success": number;
+      "task_type": string;
+    }>;
+    "trained_on"?: number;
+  };
+  "Login": {
+    "name": string;
+    "password": string;
+  };
+  "LoginMethods": {
+    "oidc": boolean;
+  };
+  "Logout": {
+    "everywhere"?: boolean;
+  };
+  "MCPRequest": {
+    "id"?: string | number;
+    "jsonrpc": "2.0";
+    "method": string;
+    "params"?: Record<string, unknown>;
+  };
+  "MCPResponse": {
+    "error"?: Record<string, unknown>;
+    "id"?: unknown;
+    "jsonrpc": "2.0";
+    "result"?: Record<string, unknown>;
+  };
+  "MCPServer": {
+    "headers": Array<string>;
+    "listed_at": string | null;
+    "name": string;
+    "protocol_version": string | null;
+    "timeout_seconds": number;
+    "tools": Array<Schemas["MCPTool"]>;
+    "transport": "http" | "stdio";
+    "url": string | null;
+  };
+  "MCPServerChange": {
+    "headers"?: Record<string, string>;
+    "timeout_seconds"?: number;
+    "url"?: string;
+  };
+  "MCPServerList": {
+    "next_cursor": string | null;
+    "servers": Array<Schemas["MCPServer"]>;
+    "total": number;
+  };
+  "MCPTool": {
+    "accepted_definition": Record<string, unknown> | null;
+    "definition": Record<string, unknown>;
+    "description": string;
+    "digest": string;
+    "name": string;
+    "policy": "approval" | "allowed" | "read_only" | "disabled";
+    "status": "accepted" | "new" | "changed" | "missing";
+  };
+  "MCPToolChange": {
+    "accept"?: string;
+    "policy"?: "approval" | "allowed" | "read_only" | "disabled";
+  };
+  "MemberChange": {
+    "done"?: boolean;
+    "member_ids"?: Array<number>;
+    "tolerance"?: number;
+    "tolerance_before"?: number;
+    "voters"?: number;
+    "waits_for"?: string | null;
   };
   "MessageRequest": {
     "messages": Array<{
@@ -544,6 +799,16 @@ export interface Schemas {
     }>;
     "model"?: string | null;
     "stream"?: boolean | null;
+  };
+  "Model": {
+    "created"?: number;
+    "id"?: string;
+    "object"?: string;
+    "owned_by"?: string;
+  };
+  "ModelList": {
+    "data"?: Array<Schemas["Model"]>;
+    "object"?: string;
   };
   "ModelMessage": {
     "content": Array<{
@@ -561,17 +826,228 @@ export interface Schemas {
     }>;
     "status": string;
   };
-  "ResponseRequest": {
-    "input": string | Array<unknown>;
-    "model"?: string | null;
-    "stream"?: boolean | null;
+  "NewAPIKey": {
+    "lifetime_seconds"?: number;
+    "queues"?: Array<string>;
+    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:delete" | "task:approve" | "agent:read" | "agent:admin" | "queue:work" | "secret:use" | "secret:write" | "secret:admin" | "integration:read" | "integration:use" | "integration:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
+    "title": string;
   };
-  "TokenCount": {
-    "input_tokens": number;
+  "NewAgent": {
+    "agent_id"?: string;
+    "description"?: string;
+    "max_turns"?: number;
+    "model"?: string;
+    "name": string;
+    "prompt"?: string;
+    "queue"?: string | null;
+    "task_types"?: Array<string>;
+    "tools"?: Array<string>;
   };
-  "ModelList": {
-    "data"?: Array<Schemas["Model"]>;
-    "object"?: string;
+  "NewFeedback": {
+    "comment"?: string;
+    "score": number;
+  };
+  "NewIntegration": {
+    "config"?: Record<string, unknown> | null;
+    "credentials"?: Record<string, unknown> | null;
+    "enabled"?: boolean | null;
+    "name": string;
+    "platform": "github" | "slack" | "n8n" | "notion" | "jira" | "salesforce";
+  };
+  "NewMCPServer": {
+    "headers"?: Record<string, string>;
+    "name": string;
+    "timeout_seconds"?: number;
+    "url": string;
+  };
+  "NewMember": {
+    "member_id": number;
+    "name"?: string;
+    "peer_address": string;
+    "role"?: "voter" | "gateway";
+  };
+  "NewRule": {
+    "action"?: Record<string, unknown> | null;
+    "baseline_target"?: string | null;
+    "dedupe_key"?: string | null;
+    "enabled"?: boolean | null;
+    "events": Array<string>;
+    "filter"?: Record<string, unknown> | null;
+    "max_per_minute"?: number | null;
+    "name": string;
+    "source": string;
+    "task"?: Record<string, unknown> | null;
+  };
+  "NewSchedule": {
+    "catch_up"?: "latest" | "none" | "all" | null;
+    "catch_up_window_seconds"?: number | null;
+    "cron"?: string | null;
+    "enabled"?: boolean | null;
+    "every_seconds"?: number | null;
+    "name": string;
+    "overlap"?: "skip" | "buffer_one" | "cancel_other" | "allow" | null;
+    "task": Record<string, unknown>;
+    "timezone"?: string | null;
+  };
+  "NewSecret": {
+    "host": string;
+    "name": string;
+    "username"?: string;
+    "users"?: Array<string>;
+    "value": string;
+  };
+  "NewTask": {
+    "agents"?: Array<string>;
+    "auto_execute"?: boolean;
+    "baseline_task_id"?: string;
+    "budget_usd"?: number;
+    "callback_secret"?: string;
+    "callback_url"?: string;
+    "concurrency_key"?: string;
+    "concurrency_limit"?: number;
+    "deadline_seconds"?: number;
+    "depends_on"?: Array<string>;
+    "description"?: string;
+    "max_attempts"?: number;
+    "parameters"?: Record<string, unknown>;
+    "plan"?: {
+      "steps": Array<{
+        "agent": string;
+        "id": string;
+        "needs"?: Array<string>;
+        "parameters"?: Record<string, unknown>;
+        "requires_approval"?: boolean;
+      }>;
+    };
+    "priority"?: number;
+    "run_at"?: string;
+    "secret"?: string;
+    "selection"?: "table" | "learned";
+    "strategy"?: "auto" | "parallel" | "sequential";
+    "target"?: string | null;
+    "task_type": string;
+    "title": string;
+  };
+  "NewTasks": {
+    "offset"?: number;
+    "tasks": Array<unknown>;
+  };
+  "NewUser": {
+    "disabled"?: boolean;
+    "display_name"?: string;
+    "email"?: string;
+    "name": string;
+    "password"?: string;
+    "roles": Array<"viewer" | "user" | "analyst" | "manager" | "admin" | "cluster_admin">;
+  };
+  "Nothing": Record<string, never>;
+  "Notification": {
+    "agent"?: string | null;
+    "created_by"?: string;
+    "event": "task_completed" | "task_failed" | "approval_required";
+    "message"?: string | null;
+    "notification_id": string;
+    "occurred_at": string;
+    "read_at": string | null;
+    "reason"?: string | null;
+    "step"?: string | null;
+    "summary"?: string | null;
+    "task_id": string;
+    "title"?: string | null;
+  };
+  "NotificationList": {
+    "next_cursor": string | null;
+    "notifications": Array<Schemas["Notification"]>;
+    "total": number;
+  };
+  "PasswordChange": {
+    "old_password": string;
+    "password": string;
+  };
+  "Platform": {
+    "actions": Array<{
+      "name": string;
+      "parameters": Array<Schemas["PlatformField"]>;
+      "summary": string;
+    }>;
+    "config": Array<Schemas["PlatformField"]>;
+    "credentials": Array<Schemas["PlatformField"]>;
+    "events": Array<Schemas["EventType"]>;
+    "platform": string;
+    "title": string;
+  };
+  "PlatformField": {
+    "choices": Array<string>;
+    "default": unknown;
+    "name": string;
+    "required": boolean;
+    "summary": string;
+    "type": string;
+  };
+  "PlatformList": {
+    "platforms": Array<Schemas["Platform"]>;
+    "task_events": Array<Schemas["EventType"]>;
+  };
+  "Prediction": {
+    "confidence": number;
+    "cost_usd": {
+      "p50": number;
+      "p90": number;
+    };
+    "duration_seconds": {
+      "p50": number;
+      "p90": number;
+    };
+    "model_version": string;
+    "quality_score": number;
+    "recommended_agents": Array<{
+      "agent_id": string;
+      "reasons": Array<string>;
+      "score": number;
+    }>;
+    "risk_factors": Array<string>;
+    "samples": number;
+    "success_probability": number;
+  };
+  "Problem": {
+    "detail"?: string;
+    "error"?: {
+      "code"?: string;
+      "message"?: string;
+      "param"?: string | null;
+      "type"?: string;
+    };
+    "errors"?: Array<{
+      "field": string;
+      "message": string;
+    }>;
+    "instance"?: string;
+    "request_id": string;
+    "status": number;
+    "title": string;
+    "type": string;
+  };
+  "ProblemKind": {
+    "retry_after_seconds"?: number | null;
+    "status"?: number;
+    "title"?: string;
+    "type"?: string;
+  };
+  "Progress": {
+    "attempt": number;
+    "concurrency_key": string | null;
+    "concurrency_limit": number | null;
+    "current_step": string | null;
+    "depends_on": Array<string>;
+    "elapsed_seconds": number | null;
+    "estimated_remaining_seconds": number | null;
+    "first_attempt": number;
+    "node": string | null;
+    "progress": number;
+    "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
+    "steps": Array<Schemas["Step"]>;
+    "task_id": string;
+    "waiting": Schemas["Waiting"] | null;
   };
   "Provider": {
     "breaker"?: {
@@ -623,354 +1099,6 @@ export interface Schemas {
       "output": number;
     };
   };
-  "ProviderList": {
-    "next_cursor": string | null;
-    "providers": Array<Schemas["Provider"]>;
-    "strategy": string;
-    "total": number;
-  };
-  "Reason": {
-    "reason"?: string;
-  };
-  "Agent": {
-    "agent_id": string;
-    "behind"?: Array<{
-      "agent_id": string;
-      "task_type": string;
-    }>;
-    "built_in": boolean;
-    "created_at"?: string;
-    "created_by"?: string;
-    "description"?: string;
-    "figures"?: Schemas["RunFigures"] | null;
-    "max_turns"?: number | null;
-    "model"?: string | null;
-    "name": string;
-    "needs_any_of"?: Array<string>;
-    "needs_one_of"?: Array<string>;
-    "parameters"?: Array<{
-      "description": string;
-      "name": string;
-      "schema": Record<string, unknown>;
-    }>;
-    "prompt"?: string;
-    "queue"?: string | null;
-    "revision"?: number;
-    "takes_any_input"?: boolean;
-    "target"?: Array<string>;
-    "task_types": Array<string>;
-    "tools": Array<{
-      "description": string;
-      "name": string;
-    }>;
-    "updated_at"?: string;
-    "updated_by"?: string;
-    "version"?: number;
-  };
-  "AgentChange": {
-    "description"?: string;
-    "max_turns"?: number;
-    "model"?: string;
-    "name"?: string;
-    "prompt"?: string;
-    "queue"?: string | null;
-    "task_types"?: Array<string>;
-    "tools"?: Array<string>;
-  };
-  "AgentList": {
-    "agents": Array<Schemas["Agent"]>;
-    "next_cursor": string | null;
-    "total": number;
-  };
-  "NewAgent": {
-    "agent_id"?: string;
-    "description"?: string;
-    "max_turns"?: number;
-    "model"?: string;
-    "name": string;
-    "prompt"?: string;
-    "queue"?: string | null;
-    "task_types"?: Array<string>;
-    "tools"?: Array<string>;
-  };
-  "DeadLetter": {
-    "attempts"?: number;
-    "created_by"?: string;
-    "failed_at": string;
-    "message"?: string;
-    "reason": "deadline" | "max_attempts" | "poison";
-    "task_id": string;
-    "task_type"?: string;
-    "title"?: string;
-  };
-  "DeadLetterList": {
-    "dead_letters": Array<Schemas["DeadLetter"]>;
-    "next_cursor": string | null;
-    "total": number;
-  };
-  "Account": {
-    "credential": {
-      "id"?: string;
-      "kind": "operator_key" | "login" | "api_key" | "identity_provider";
-    };
-    "expires_at"?: string | null;
-    "name": string;
-    "permissions": Array<string>;
-    "reaches_all_tasks"?: boolean;
-    "user": Schemas["User"] | null;
-  };
-  "APIKey": {
-    "created_at"?: string;
-    "expires_at"?: string | null;
-    "key_id": string;
-    "last_used_at"?: string | null;
-    "queues"?: Array<string>;
-    "scopes": Array<string>;
-    "title": string;
-  };
-  "APIKeyList": {
-    "api_keys": Array<Schemas["APIKey"]>;
-    "next_cursor": string | null;
-    "total": number;
-  };
-  "CreatedAPIKey": {
-    "created_at"?: string;
-    "expires_at"?: string | null;
-    "key": string | null;
-    "key_id": string;
-    "last_used_at"?: string | null;
-    "queues"?: Array<string>;
-    "scopes": Array<string>;
-    "title": string;
-  };
-  "KeySet": {
-    "keys": Array<Record<string, unknown>>;
-  };
-  "Login": {
-    "name": string;
-    "password": string;
-  };
-  "Logout": {
-    "everywhere"?: boolean;
-  };
-  "NewAPIKey": {
-    "lifetime_seconds"?: number;
-    "queues"?: Array<string>;
-    "scopes"?: Array<"task:read" | "task:create" | "task:execute" | "task:cancel" | "task:delete" | "task:approve" | "agent:read" | "agent:admin" | "queue:work" | "secret:use" | "secret:write" | "secret:admin" | "integration:read" | "integration:use" | "integration:admin" | "analytics:read" | "provider:use" | "provider:read" | "provider:admin" | "account:use" | "user:read" | "user:admin" | "audit:read" | "system:monitor" | "system:backup" | "cluster:read" | "cluster:admin" | "contract:read">;
-    "title": string;
-  };
-  "NewUser": {
-    "disabled"?: boolean;
-    "display_name"?: string;
-    "email"?: string;
-    "name": string;
-    "password"?: string;
-    "roles": Array<"viewer" | "user" | "analyst" | "manager" | "admin" | "cluster_admin">;
-  };
-  "PasswordChange": {
-    "old_password": string;
-    "password": string;
-  };
-  "Role": {
-    "permissions": Array<string>;
-    "reaches_all_tasks": boolean;
-    "role": string;
-  };
-  "RoleList": {
-    "next_cursor": string | null;
-    "roles": Array<Schemas["Role"]>;
-    "total": number;
-  };
-  "Ticket": {
-    "ticket": string;
-  };
-  "TokenRefresh": {
-    "refresh_token": string;
-  };
-  "Tokens": {
-    "access_token": string;
-    "expires_in": number;
-    "refresh_token": string;
-    "token_type": string;
-    "user": Schemas["User"];
-  };
-  "User": {
-    "created_at"?: string;
-    "created_by"?: string;
-    "disabled": boolean;
-    "display_name"?: string;
-    "email"?: string | null;
-    "has_password"?: boolean;
-    "identity_provider"?: string | null;
-    "name": string;
-    "revision": number;
-    "roles": Array<string>;
-    "updated_at"?: string;
-    "updated_by"?: string;
-  };
-  "UserChange": {
-    "disabled"?: boolean;
-    "display_name"?: string;
-    "email"?: string;
-    "password"?: string;
-    "roles"?: Array<"viewer" | "user" | "analyst" | "manager" | "admin" | "cluster_admin">;
-  };
-  "UserList": {
-    "next_cursor": string | null;
-    "total": number;
-    "users": Array<Schemas["User"]>;
-  };
-  "AuditRecord": {
-    "action": string;
-    "actor": string;
-    "address"?: string;
-    "count"?: number;
-    "details"?: string;
-    "hash": string;
-    "number": number;
-    "occurred_at"?: string;
-    "request_id"?: string;
-    "resource"?: string;
-    "result": "done" | "refused" | "failed";
-    "revision"?: number;
-    "tenant"?: string;
-    "time_us"?: number;
-  };
-  "AuditList": {
-    "next_cursor": string | null;
-    "partial"?: boolean;
-    "records": Array<Schemas["AuditRecord"]>;
-    "total": number;
-  };
-  "AuditVerdict": {
-    "checkpoints"?: number;
-    "detail"?: string | null;
-    "first_broken": number | null;
-    "next_present"?: number | null;
-    "reason"?: string | null;
-    "sound": boolean;
-    "sound_records": number;
-  };
-  "Event": {
-    "channel": string;
-    "data": Record<string, unknown>;
-    "epoch": string;
-    "event": string;
-    "occurred_at": string;
-    "offset": string;
-    "task_id"?: string | null;
-    "traceparent"?: string | null;
-    "type": "event";
-  };
-  "EventList": {
-    "events": Array<Schemas["Event"]>;
-    "next_cursor": string | null;
-    "partial": boolean;
-    "total": number;
-  };
-  "TaskFigures": {
-    "bucket": "minute" | "hour" | "day" | "week";
-    "buckets": Array<{
-      "cost_usd": number;
-      "count": number;
-      "duration_seconds": {
-        "p50": number | null;
-        "p95": number | null;
-      };
-      "quality_score": number | null;
-      "start": string;
-      "statuses": Record<string, number>;
-      "success_rate": number | null;
-      "tokens": {
-        "input": number;
-        "output": number;
-      };
-    }>;
-    "from": string;
-    "to": string;
-    "totals": Schemas["RunFigures"];
-  };
-  "AgentFiguresList": {
-    "agents": Array<{
-      "agent_id": string;
-      "buckets": Array<{
-        "cost_usd": number;
-        "count": number;
-        "duration_seconds": {
-          "p50": number | null;
-          "p95": number | null;
-        };
-        "quality_score": number | null;
-        "start": string;
-        "statuses": Record<string, number>;
-        "success_rate": number | null;
-        "tokens": {
-          "input": number;
-          "output": number;
-        };
-      }>;
-      "totals": Schemas["RunFigures"];
-    }>;
-    "bucket": "minute" | "hour" | "day" | "week";
-    "from": string;
-    "next_cursor": string | null;
-    "to": string;
-    "total": number;
-  };
-  "RunFigures": {
-    "cost_usd": number;
-    "count": number;
-    "duration_seconds": {
-      "p50": number | null;
-      "p95": number | null;
-    };
-    "quality_score": number | null;
-    "statuses": Record<string, number>;
-    "success_rate": number | null;
-    "tokens": {
-      "input": number;
-      "output": number;
-    };
-  };
-  "Notification": {
-    "agent"?: string | null;
-    "created_by"?: string;
-    "event": "task_completed" | "task_failed" | "approval_required";
-    "message"?: string | null;
-    "notification_id": string;
-    "occurred_at": string;
-    "read_at": string | null;
-    "reason"?: string | null;
-    "step"?: string | null;
-    "summary"?: string | null;
-    "task_id": string;
-    "title"?: string | null;
-  };
-  "NotificationList": {
-    "next_cursor": string | null;
-    "notifications": Array<Schemas["Notification"]>;
-    "total": number;
-  };
-  "LoginMethods": {
-    "oidc": boolean;
-  };
-  "Session": {
-    "access_token": string;
-    "expires_in": number;
-    "token_type": string;
-    "user": Schemas["User"];
-  };
-  "ServiceLevel": {
-    "objective": number;
-    "requests": number;
-    "violations": number;
-  };
-  "ServiceLevels": {
-    "availability": Schemas["ServiceLevel"];
-    "latency": Schemas["ServiceLevel"];
-    "latency_limit_seconds": number;
-    "window_seconds": number;
-  };
   "ProviderCheck": {
     "advice": string | null;
     "check": "chat" | "stream" | "tools" | "schema" | "embeddings";
@@ -980,26 +1108,38 @@ export interface Schemas {
   "ProviderCheckRequest": {
     "check": "chat" | "stream" | "tools" | "schema" | "embeddings";
   };
-  "Prediction": {
-    "confidence": number;
-    "cost_usd": {
-      "p50": number;
-      "p90": number;
-    };
-    "duration_seconds": {
-      "p50": number;
-      "p90": number;
-    };
-    "model_version": string;
-    "quality_score": number;
-    "recommended_agents": Array<{
-      "agent_id": string;
-      "reasons": Array<string>;
-      "score": number;
-    }>;
-    "risk_factors": Array<string>;
-    "samples": number;
-    "success_probability": number;
+  "ProviderList": {
+    "next_cursor": string | null;
+    "providers": Array<Schemas["Provider"]>;
+    "strategy": string;
+    "total": number;
+  };
+  "Queue": {
+    "agents": Array<string>;
+    "delayed": number;
+    "name": string;
+    "next_waiting_since": string | null;
+    "running": number;
+    "waiting": number;
+    "workers": number;
+  };
+  "QueueList": {
+    "next_cursor": string | null;
+    "queues": Array<Schemas["Queue"]>;
+    "total": number;
+  };
+  "Reason": {
+    "reason"?: string;
+  };
+  "Replacement": {
+    "member_id": number;
+    "name"?: string;
+    "peer_address": string;
+  } | {
+    "incarnation": string;
+  };
+  "Resolution": {
+    "status": "delivered" | "failed";
   };
   "ResourceForecast": {
     "arrivals": {
@@ -1034,261 +1174,20 @@ export interface Schemas {
       "low": number;
     };
   };
-  "LearnedModels": {
-    "calibration": Array<{
-      "observed": number;
-      "predicted": number;
-      "samples": number;
-    }>;
-    "drifts": number;
-    "duration_p90_coverage": number | null;
-    "examples": number;
-    "health": "healthy" | "worse_than_base_rate" | "damaged";
-    "model_version": string;
-    "models": Array<{
-      "baseline": string;
-      "baseline_error": number | null;
-      "error": number | null;
-      "metric": string;
-      "name": string;
-      "samples": number;
-    }>;
-    "ratings": Array<{
-      "agent_id": string;
-      "feedback_samples": number;
-      "quality": number | null;
-      "samples": number;
-      "success": number;
-      "task_type": string;
-    }>;
-    "trained_on"?: number;
+  "ResponseRequest": {
+    "input": string | Array<unknown>;
+    "model"?: string | null;
+    "stream"?: boolean | null;
   };
-  "NewFeedback": {
-    "comment"?: string;
-    "score": number;
+  "Role": {
+    "permissions": Array<string>;
+    "reaches_all_tasks": boolean;
+    "role": string;
   };
-  "Feedback": {
-    "comment": string | null;
-    "given_at": string | null;
-    "given_by": string | null;
-    "score": number | null;
-    "task_id": string;
-  };
-  "Upload": {
-    "bytes": number;
-    "created_at": string;
-    "expires_at": string;
-    "name": string;
-    "sha256": string;
-    "upload_id": string;
-  };
-  "UploadList": {
-    "max_upload_bytes": number;
+  "RoleList": {
     "next_cursor": string | null;
-    "quota_bytes": number;
+    "roles": Array<Schemas["Role"]>;
     "total": number;
-    "uploads": Array<Schemas["Upload"]>;
-    "used_bytes": number;
-  };
-  "Secret": {
-    "host": string;
-    "key_id": string;
-    "name": string;
-    "owner": string;
-    "updated_at": string;
-    "username": string;
-    "users": Array<string>;
-  };
-  "SecretList": {
-    "next_cursor": string | null;
-    "secrets": Array<Schemas["Secret"]>;
-    "total": number;
-  };
-  "SecretChange": {
-    "host": string;
-    "username"?: string;
-    "users"?: Array<string>;
-    "value": string;
-  };
-  "NewSecret": {
-    "host": string;
-    "name": string;
-    "username"?: string;
-    "users"?: Array<string>;
-    "value": string;
-  };
-  "FindingList": {
-    "complete": boolean;
-    "findings": Array<{
-      "certainty": "measured" | "likely" | "possible";
-      "cwe"?: string;
-      "description": string;
-      "evidence": string;
-      "fingerprint"?: string;
-      "id": string;
-      "location": {
-        "line": number;
-        "path": string;
-        "pointer"?: string;
-      };
-      "remediation": string;
-      "role"?: "product" | "test" | "example" | "documentation" | "generated" | "vendored";
-      "rule": string;
-      "severity": "critical" | "high" | "medium" | "low" | "info";
-      "step": string;
-      "title": string;
-    }>;
-    "next_cursor": string | null;
-    "total": number;
-  };
-  "NewIntegration": {
-    "config"?: Record<string, unknown> | null;
-    "credentials"?: Record<string, unknown> | null;
-    "enabled"?: boolean | null;
-    "name": string;
-    "platform": "github" | "slack" | "n8n" | "notion" | "jira" | "salesforce";
-  };
-  "IntegrationChange": {
-    "config"?: Record<string, unknown> | null;
-    "credentials"?: Record<string, unknown> | null;
-    "enabled"?: boolean | null;
-    "name"?: string;
-    "platform"?: "github" | "slack" | "n8n" | "notion" | "jira" | "salesforce";
-  };
-  "Integration": {
-    "config": Record<string, unknown>;
-    "created_at": string;
-    "created_by": string;
-    "credential_names": Array<string>;
-    "enabled": boolean;
-    "integration_id": string;
-    "name": string;
-    "pending_deliveries": number;
-    "platform": string;
-    "status": "active" | "disabled" | "rate_limited" | "failing";
-    "updated_at": string;
-    "waits_until": string | null;
-    "webhook_url": string;
-  };
-  "IntegrationList": {
-    "integrations": Array<Schemas["Integration"]>;
-    "next_cursor": string | null;
-    "total": number;
-  };
-  "IntegrationTest": {
-    "details": unknown;
-    "error": string | null;
-    "exchanges": Array<Schemas["Exchange"]>;
-    "ok": boolean;
-  };
-  "Handshake": {
-    "status": "waiting" | "received";
-    "verification_token": string | null;
-  };
-  "PlatformField": {
-    "choices": Array<string>;
-    "default": unknown;
-    "name": string;
-    "required": boolean;
-    "summary": string;
-    "type": string;
-  };
-  "EventType": {
-    "example": Record<string, unknown>;
-    "name": string;
-    "summary": string;
-  };
-  "Platform": {
-    "actions": Array<{
-      "name": string;
-      "parameters": Array<Schemas["PlatformField"]>;
-      "summary": string;
-    }>;
-    "config": Array<Schemas["PlatformField"]>;
-    "credentials": Array<Schemas["PlatformField"]>;
-    "events": Array<Schemas["EventType"]>;
-    "platform": string;
-    "title": string;
-  };
-  "PlatformList": {
-    "platforms": Array<Schemas["Platform"]>;
-    "task_events": Array<Schemas["EventType"]>;
-  };
-  "AutomationStatus": {
-    "pause_reason": "operator" | "restore" | null;
-    "paused": boolean;
-    "pending_deliveries": number;
-    "pending_events": number;
-    "uncertain_deliveries": number;
-  };
-  "Trigger": {
-    "action": string;
-    "dedupe_key"?: string | null;
-    "parameters"?: Record<string, unknown> | null;
-  };
-  "Resolution": {
-    "status": "delivered" | "failed";
-  };
-  "Exchange": {
-    "duration_ms": number;
-    "error": string | null;
-    "method": string;
-    "request_body": string;
-    "response_body": string | null;
-    "status": number | null;
-    "time": string;
-    "url": string;
-  };
-  "Delivery": {
-    "action": string;
-    "attempts": number;
-    "created_at": string;
-    "delivery_id": string;
-    "error": string | null;
-    "exchanges"?: Array<Schemas["Exchange"]>;
-    "integration": string | null;
-    "integration_id": string | null;
-    "marker": string;
-    "next_attempt_at": string | null;
-    "parameters"?: Record<string, unknown>;
-    "platform": string;
-    "result": unknown;
-    "source": string;
-    "status": "pending" | "sending" | "delivered" | "failed" | "uncertain";
-    "task_id": string | null;
-    "updated_at": string;
-  };
-  "DeliveryList": {
-    "deliveries": Array<Schemas["Delivery"]>;
-    "next_cursor": string | null;
-    "total": number;
-  };
-  "CallbackKeys": {
-    "keys": Array<string>;
-  };
-  "NewRule": {
-    "action"?: Record<string, unknown> | null;
-    "baseline_target"?: string | null;
-    "dedupe_key"?: string | null;
-    "enabled"?: boolean | null;
-    "events": Array<string>;
-    "filter"?: Record<string, unknown> | null;
-    "max_per_minute"?: number | null;
-    "name": string;
-    "source": string;
-    "task"?: Record<string, unknown> | null;
-  };
-  "RuleChange": {
-    "action"?: Record<string, unknown> | null;
-    "baseline_target"?: string | null;
-    "dedupe_key"?: string | null;
-    "enabled"?: boolean | null;
-    "events"?: Array<string>;
-    "filter"?: Record<string, unknown> | null;
-    "max_per_minute"?: number | null;
-    "name"?: string;
-    "source"?: string;
-    "task"?: Record<string, unknown> | null;
   };
   "Rule": {
     "action"?: Record<string, unknown>;
@@ -1307,69 +1206,37 @@ export interface Schemas {
     "task"?: Record<string, unknown>;
     "updated_at": string;
   };
+  "RuleChange": {
+    "action"?: Record<string, unknown> | null;
+    "baseline_target"?: string | null;
+    "dedupe_key"?: string | null;
+    "enabled"?: boolean | null;
+    "events"?: Array<string>;
+    "filter"?: Record<string, unknown> | null;
+    "max_per_minute"?: number | null;
+    "name"?: string;
+    "source"?: string;
+    "task"?: Record<string, unknown> | null;
+  };
   "RuleList": {
     "next_cursor": string | null;
     "rules": Array<Schemas["Rule"]>;
     "total": number;
   };
-  "Firing": {
-    "delivery_id": string | null;
-    "error": string | null;
-    "outcome": "submitted" | "queued" | "duplicate" | "loop" | "failed";
-    "rule_id": string;
-    "task_id": string | null;
-    "time": string;
-  };
-  "InboundEvent": {
-    "data": Record<string, unknown>;
-    "event_id": string;
-    "firings": Array<Schemas["Firing"]>;
-    "processed": boolean;
-    "received_at": string;
-    "type": string;
-  };
-  "InboundEventList": {
-    "events": Array<Schemas["InboundEvent"]>;
-    "next_cursor": string | null;
-    "total": number;
-  };
-  "DryRunRequest": {
-    "event"?: Record<string, unknown> | null;
-    "event_id"?: string | null;
-    "event_type"?: string | null;
-    "task_id"?: string | null;
-  };
-  "DryRun": {
-    "context": Record<string, unknown>;
-    "firings": Array<{
-      "error": string | null;
-      "parameters": Record<string, unknown> | null;
-      "task": Record<string, unknown> | null;
-    }>;
-    "matches": boolean;
-    "reason": string | null;
-  };
-  "NewSchedule": {
-    "catch_up"?: "latest" | "none" | "all" | null;
-    "catch_up_window_seconds"?: number | null;
-    "cron"?: string | null;
-    "enabled"?: boolean | null;
-    "every_seconds"?: number | null;
-    "name": string;
-    "overlap"?: "skip" | "buffer_one" | "cancel_other" | "allow" | null;
-    "task": Record<string, unknown>;
-    "timezone"?: string | null;
-  };
-  "ScheduleChange": {
-    "catch_up"?: "latest" | "none" | "all" | null;
-    "catch_up_window_seconds"?: number | null;
-    "cron"?: string | null;
-    "enabled"?: boolean | null;
-    "every_seconds"?: number | null;
-    "name"?: string;
-    "overlap"?: "skip" | "buffer_one" | "cancel_other" | "allow" | null;
-    "task"?: Record<string, unknown>;
-    "timezone"?: string | null;
+  "RunFigures": {
+    "cost_usd": number;
+    "count": number;
+    "duration_seconds": {
+      "p50": number | null;
+      "p95": number | null;
+    };
+    "quality_score": number | null;
+    "statuses": Record<string, number>;
+    "success_rate": number | null;
+    "tokens": {
+      "input": number;
+      "output": number;
+    };
   };
   "Schedule": {
     "catch_up": "latest" | "none" | "all";
@@ -1398,53 +1265,305 @@ export interface Schemas {
     "timezone": string;
     "updated_at": string;
   };
+  "ScheduleChange": {
+    "catch_up"?: "latest" | "none" | "all" | null;
+    "catch_up_window_seconds"?: number | null;
+    "cron"?: string | null;
+    "enabled"?: boolean | null;
+    "every_seconds"?: number | null;
+    "name"?: string;
+    "overlap"?: "skip" | "buffer_one" | "cancel_other" | "allow" | null;
+    "task"?: Record<string, unknown>;
+    "timezone"?: string | null;
+  };
   "ScheduleList": {
     "next_cursor": string | null;
     "schedules": Array<Schemas["Schedule"]>;
     "total": number;
   };
-  "GraphQueries": {
-    "neo4j": {
-      "detail": string | null;
-      "lag_seconds": number;
-      "state": "disabled" | "connecting" | "current" | "behind" | "rebuilding" | "unavailable" | "refused";
-    };
-    "queries": Array<{
-      "name": "dependencies" | "critical-path" | "execution-path" | "similar-tasks" | "shortest-path" | "agent-performance" | "best-agents" | "affinity" | "collaboration" | "blast-radius";
-      "parameters": Array<{
-        "description": string;
-        "name": string;
-        "required": boolean;
-        "schema": Record<string, unknown>;
-      }>;
-      "summary": string;
+  "Secret": {
+    "host": string;
+    "key_id": string;
+    "name": string;
+    "owner": string;
+    "updated_at": string;
+    "username": string;
+    "users": Array<string>;
+  };
+  "SecretChange": {
+    "host": string;
+    "username"?: string;
+    "users"?: Array<string>;
+    "value": string;
+  };
+  "SecretList": {
+    "next_cursor": string | null;
+    "secrets": Array<Schemas["Secret"]>;
+    "total": number;
+  };
+  "ServiceLevel": {
+    "objective": number;
+    "requests": number;
+    "violations": number;
+  };
+  "ServiceLevels": {
+    "availability": Schemas["ServiceLevel"];
+    "latency": Schemas["ServiceLevel"];
+    "latency_limit_seconds": number;
+    "window_seconds": number;
+  };
+  "Session": {
+    "access_token": string;
+    "expires_in": number;
+    "token_type": string;
+    "user": Schemas["User"];
+  };
+  "Status": {
+    "status"?: string;
+  };
+  "Step": {
+    "agent": string;
+    "approval": {
+      "asked_at": string | null;
+      "decided_at": string | null;
+      "decided_by": string | null;
+      "parameters": Record<string, unknown> | null;
+      "reason": string | null;
+      "request": string | null;
+      "state": "awaited" | "approved" | "rejected";
+      "subject": string | null;
+    } | null;
+    "attempt": number | null;
+    "checkpoints": number;
+    "completed_at": string | null;
+    "id": string;
+    "job": {
+      "claims": number;
+      "queue": string;
+      "worker": string | null;
+    } | null;
+    "needs": Array<string>;
+    "started_at": string | null;
+    "status": string;
+  };
+  "SubmittedTasks": {
+    "accepted": number;
+    "failed": number;
+    "tasks": Array<{
+      "error": Schemas["Problem"] | null;
+      "replayed": boolean;
+      "task_id": string | null;
     }>;
   };
-  "GraphResult": {
-    "columns": Array<{
-      "name": string;
-      "type": "text" | "task" | "status" | "time" | "list" | "boolean" | "integer" | "number" | "share" | "seconds" | "dollars";
+  "Task": {
+    "agent_results": Record<string, {
+      "artifacts"?: Array<{
+        "content": string;
+        "media_type": string;
+        "name": string;
+      }>;
+      "attempts": Array<Record<string, unknown>>;
+      "baseline_findings"?: number;
+      "confidence": number;
+      "cost_usd": number;
+      "coverage"?: {
+        "bytes_read": number;
+        "checks_not_run": Array<string>;
+        "files_read": number;
+        "partial": boolean;
+        "skipped": Array<{
+          "count": number;
+          "examples": Array<string>;
+          "reason": "dependency_directory" | "binary" | "too_large" | "symbolic_link" | "special_file" | "protected" | "unreadable" | "outside_archive" | "too_deep" | "beyond_limits" | "unsupported_language";
+        }>;
+      };
+      "data"?: unknown;
+      "duration_seconds": number;
+      "finding_counts": Record<string, number>;
+      "findings": Array<{
+        "certainty": "measured" | "likely" | "possible";
+        "cwe"?: string;
+        "description": string;
+        "evidence": string;
+        "fingerprint"?: string;
+        "id": string;
+        "location": {
+          "line": number;
+          "path": string;
+          "pointer"?: string;
+        };
+        "remediation": string;
+        "role"?: "product" | "test" | "example" | "documentation" | "generated" | "vendored";
+        "rule": string;
+        "severity": "critical" | "high" | "medium" | "low" | "info";
+        "title": string;
+      }>;
+      "findings_list"?: Record<string, unknown>;
+      "model": string;
+      "model_error"?: string;
+      "notes"?: Array<string>;
+      "omitted_findings": number;
+      "output": string;
+      "provider": string;
+      "quality_score": number;
+      "recommendations": Array<string>;
+      "safety": Record<string, unknown>;
+      "success": boolean;
+      "summary": string;
+      "suppressed_findings"?: number;
+      "tokens": Record<string, unknown>;
+      "tools": Array<Record<string, unknown>>;
     }>;
-    "edges": Array<{
-      "from": string;
-      "to": string;
-      "type": string;
-      "weight": number | null;
+    "assigned_agents": Array<string>;
+    "completed_at": string | null;
+    "created_at": string;
+    "created_by": string;
+    "description": string;
+    "duration_seconds": number | null;
+    "error_details": {
+      "message": string | null;
+      "reason": string;
+      "subject": string | null;
+    } | null;
+    "execution_metadata": {
+      "attempt": number;
+      "cost_usd": number;
+      "epoch": number | null;
+      "model_version": string | null;
+      "node": string | null;
+      "providers": Array<string>;
+      "selection": Array<string>;
+      "selection_policy": "table" | "learned" | null;
+      "selection_propensity": number | null;
+      "tokens": {
+        "input": number;
+        "output": number;
+      };
+    };
+    "output": string | null;
+    "parameters": Record<string, unknown>;
+    "prediction": Schemas["Prediction"] | null;
+    "priority": number;
+    "quality_score": number | null;
+    "result": unknown;
+    "revision": number;
+    "started_at": string | null;
+    "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
+    "strategy": "auto" | "parallel" | "sequential" | "plan";
+    "success_rate": number | null;
+    "summary": string | null;
+    "target": string | null;
+    "task_id": string;
+    "task_type": string;
+    "title": string;
+    "updated_at": string;
+    "waiting"?: Schemas["Waiting"] | null;
+  };
+  "TaskFigures": {
+    "bucket": "minute" | "hour" | "day" | "week";
+    "buckets": Array<{
+      "cost_usd": number;
+      "count": number;
+      "duration_seconds": {
+        "p50": number | null;
+        "p95": number | null;
+      };
+      "quality_score": number | null;
+      "start": string;
+      "statuses": Record<string, number>;
+      "success_rate": number | null;
+      "tokens": {
+        "input": number;
+        "output": number;
+      };
     }>;
-    "from": string | null;
-    "nodes": Array<{
-      "id": string;
-      "kind": "task" | "agent" | "provider" | "target" | "user" | "task_type";
-      "label": string;
-      "name": string;
-      "status": string | null;
-    }>;
-    "query": "dependencies" | "critical-path" | "execution-path" | "similar-tasks" | "shortest-path" | "agent-performance" | "best-agents" | "affinity" | "collaboration" | "blast-radius";
-    "rows": Array<Record<string, unknown>>;
-    "source": "neo4j" | "postgresql";
-    "summary": Record<string, number | null>;
-    "to": string | null;
-    "truncated": boolean;
+    "from": string;
+    "to": string;
+    "totals": Schemas["RunFigures"];
+  };
+  "TaskList": {
+    "next_cursor": string | null;
+    "partial": boolean;
+    "status_counts"?: Record<string, number>;
+    "tasks": Array<Schemas["Task"]>;
+    "total": number;
+  };
+  "Ticket": {
+    "ticket": string;
+  };
+  "TokenCount": {
+    "input_tokens": number;
+  };
+  "TokenRefresh": {
+    "refresh_token": string;
+  };
+  "Tokens": {
+    "access_token": string;
+    "expires_in": number;
+    "refresh_token": string;
+    "token_type": string;
+    "user": Schemas["User"];
+  };
+  "Trace": {
+    "resourceSpans": Array<Record<string, unknown>>;
+  };
+  "Trigger": {
+    "action": string;
+    "dedupe_key"?: string | null;
+    "parameters"?: Record<string, unknown> | null;
+  };
+  "Upload": {
+    "bytes": number;
+    "created_at": string;
+    "expires_at": string;
+    "name": string;
+    "sha256": string;
+    "upload_id": string;
+  };
+  "UploadList": {
+    "max_upload_bytes": number;
+    "next_cursor": string | null;
+    "quota_bytes": number;
+    "total": number;
+    "uploads": Array<Schemas["Upload"]>;
+    "used_bytes": number;
+  };
+  "User": {
+    "created_at"?: string;
+    "created_by"?: string;
+    "disabled": boolean;
+    "display_name"?: string;
+    "email"?: string | null;
+    "has_password"?: boolean;
+    "identity_provider"?: string | null;
+    "name": string;
+    "revision": number;
+    "roles": Array<string>;
+    "updated_at"?: string;
+    "updated_by"?: string;
+  };
+  "UserChange": {
+    "disabled"?: boolean;
+    "display_name"?: string;
+    "email"?: string;
+    "password"?: string;
+    "roles"?: Array<"viewer" | "user" | "analyst" | "manager" | "admin" | "cluster_admin">;
+  };
+  "UserList": {
+    "next_cursor": string | null;
+    "total": number;
+    "users": Array<Schemas["User"]>;
+  };
+  "Waiting": {
+    "message": string;
+    "reason": "approval" | "held" | "dependencies" | "retry" | "limit" | "capacity" | "worker";
+    "task_ids": Array<string>;
+    "until": string | null;
+  };
+  "WorkCheckpoint": {
+    "lease": string;
+    "name": string;
+    "value": unknown;
   };
   "WorkClaim": {
     "lease_seconds"?: number;
@@ -1452,68 +1571,13 @@ export interface Schemas {
     "queues": Array<string>;
     "worker": string;
   };
+  "WorkCompletion": unknown | unknown | unknown | unknown | unknown | unknown | unknown;
   "WorkHeartbeat": {
     "leases": Array<{
       "lease": string;
       "message"?: string;
       "percent"?: number;
     }>;
-  };
-  "WorkCompletion": unknown | unknown | unknown | unknown | unknown | unknown | unknown;
-  "WorkCheckpoint": {
-    "lease": string;
-    "name": string;
-    "value": unknown;
-  };
-  "Checkpoint": {
-    "name": string;
-    "value": unknown;
-  };
-  "Job": {
-    "agent": string;
-    "approvals": Record<string, {
-      "approved_by": string;
-      "details": Record<string, unknown>;
-      "reason": string;
-      "subject": string;
-    }>;
-    "attempt": number;
-    "budget_left_usd": number | null;
-    "checkpoints": Record<string, unknown>;
-    "created_by": string;
-    "deadline": string | null;
-    "description": string;
-    "idempotency_key": string;
-    "inputs": Record<string, unknown>;
-    "lease": string;
-    "lease_seconds": number;
-    "model": string;
-    "parameters": Record<string, unknown>;
-    "prompt": string;
-    "queue": string;
-    "step": string;
-    "target": string | null;
-    "task_id": string;
-    "task_type": string;
-    "title": string;
-    "traceparent": string | null;
-  };
-  "Jobs": {
-    "jobs": Array<Schemas["Job"]>;
-  };
-  "Queue": {
-    "agents": Array<string>;
-    "delayed": number;
-    "name": string;
-    "next_waiting_since": string | null;
-    "running": number;
-    "waiting": number;
-    "workers": number;
-  };
-  "QueueList": {
-    "next_cursor": string | null;
-    "queues": Array<Schemas["Queue"]>;
-    "total": number;
   };
   "Worker": {
     "name": string;
@@ -1531,94 +1595,488 @@ export interface Schemas {
     "total": number;
     "workers": Array<Schemas["Worker"]>;
   };
-  "MCPServer": {
-    "headers": Array<string>;
-    "listed_at": string | null;
-    "name": string;
-    "protocol_version": string | null;
-    "timeout_seconds": number;
-    "tools": Array<Schemas["MCPTool"]>;
-    "transport": "http" | "stdio";
-    "url": string | null;
-  };
-  "MCPServerList": {
-    "next_cursor": string | null;
-    "servers": Array<Schemas["MCPServer"]>;
-    "total": number;
-  };
-  "MCPTool": {
-    "accepted_definition": Record<string, unknown> | null;
-    "definition": Record<string, unknown>;
-    "description": string;
-    "digest": string;
-    "name": string;
-    "policy": "approval" | "allowed" | "read_only" | "disabled";
-    "status": "accepted" | "new" | "changed" | "missing";
-  };
-  "NewMCPServer": {
-    "headers"?: Record<string, string>;
-    "name": string;
-    "timeout_seconds"?: number;
-    "url": string;
-  };
-  "MCPServerChange": {
-    "headers"?: Record<string, string>;
-    "timeout_seconds"?: number;
-    "url"?: string;
-  };
-  "MCPToolChange": {
-    "accept"?: string;
-    "policy"?: "approval" | "allowed" | "read_only" | "disabled";
-  };
-  "MCPRequest": {
-    "id"?: string | number;
-    "jsonrpc": "2.0";
-    "method": string;
-    "params"?: Record<string, unknown>;
-  };
-  "MCPResponse": {
-    "error"?: Record<string, unknown>;
-    "id"?: unknown;
-    "jsonrpc": "2.0";
-    "result"?: Record<string, unknown>;
-  };
-  "NewTasks": {
-    "offset"?: number;
-    "tasks": Array<unknown>;
-  };
-  "SubmittedTasks": {
-    "accepted": number;
-    "failed": number;
-    "tasks": Array<{
-      "error": Schemas["Problem"] | null;
-      "replayed": boolean;
-      "task_id": string | null;
-    }>;
-  };
 }
 
 export interface Operations {
-  "POST /api/v1/tasks/batch": {
+  "DELETE /api/v1/agents/{agent_id}": {
     "options": {
-      "idempotencyKey"?: string;
-      "body": Schemas["NewTasks"];
+      "path": {
+        "agent_id": string | number;
+      };
+      "ifMatch"?: string;
     };
-    "response": Schemas["SubmittedTasks"];
+    "response": null;
   };
-  "GET /api/v1/ready": {
+  "DELETE /api/v1/auth/api-keys/{key_id}": {
+    "options": {
+      "path": {
+        "key_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/auth/session": {
     "options": Record<string, unknown>;
-    "response": Schemas["Status"];
+    "response": null;
+  };
+  "DELETE /api/v1/cluster/members/{member_id}": {
+    "options": {
+      "path": {
+        "member_id": string | number;
+      };
+    };
+    "response": Schemas["MemberChange"];
+  };
+  "DELETE /api/v1/dead-letters/{task_id}": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/integrations/{integration_id}": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/mcp/servers/{server_name}": {
+    "options": {
+      "path": {
+        "server_name": string | number;
+      };
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/rules/{rule_id}": {
+    "options": {
+      "path": {
+        "rule_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/schedules/{schedule_id}": {
+    "options": {
+      "path": {
+        "schedule_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/secrets/{secret_name}": {
+    "options": {
+      "path": {
+        "secret_name": string | number;
+      };
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/tasks/{task_id}": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/uploads/{upload_id}": {
+    "options": {
+      "path": {
+        "upload_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/users/{name}": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "ifMatch"?: string;
+    };
+    "response": null;
+  };
+  "DELETE /api/v1/users/{name}/api-keys/{key_id}": {
+    "options": {
+      "path": {
+        "name": string | number;
+        "key_id": string | number;
+      };
+    };
+    "response": null;
+  };
+  "GET /api/v1/agents": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["AgentList"];
+  };
+  "GET /api/v1/agents/ai-providers": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["ProviderList"];
+  };
+  "GET /api/v1/agents/{agent_id}": {
+    "options": {
+      "path": {
+        "agent_id": string | number;
+      };
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["Agent"];
+  };
+  "GET /api/v1/analytics/agents": {
+    "options": {
+      "query"?: {
+        "from"?: string;
+        "to"?: string;
+        "task_type"?: string;
+        "agent"?: string;
+        "bucket"?: "minute" | "hour" | "day" | "week";
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["AgentFiguresList"];
+  };
+  "GET /api/v1/analytics/graph": {
+    "options": Record<string, unknown>;
+    "response": Schemas["GraphQueries"];
+  };
+  "GET /api/v1/analytics/graph/{query}": {
+    "options": {
+      "path": {
+        "query": string | number;
+      };
+      "query"?: {
+        "task_id"?: string;
+        "other_task_id"?: string;
+        "task_type"?: string;
+        "provider"?: string;
+        "direction"?: "both" | "upstream" | "downstream";
+        "via"?: "dependencies" | "all";
+        "depth"?: number;
+        "limit"?: number;
+        "from"?: string;
+        "to"?: string;
+        "max_tasks"?: number;
+      };
+    };
+    "response": Schemas["GraphResult"];
+  };
+  "GET /api/v1/analytics/tasks": {
+    "options": {
+      "query"?: {
+        "from"?: string;
+        "to"?: string;
+        "task_type"?: string;
+        "agent"?: string;
+        "bucket"?: "minute" | "hour" | "day" | "week";
+      };
+    };
+    "response": Schemas["TaskFigures"];
+  };
+  "GET /api/v1/audit": {
+    "options": {
+      "query"?: {
+        "actor"?: string;
+        "action"?: string;
+        "resource"?: string;
+        "result"?: "done" | "refused" | "failed";
+        "occurred_after"?: string;
+        "occurred_before"?: string;
+        "limit"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["AuditList"];
+  };
+  "GET /api/v1/audit/verify": {
+    "options": {
+      "query"?: {
+        "after"?: number;
+      };
+    };
+    "response": Schemas["AuditVerdict"];
+  };
+  "GET /api/v1/auth/api-keys": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["APIKeyList"];
+  };
+  "GET /api/v1/auth/me": {
+    "options": {
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["Account"];
+  };
+  "GET /api/v1/auth/methods": {
+    "options": Record<string, unknown>;
+    "response": Schemas["LoginMethods"];
+  };
+  "GET /api/v1/automation": {
+    "options": Record<string, unknown>;
+    "response": Schemas["AutomationStatus"];
+  };
+  "GET /api/v1/callback-keys": {
+    "options": Record<string, unknown>;
+    "response": Schemas["CallbackKeys"];
+  };
+  "GET /api/v1/cluster": {
+    "options": Record<string, unknown>;
+    "response": Schemas["Cluster"];
+  };
+  "GET /api/v1/cluster/settings": {
+    "options": {
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["ClusterSettings"];
+  };
+  "GET /api/v1/dead-letters": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["DeadLetterList"];
+  };
+  "GET /api/v1/deliveries": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "status"?: "pending" | "sending" | "delivered" | "failed" | "uncertain";
+        "integration"?: string;
+        "task_id"?: string;
+      };
+    };
+    "response": Schemas["DeliveryList"];
+  };
+  "GET /api/v1/deliveries/{delivery_id}": {
+    "options": {
+      "path": {
+        "delivery_id": string | number;
+      };
+    };
+    "response": Schemas["Delivery"];
   };
   "GET /api/v1/health": {
     "options": Record<string, unknown>;
     "response": Schemas["Health"];
   };
-  "POST /api/v1/tasks": {
+  "GET /api/v1/integrations": {
     "options": {
-      "idempotencyKey"?: string;
-      "body": Schemas["NewTask"];
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
     };
-    "response": Schemas["Task"];
+    "response": Schemas["IntegrationList"];
+  };
+  "GET /api/v1/integrations/{integration_id}": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+    };
+    "response": Schemas["Integration"];
+  };
+  "GET /api/v1/integrations/{integration_id}/deliveries": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "status"?: "pending" | "sending" | "delivered" | "failed" | "uncertain";
+      };
+    };
+    "response": Schemas["DeliveryList"];
+  };
+  "GET /api/v1/integrations/{integration_id}/events": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["InboundEventList"];
+  };
+  "GET /api/v1/mcp/servers": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["MCPServerList"];
+  };
+  "GET /api/v1/mcp/servers/{server_name}": {
+    "options": {
+      "path": {
+        "server_name": string | number;
+      };
+    };
+    "response": Schemas["MCPServer"];
+  };
+  "GET /api/v1/models": {
+    "options": Record<string, unknown>;
+    "response": Schemas["LearnedModels"];
+  };
+  "GET /api/v1/notifications": {
+    "options": {
+      "query"?: {
+        "unread"?: boolean;
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["NotificationList"];
+  };
+  "GET /api/v1/platforms": {
+    "options": Record<string, unknown>;
+    "response": Schemas["PlatformList"];
+  };
+  "GET /api/v1/predict/resources": {
+    "options": {
+      "query"?: {
+        "time_horizon"?: number;
+      };
+    };
+    "response": Schemas["ResourceForecast"];
+  };
+  "GET /api/v1/queues": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["QueueList"];
+  };
+  "GET /api/v1/ready": {
+    "options": Record<string, unknown>;
+    "response": Schemas["Status"];
+  };
+  "GET /api/v1/roles": {
+    "options": Record<string, unknown>;
+    "response": Schemas["RoleList"];
+  };
+  "GET /api/v1/rules": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["RuleList"];
+  };
+  "GET /api/v1/rules/{rule_id}": {
+    "options": {
+      "path": {
+        "rule_id": string | number;
+      };
+    };
+    "response": Schemas["Rule"];
+  };
+  "GET /api/v1/schedules": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["ScheduleList"];
+  };
+  "GET /api/v1/schedules/{schedule_id}": {
+    "options": {
+      "path": {
+        "schedule_id": string | number;
+      };
+    };
+    "response": Schemas["Schedule"];
+  };
+  "GET /api/v1/secrets": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["SecretList"];
+  };
+  "GET /api/v1/secrets/{secret_name}": {
+    "options": {
+      "path": {
+        "secret_name": string | number;
+      };
+    };
+    "response": Schemas["Secret"];
+  };
+  "GET /api/v1/system/backup": {
+    "options": Record<string, unknown>;
+    "response": null;
+  };
+  "GET /api/v1/system/metrics": {
+    "options": Record<string, unknown>;
+    "response": null;
+  };
+  "GET /api/v1/system/service-levels": {
+    "options": Record<string, unknown>;
+    "response": Schemas["ServiceLevels"];
+  };
+  "GET /api/v1/system/traces/{trace_id}": {
+    "options": {
+      "path": {
+        "trace_id": string | number;
+      };
+    };
+    "response": Schemas["Trace"];
   };
   "GET /api/v1/tasks": {
     "options": {
@@ -1653,44 +2111,18 @@ export interface Operations {
     };
     "response": Schemas["Task"];
   };
-  "DELETE /api/v1/tasks/{task_id}": {
-    "options": {
-      "path": {
-        "task_id": string | number;
-      };
-    };
-    "response": null;
-  };
-  "GET /api/v1/tasks/{task_id}/progress": {
+  "GET /api/v1/tasks/{task_id}/callbacks": {
     "options": {
       "path": {
         "task_id": string | number;
       };
       "query"?: {
-        "consistency"?: "strong" | "session" | "stale";
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
       };
     };
-    "response": Schemas["Progress"];
-  };
-  "POST /api/v1/tasks/{task_id}/execute": {
-    "options": {
-      "path": {
-        "task_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Nothing"];
-    };
-    "response": Schemas["Task"];
-  };
-  "POST /api/v1/tasks/{task_id}/cancel": {
-    "options": {
-      "path": {
-        "task_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Cancellation"];
-    };
-    "response": Schemas["Task"];
+    "response": Schemas["DeliveryList"];
   };
   "GET /api/v1/tasks/{task_id}/events": {
     "options": {
@@ -1706,26 +2138,6 @@ export interface Operations {
     };
     "response": Schemas["EventList"];
   };
-  "POST /api/v1/tasks/{task_id}/approve": {
-    "options": {
-      "path": {
-        "task_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Decision"];
-    };
-    "response": Schemas["Task"];
-  };
-  "POST /api/v1/tasks/{task_id}/reject": {
-    "options": {
-      "path": {
-        "task_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Decision"];
-    };
-    "response": Schemas["Task"];
-  };
   "GET /api/v1/tasks/{task_id}/executions": {
     "options": {
       "path": {
@@ -1739,460 +2151,6 @@ export interface Operations {
       };
     };
     "response": Schemas["ExecutionList"];
-  };
-  "GET /api/v1/dead-letters": {
-    "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-        "consistency"?: "strong" | "session" | "stale";
-      };
-    };
-    "response": Schemas["DeadLetterList"];
-  };
-  "POST /api/v1/dead-letters/{task_id}/replay": {
-    "options": {
-      "path": {
-        "task_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Nothing"];
-    };
-    "response": Schemas["Task"];
-  };
-  "DELETE /api/v1/dead-letters/{task_id}": {
-    "options": {
-      "path": {
-        "task_id": string | number;
-      };
-    };
-    "response": null;
-  };
-  "GET /api/v1/agents/ai-providers": {
-    "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-        "consistency"?: "strong" | "session" | "stale";
-      };
-    };
-    "response": Schemas["ProviderList"];
-  };
-  "POST /api/v1/agents/ai-providers/{provider_id}/enable": {
-    "options": {
-      "path": {
-        "provider_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Reason"];
-    };
-    "response": Schemas["Provider"];
-  };
-  "POST /api/v1/agents/ai-providers/{provider_id}/disable": {
-    "options": {
-      "path": {
-        "provider_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Reason"];
-    };
-    "response": Schemas["Provider"];
-  };
-  "POST /api/v1/agents/ai-providers/{provider_id}/breaker/open": {
-    "options": {
-      "path": {
-        "provider_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Reason"];
-    };
-    "response": Schemas["Provider"];
-  };
-  "POST /api/v1/agents/ai-providers/{provider_id}/breaker/close": {
-    "options": {
-      "path": {
-        "provider_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Reason"];
-    };
-    "response": Schemas["Provider"];
-  };
-  "POST /api/v1/agents/ai-providers/{provider_id}/breaker/reset": {
-    "options": {
-      "path": {
-        "provider_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Reason"];
-    };
-    "response": Schemas["Provider"];
-  };
-  "GET /api/v1/agents": {
-    "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-        "consistency"?: "strong" | "session" | "stale";
-      };
-    };
-    "response": Schemas["AgentList"];
-  };
-  "POST /api/v1/agents": {
-    "options": {
-      "idempotencyKey"?: string;
-      "body": Schemas["NewAgent"];
-    };
-    "response": Schemas["Agent"];
-  };
-  "GET /api/v1/agents/{agent_id}": {
-    "options": {
-      "path": {
-        "agent_id": string | number;
-      };
-      "query"?: {
-        "consistency"?: "strong" | "session" | "stale";
-      };
-    };
-    "response": Schemas["Agent"];
-  };
-  "PATCH /api/v1/agents/{agent_id}": {
-    "options": {
-      "path": {
-        "agent_id": string | number;
-      };
-      "ifMatch"?: string;
-      "body": Schemas["AgentChange"];
-    };
-    "response": Schemas["Agent"];
-  };
-  "DELETE /api/v1/agents/{agent_id}": {
-    "options": {
-      "path": {
-        "agent_id": string | number;
-      };
-      "ifMatch"?: string;
-    };
-    "response": null;
-  };
-  "GET /api/v1/system/metrics": {
-    "options": Record<string, unknown>;
-    "response": null;
-  };
-  "GET /api/v1/cluster": {
-    "options": Record<string, unknown>;
-    "response": Schemas["Cluster"];
-  };
-  "GET /api/v1/cluster/settings": {
-    "options": {
-      "query"?: {
-        "consistency"?: "strong" | "session" | "stale";
-      };
-    };
-    "response": Schemas["ClusterSettings"];
-  };
-  "PATCH /api/v1/cluster/settings": {
-    "options": {
-      "body": Schemas["ClusterSettingsChange"];
-    };
-    "response": Schemas["ClusterSettings"];
-  };
-  "POST /api/v1/cluster/members": {
-    "options": {
-      "body": Schemas["NewMember"];
-    };
-    "response": Schemas["MemberChange"];
-  };
-  "DELETE /api/v1/cluster/members/{member_id}": {
-    "options": {
-      "path": {
-        "member_id": string | number;
-      };
-    };
-    "response": Schemas["MemberChange"];
-  };
-  "POST /api/v1/cluster/members/{member_id}/promote": {
-    "options": {
-      "path": {
-        "member_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Nothing"];
-    };
-    "response": Schemas["MemberChange"];
-  };
-  "POST /api/v1/cluster/members/{member_id}/replace": {
-    "options": {
-      "path": {
-        "member_id": string | number;
-      };
-      "body": Schemas["Replacement"];
-    };
-    "response": Schemas["MemberChange"];
-  };
-  "POST /api/v1/cluster/members/{member_id}/drain": {
-    "options": {
-      "path": {
-        "member_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Drain"];
-    };
-    "response": Schemas["MemberChange"];
-  };
-  "POST /api/v1/cluster/transfer-leadership": {
-    "options": {
-      "body"?: Schemas["LeadershipTransfer"];
-    };
-    "response": Schemas["Cluster"] | Schemas["MemberChange"];
-  };
-  "GET /api/v1/ws": {
-    "options": {
-      "query"?: {
-        "ticket"?: string;
-      };
-    };
-    "response": unknown;
-  };
-  "POST /api/v1/auth/login": {
-    "options": {
-      "body": Schemas["Login"];
-    };
-    "response": Schemas["Tokens"];
-  };
-  "POST /api/v1/auth/refresh": {
-    "options": {
-      "body": Schemas["TokenRefresh"];
-    };
-    "response": Schemas["Tokens"];
-  };
-  "POST /api/v1/auth/logout": {
-    "options": {
-      "body"?: Schemas["Logout"];
-    };
-    "response": null;
-  };
-  "GET /api/v1/auth/me": {
-    "options": {
-      "query"?: {
-        "consistency"?: "strong" | "session" | "stale";
-      };
-    };
-    "response": Schemas["Account"];
-  };
-  "PATCH /api/v1/auth/me": {
-    "options": {
-      "body": Schemas["PasswordChange"];
-    };
-    "response": null;
-  };
-  "POST /api/v1/auth/ws-ticket": {
-    "options": {
-      "body"?: Schemas["Nothing"];
-    };
-    "response": Schemas["Ticket"];
-  };
-  "GET /api/v1/auth/api-keys": {
-    "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-        "consistency"?: "strong" | "session" | "stale";
-      };
-    };
-    "response": Schemas["APIKeyList"];
-  };
-  "POST /api/v1/auth/api-keys": {
-    "options": {
-      "idempotencyKey"?: string;
-      "body": Schemas["NewAPIKey"];
-    };
-    "response": Schemas["CreatedAPIKey"];
-  };
-  "DELETE /api/v1/auth/api-keys/{key_id}": {
-    "options": {
-      "path": {
-        "key_id": string | number;
-      };
-    };
-    "response": null;
-  };
-  "GET /api/v1/users": {
-    "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-        "consistency"?: "strong" | "session" | "stale";
-      };
-    };
-    "response": Schemas["UserList"];
-  };
-  "POST /api/v1/users": {
-    "options": {
-      "idempotencyKey"?: string;
-      "body": Schemas["NewUser"];
-    };
-    "response": Schemas["User"];
-  };
-  "GET /api/v1/users/{name}": {
-    "options": {
-      "path": {
-        "name": string | number;
-      };
-      "query"?: {
-        "consistency"?: "strong" | "session" | "stale";
-      };
-    };
-    "response": Schemas["User"];
-  };
-  "PATCH /api/v1/users/{name}": {
-    "options": {
-      "path": {
-        "name": string | number;
-      };
-      "ifMatch"?: string;
-      "body": Schemas["UserChange"];
-    };
-    "response": Schemas["User"];
-  };
-  "DELETE /api/v1/users/{name}": {
-    "options": {
-      "path": {
-        "name": string | number;
-      };
-      "ifMatch"?: string;
-    };
-    "response": null;
-  };
-  "GET /api/v1/users/{name}/api-keys": {
-    "options": {
-      "path": {
-        "name": string | number;
-      };
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-        "consistency"?: "strong" | "session" | "stale";
-      };
-    };
-    "response": Schemas["APIKeyList"];
-  };
-  "DELETE /api/v1/users/{name}/api-keys/{key_id}": {
-    "options": {
-      "path": {
-        "name": string | number;
-        "key_id": string | number;
-      };
-    };
-    "response": null;
-  };
-  "GET /api/v1/roles": {
-    "options": Record<string, unknown>;
-    "response": Schemas["RoleList"];
-  };
-  "GET /api/v1/audit": {
-    "options": {
-      "query"?: {
-        "actor"?: string;
-        "action"?: string;
-        "resource"?: string;
-        "result"?: "done" | "refused" | "failed";
-        "occurred_after"?: string;
-        "occurred_before"?: string;
-        "limit"?: number;
-        "cursor"?: string;
-      };
-    };
-    "response": Schemas["AuditList"];
-  };
-  "GET /api/v1/audit/verify": {
-    "options": {
-      "query"?: {
-        "after"?: number;
-      };
-    };
-    "response": Schemas["AuditVerdict"];
-  };
-  "GET /api/v1/analytics/tasks": {
-    "options": {
-      "query"?: {
-        "from"?: string;
-        "to"?: string;
-        "task_type"?: string;
-        "agent"?: string;
-        "bucket"?: "minute" | "hour" | "day" | "week";
-      };
-    };
-    "response": Schemas["TaskFigures"];
-  };
-  "GET /api/v1/analytics/agents": {
-    "options": {
-      "query"?: {
-        "from"?: string;
-        "to"?: string;
-        "task_type"?: string;
-        "agent"?: string;
-        "bucket"?: "minute" | "hour" | "day" | "week";
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-      };
-    };
-    "response": Schemas["AgentFiguresList"];
-  };
-  "GET /api/v1/notifications": {
-    "options": {
-      "query"?: {
-        "unread"?: boolean;
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-      };
-    };
-    "response": Schemas["NotificationList"];
-  };
-  "POST /api/v1/notifications/{notification_id}/read": {
-    "options": {
-      "path": {
-        "notification_id": string | number;
-      };
-      "idempotencyKey"?: string;
-      "body"?: Schemas["Nothing"];
-    };
-    "response": null;
-  };
-  "GET /api/v1/system/traces/{trace_id}": {
-    "options": {
-      "path": {
-        "trace_id": string | number;
-      };
-    };
-    "response": Schemas["Trace"];
-  };
-  "GET /api/v1/system/backup": {
-    "options": Record<string, unknown>;
-    "response": null;
-  };
-  "POST /api/v1/predict/task": {
-    "options": {
-      "body": Schemas["NewTask"];
-    };
-    "response": Schemas["Prediction"];
-  };
-  "POST /api/v1/tasks/{task_id}/feedback": {
-    "options": {
-      "path": {
-        "task_id": string | number;
-      };
-      "body": Schemas["NewFeedback"];
-    };
-    "response": Schemas["Feedback"];
   };
   "GET /api/v1/tasks/{task_id}/feedback": {
     "options": {
@@ -2220,6 +2178,17 @@ export interface Operations {
     };
     "response": Schemas["FindingList"];
   };
+  "GET /api/v1/tasks/{task_id}/progress": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["Progress"];
+  };
   "GET /api/v1/tasks/{task_id}/sarif": {
     "options": {
       "path": {
@@ -2235,31 +2204,7 @@ export interface Operations {
     };
     "response": null;
   };
-  "POST /api/v1/work/claim": {
-    "options": {
-      "body": Schemas["WorkClaim"];
-    };
-    "response": Schemas["Jobs"] | null;
-  };
-  "POST /api/v1/work/heartbeat": {
-    "options": {
-      "body": Schemas["WorkHeartbeat"];
-    };
-    "response": null;
-  };
-  "POST /api/v1/work/checkpoint": {
-    "options": {
-      "body": Schemas["WorkCheckpoint"];
-    };
-    "response": Schemas["Checkpoint"];
-  };
-  "POST /api/v1/work/complete": {
-    "options": {
-      "body": Schemas["WorkCompletion"];
-    };
-    "response": null;
-  };
-  "GET /api/v1/queues": {
+  "GET /api/v1/uploads": {
     "options": {
       "query"?: {
         "limit"?: number;
@@ -2267,7 +2212,51 @@ export interface Operations {
         "cursor"?: string;
       };
     };
-    "response": Schemas["QueueList"];
+    "response": Schemas["UploadList"];
+  };
+  "GET /api/v1/uploads/{upload_id}": {
+    "options": {
+      "path": {
+        "upload_id": string | number;
+      };
+    };
+    "response": Schemas["Upload"];
+  };
+  "GET /api/v1/users": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["UserList"];
+  };
+  "GET /api/v1/users/{name}": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "query"?: {
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["User"];
+  };
+  "GET /api/v1/users/{name}/api-keys": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["APIKeyList"];
   };
   "GET /api/v1/workers": {
     "options": {
@@ -2279,29 +2268,44 @@ export interface Operations {
     };
     "response": Schemas["WorkerList"];
   };
-  "GET /api/v1/mcp/servers": {
+  "GET /api/v1/ws": {
     "options": {
       "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
+        "ticket"?: string;
       };
     };
-    "response": Schemas["MCPServerList"];
+    "response": unknown;
   };
-  "POST /api/v1/mcp/servers": {
-    "options": {
-      "body": Schemas["NewMCPServer"];
-    };
-    "response": Schemas["MCPServer"];
-  };
-  "GET /api/v1/mcp/servers/{server_name}": {
+  "PATCH /api/v1/agents/{agent_id}": {
     "options": {
       "path": {
-        "server_name": string | number;
+        "agent_id": string | number;
       };
+      "ifMatch"?: string;
+      "body": Schemas["AgentChange"];
     };
-    "response": Schemas["MCPServer"];
+    "response": Schemas["Agent"];
+  };
+  "PATCH /api/v1/auth/me": {
+    "options": {
+      "body": Schemas["PasswordChange"];
+    };
+    "response": null;
+  };
+  "PATCH /api/v1/cluster/settings": {
+    "options": {
+      "body": Schemas["ClusterSettingsChange"];
+    };
+    "response": Schemas["ClusterSettings"];
+  };
+  "PATCH /api/v1/integrations/{integration_id}": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "body": Schemas["IntegrationChange"];
+    };
+    "response": Schemas["Integration"];
   };
   "PATCH /api/v1/mcp/servers/{server_name}": {
     "options": {
@@ -2309,23 +2313,6 @@ export interface Operations {
         "server_name": string | number;
       };
       "body": Schemas["MCPServerChange"];
-    };
-    "response": Schemas["MCPServer"];
-  };
-  "DELETE /api/v1/mcp/servers/{server_name}": {
-    "options": {
-      "path": {
-        "server_name": string | number;
-      };
-    };
-    "response": null;
-  };
-  "POST /api/v1/mcp/servers/{server_name}/refresh": {
-    "options": {
-      "path": {
-        "server_name": string | number;
-      };
-      "body"?: Schemas["Nothing"];
     };
     "response": Schemas["MCPServer"];
   };
@@ -2339,9 +2326,124 @@ export interface Operations {
     };
     "response": Schemas["MCPServer"];
   };
-  "GET /api/v1/auth/methods": {
-    "options": Record<string, unknown>;
-    "response": Schemas["LoginMethods"];
+  "PATCH /api/v1/rules/{rule_id}": {
+    "options": {
+      "path": {
+        "rule_id": string | number;
+      };
+      "body": Schemas["RuleChange"];
+    };
+    "response": Schemas["Rule"];
+  };
+  "PATCH /api/v1/schedules/{schedule_id}": {
+    "options": {
+      "path": {
+        "schedule_id": string | number;
+      };
+      "body": Schemas["ScheduleChange"];
+    };
+    "response": Schemas["Schedule"];
+  };
+  "PATCH /api/v1/users/{name}": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "ifMatch"?: string;
+      "body": Schemas["UserChange"];
+    };
+    "response": Schemas["User"];
+  };
+  "POST /api/v1/agents": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewAgent"];
+    };
+    "response": Schemas["Agent"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/breaker/close": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Reason"];
+    };
+    "response": Schemas["Provider"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/breaker/open": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Reason"];
+    };
+    "response": Schemas["Provider"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/breaker/reset": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Reason"];
+    };
+    "response": Schemas["Provider"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/disable": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Reason"];
+    };
+    "response": Schemas["Provider"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/enable": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Reason"];
+    };
+    "response": Schemas["Provider"];
+  };
+  "POST /api/v1/agents/ai-providers/{provider_id}/test": {
+    "options": {
+      "path": {
+        "provider_id": string | number;
+      };
+      "body": Schemas["ProviderCheckRequest"];
+    };
+    "response": Schemas["ProviderCheck"];
+  };
+  "POST /api/v1/auth/api-keys": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewAPIKey"];
+    };
+    "response": Schemas["CreatedAPIKey"];
+  };
+  "POST /api/v1/auth/login": {
+    "options": {
+      "body": Schemas["Login"];
+    };
+    "response": Schemas["Tokens"];
+  };
+  "POST /api/v1/auth/logout": {
+    "options": {
+      "body"?: Schemas["Logout"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/auth/refresh": {
+    "options": {
+      "body": Schemas["TokenRefresh"];
+    };
+    "response": Schemas["Tokens"];
   };
   "POST /api/v1/auth/session": {
     "options": {
@@ -2349,168 +2451,86 @@ export interface Operations {
     };
     "response": Schemas["Session"];
   };
-  "DELETE /api/v1/auth/session": {
-    "options": Record<string, unknown>;
-    "response": null;
-  };
   "POST /api/v1/auth/session/refresh": {
     "options": {
       "body"?: Schemas["Nothing"];
     };
     "response": Schemas["Session"] | null;
   };
-  "POST /api/v1/integrations/webhooks/{platform}": {
+  "POST /api/v1/auth/ws-ticket": {
     "options": {
-      "path": {
-        "platform": string | number;
-      };
-      "query"?: {
-        "integration"?: string;
-        "token"?: string;
-      };
-      "file": Blob;
-      "onProgress"?: (share: number) => void;
-    };
-    "response": null;
-  };
-  "GET /api/v1/platforms": {
-    "options": Record<string, unknown>;
-    "response": Schemas["PlatformList"];
-  };
-  "GET /api/v1/integrations": {
-    "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-      };
-    };
-    "response": Schemas["IntegrationList"];
-  };
-  "POST /api/v1/integrations": {
-    "options": {
-      "idempotencyKey"?: string;
-      "body": Schemas["NewIntegration"];
-    };
-    "response": Schemas["Integration"];
-  };
-  "GET /api/v1/integrations/{integration_id}": {
-    "options": {
-      "path": {
-        "integration_id": string | number;
-      };
-    };
-    "response": Schemas["Integration"];
-  };
-  "PATCH /api/v1/integrations/{integration_id}": {
-    "options": {
-      "path": {
-        "integration_id": string | number;
-      };
-      "body": Schemas["IntegrationChange"];
-    };
-    "response": Schemas["Integration"];
-  };
-  "DELETE /api/v1/integrations/{integration_id}": {
-    "options": {
-      "path": {
-        "integration_id": string | number;
-      };
-    };
-    "response": null;
-  };
-  "POST /api/v1/integrations/{integration_id}/test": {
-    "options": {
-      "path": {
-        "integration_id": string | number;
-      };
       "body"?: Schemas["Nothing"];
     };
-    "response": Schemas["IntegrationTest"];
+    "response": Schemas["Ticket"];
   };
-  "POST /api/v1/integrations/{integration_id}/handshake": {
+  "POST /api/v1/automation/pause": {
     "options": {
-      "path": {
-        "integration_id": string | number;
-      };
       "body"?: Schemas["Nothing"];
     };
-    "response": Schemas["Handshake"];
+    "response": Schemas["AutomationStatus"];
   };
-  "GET /api/v1/integrations/{integration_id}/events": {
+  "POST /api/v1/automation/resume": {
     "options": {
-      "path": {
-        "integration_id": string | number;
-      };
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-      };
+      "body"?: Schemas["Nothing"];
     };
-    "response": Schemas["InboundEventList"];
+    "response": Schemas["AutomationStatus"];
   };
-  "POST /api/v1/integrations/{integration_id}/trigger": {
+  "POST /api/v1/cluster/graph/rebuild": {
+    "options": {
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["Status"];
+  };
+  "POST /api/v1/cluster/members": {
+    "options": {
+      "body": Schemas["NewMember"];
+    };
+    "response": Schemas["MemberChange"];
+  };
+  "POST /api/v1/cluster/members/{member_id}/drain": {
     "options": {
       "path": {
-        "integration_id": string | number;
+        "member_id": string | number;
       };
       "idempotencyKey"?: string;
-      "body": Schemas["Trigger"];
+      "body"?: Schemas["Drain"];
     };
-    "response": Schemas["Delivery"];
+    "response": Schemas["MemberChange"];
   };
-  "GET /api/v1/deliveries": {
-    "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-        "status"?: "pending" | "sending" | "delivered" | "failed" | "uncertain";
-        "integration"?: string;
-        "task_id"?: string;
-      };
-    };
-    "response": Schemas["DeliveryList"];
-  };
-  "GET /api/v1/integrations/{integration_id}/deliveries": {
+  "POST /api/v1/cluster/members/{member_id}/promote": {
     "options": {
       "path": {
-        "integration_id": string | number;
+        "member_id": string | number;
       };
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-        "status"?: "pending" | "sending" | "delivered" | "failed" | "uncertain";
-      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Nothing"];
     };
-    "response": Schemas["DeliveryList"];
+    "response": Schemas["MemberChange"];
   };
-  "GET /api/v1/tasks/{task_id}/callbacks": {
+  "POST /api/v1/cluster/members/{member_id}/replace": {
+    "options": {
+      "path": {
+        "member_id": string | number;
+      };
+      "body": Schemas["Replacement"];
+    };
+    "response": Schemas["MemberChange"];
+  };
+  "POST /api/v1/cluster/transfer-leadership": {
+    "options": {
+      "body"?: Schemas["LeadershipTransfer"];
+    };
+    "response": Schemas["Cluster"] | Schemas["MemberChange"];
+  };
+  "POST /api/v1/dead-letters/{task_id}/replay": {
     "options": {
       "path": {
         "task_id": string | number;
       };
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Nothing"];
     };
-    "response": Schemas["DeliveryList"];
-  };
-  "GET /api/v1/callback-keys": {
-    "options": Record<string, unknown>;
-    "response": Schemas["CallbackKeys"];
-  };
-  "GET /api/v1/deliveries/{delivery_id}": {
-    "options": {
-      "path": {
-        "delivery_id": string | number;
-      };
-    };
-    "response": Schemas["Delivery"];
+    "response": Schemas["Task"];
   };
   "POST /api/v1/deliveries/{delivery_id}/redeliver": {
     "options": {
@@ -2532,15 +2552,91 @@ export interface Operations {
     };
     "response": Schemas["Delivery"];
   };
-  "GET /api/v1/rules": {
+  "POST /api/v1/integrations": {
     "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-      };
+      "idempotencyKey"?: string;
+      "body": Schemas["NewIntegration"];
     };
-    "response": Schemas["RuleList"];
+    "response": Schemas["Integration"];
+  };
+  "POST /api/v1/integrations/webhooks/{platform}": {
+    "options": {
+      "path": {
+        "platform": string | number;
+      };
+      "query"?: {
+        "integration"?: string;
+        "token"?: string;
+      };
+      "file": Blob;
+      "onProgress"?: (share: number) => void;
+    };
+    "response": null;
+  };
+  "POST /api/v1/integrations/{integration_id}/handshake": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["Handshake"];
+  };
+  "POST /api/v1/integrations/{integration_id}/test": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["IntegrationTest"];
+  };
+  "POST /api/v1/integrations/{integration_id}/trigger": {
+    "options": {
+      "path": {
+        "integration_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body": Schemas["Trigger"];
+    };
+    "response": Schemas["Delivery"];
+  };
+  "POST /api/v1/mcp/servers": {
+    "options": {
+      "body": Schemas["NewMCPServer"];
+    };
+    "response": Schemas["MCPServer"];
+  };
+  "POST /api/v1/mcp/servers/{server_name}/refresh": {
+    "options": {
+      "path": {
+        "server_name": string | number;
+      };
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["MCPServer"];
+  };
+  "POST /api/v1/models/retrain": {
+    "options": {
+      "body"?: Schemas["Nothing"];
+    };
+    "response": Schemas["LearnedModels"];
+  };
+  "POST /api/v1/notifications/{notification_id}/read": {
+    "options": {
+      "path": {
+        "notification_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Nothing"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/predict/task": {
+    "options": {
+      "body": Schemas["NewTask"];
+    };
+    "response": Schemas["Prediction"];
   };
   "POST /api/v1/rules": {
     "options": {
@@ -2548,31 +2644,6 @@ export interface Operations {
       "body": Schemas["NewRule"];
     };
     "response": Schemas["Rule"];
-  };
-  "GET /api/v1/rules/{rule_id}": {
-    "options": {
-      "path": {
-        "rule_id": string | number;
-      };
-    };
-    "response": Schemas["Rule"];
-  };
-  "PATCH /api/v1/rules/{rule_id}": {
-    "options": {
-      "path": {
-        "rule_id": string | number;
-      };
-      "body": Schemas["RuleChange"];
-    };
-    "response": Schemas["Rule"];
-  };
-  "DELETE /api/v1/rules/{rule_id}": {
-    "options": {
-      "path": {
-        "rule_id": string | number;
-      };
-    };
-    "response": null;
   };
   "POST /api/v1/rules/{rule_id}/dry-run": {
     "options": {
@@ -2583,47 +2654,12 @@ export interface Operations {
     };
     "response": Schemas["DryRun"];
   };
-  "GET /api/v1/schedules": {
-    "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-      };
-    };
-    "response": Schemas["ScheduleList"];
-  };
   "POST /api/v1/schedules": {
     "options": {
       "idempotencyKey"?: string;
       "body": Schemas["NewSchedule"];
     };
     "response": Schemas["Schedule"];
-  };
-  "GET /api/v1/schedules/{schedule_id}": {
-    "options": {
-      "path": {
-        "schedule_id": string | number;
-      };
-    };
-    "response": Schemas["Schedule"];
-  };
-  "PATCH /api/v1/schedules/{schedule_id}": {
-    "options": {
-      "path": {
-        "schedule_id": string | number;
-      };
-      "body": Schemas["ScheduleChange"];
-    };
-    "response": Schemas["Schedule"];
-  };
-  "DELETE /api/v1/schedules/{schedule_id}": {
-    "options": {
-      "path": {
-        "schedule_id": string | number;
-      };
-    };
-    "response": null;
   };
   "POST /api/v1/schedules/{schedule_id}/run": {
     "options": {
@@ -2635,21 +2671,74 @@ export interface Operations {
     };
     "response": Schemas["Schedule"];
   };
-  "GET /api/v1/automation": {
-    "options": Record<string, unknown>;
-    "response": Schemas["AutomationStatus"];
-  };
-  "POST /api/v1/automation/pause": {
+  "POST /api/v1/secrets": {
     "options": {
+      "body": Schemas["NewSecret"];
+    };
+    "response": Schemas["Secret"];
+  };
+  "POST /api/v1/tasks": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewTask"];
+    };
+    "response": Schemas["Task"];
+  };
+  "POST /api/v1/tasks/batch": {
+    "options": {
+      "idempotencyKey"?: string;
+      "body": Schemas["NewTasks"];
+    };
+    "response": Schemas["SubmittedTasks"];
+  };
+  "POST /api/v1/tasks/{task_id}/approve": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Decision"];
+    };
+    "response": Schemas["Task"];
+  };
+  "POST /api/v1/tasks/{task_id}/cancel": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Cancellation"];
+    };
+    "response": Schemas["Task"];
+  };
+  "POST /api/v1/tasks/{task_id}/execute": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
       "body"?: Schemas["Nothing"];
     };
-    "response": Schemas["AutomationStatus"];
+    "response": Schemas["Task"];
   };
-  "POST /api/v1/automation/resume": {
+  "POST /api/v1/tasks/{task_id}/feedback": {
     "options": {
-      "body"?: Schemas["Nothing"];
+      "path": {
+        "task_id": string | number;
+      };
+      "body": Schemas["NewFeedback"];
     };
-    "response": Schemas["AutomationStatus"];
+    "response": Schemas["Feedback"];
+  };
+  "POST /api/v1/tasks/{task_id}/reject": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Decision"];
+    };
+    "response": Schemas["Task"];
   };
   "POST /api/v1/uploads": {
     "options": {
@@ -2661,55 +2750,36 @@ export interface Operations {
     };
     "response": Schemas["Upload"];
   };
-  "GET /api/v1/uploads": {
+  "POST /api/v1/users": {
     "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-      };
+      "idempotencyKey"?: string;
+      "body": Schemas["NewUser"];
     };
-    "response": Schemas["UploadList"];
+    "response": Schemas["User"];
   };
-  "GET /api/v1/uploads/{upload_id}": {
+  "POST /api/v1/work/checkpoint": {
     "options": {
-      "path": {
-        "upload_id": string | number;
-      };
+      "body": Schemas["WorkCheckpoint"];
     };
-    "response": Schemas["Upload"];
+    "response": Schemas["Checkpoint"];
   };
-  "DELETE /api/v1/uploads/{upload_id}": {
+  "POST /api/v1/work/claim": {
     "options": {
-      "path": {
-        "upload_id": string | number;
-      };
+      "body": Schemas["WorkClaim"];
+    };
+    "response": Schemas["Jobs"] | null;
+  };
+  "POST /api/v1/work/complete": {
+    "options": {
+      "body": Schemas["WorkCompletion"];
     };
     "response": null;
   };
-  "GET /api/v1/secrets": {
+  "POST /api/v1/work/heartbeat": {
     "options": {
-      "query"?: {
-        "limit"?: number;
-        "offset"?: number;
-        "cursor"?: string;
-      };
+      "body": Schemas["WorkHeartbeat"];
     };
-    "response": Schemas["SecretList"];
-  };
-  "POST /api/v1/secrets": {
-    "options": {
-      "body": Schemas["NewSecret"];
-    };
-    "response": Schemas["Secret"];
-  };
-  "GET /api/v1/secrets/{secret_name}": {
-    "options": {
-      "path": {
-        "secret_name": string | number;
-      };
-    };
-    "response": Schemas["Secret"];
+    "response": null;
   };
   "PUT /api/v1/secrets/{secret_name}": {
     "options": {
@@ -2719,75 +2789,5 @@ export interface Operations {
       "body": Schemas["SecretChange"];
     };
     "response": Schemas["Secret"];
-  };
-  "DELETE /api/v1/secrets/{secret_name}": {
-    "options": {
-      "path": {
-        "secret_name": string | number;
-      };
-    };
-    "response": null;
-  };
-  "GET /api/v1/analytics/graph": {
-    "options": Record<string, unknown>;
-    "response": Schemas["GraphQueries"];
-  };
-  "GET /api/v1/analytics/graph/{query}": {
-    "options": {
-      "path": {
-        "query": string | number;
-      };
-      "query"?: {
-        "task_id"?: string;
-        "other_task_id"?: string;
-        "task_type"?: string;
-        "provider"?: string;
-        "direction"?: "both" | "upstream" | "downstream";
-        "via"?: "dependencies" | "all";
-        "depth"?: number;
-        "limit"?: number;
-        "from"?: string;
-        "to"?: string;
-        "max_tasks"?: number;
-      };
-    };
-    "response": Schemas["GraphResult"];
-  };
-  "POST /api/v1/cluster/graph/rebuild": {
-    "options": {
-      "body"?: Schemas["Nothing"];
-    };
-    "response": Schemas["Status"];
-  };
-  "GET /api/v1/predict/resources": {
-    "options": {
-      "query"?: {
-        "time_horizon"?: number;
-      };
-    };
-    "response": Schemas["ResourceForecast"];
-  };
-  "GET /api/v1/models": {
-    "options": Record<string, unknown>;
-    "response": Schemas["LearnedModels"];
-  };
-  "POST /api/v1/models/retrain": {
-    "options": {
-      "body"?: Schemas["Nothing"];
-    };
-    "response": Schemas["LearnedModels"];
-  };
-  "GET /api/v1/system/service-levels": {
-    "options": Record<string, unknown>;
-    "response": Schemas["ServiceLevels"];
-  };
-  "POST /api/v1/agents/ai-providers/{provider_id}/test": {
-    "options": {
-      "path": {
-        "provider_id": string | number;
-      };
-      "body": Schemas["ProviderCheckRequest"];
-    };
-    "response": Schemas["ProviderCheck"];
   };
 }

@@ -1,11 +1,13 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
+import Orchestration
 import Raft
 import Telemetry
 
-extension Handlers {
+extension AccountRoutes {
     /// `GET /api/v1/auth/me`: who calls, with what, and what they may do.
     func readAccount(_ call: Call) async throws(Problem) -> Answer {
         let caller = call.caller

@@ -1,9 +1,11 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
+import Orchestration
 import TextEncoding
 
-extension Handlers {
+extension AccountRoutes {
     private static let cookieName = "amas_login"
     /// Precedes the ticket in the cookie if the dashboard started the login.
     private static let dashboardPrefix = "dashboard:"

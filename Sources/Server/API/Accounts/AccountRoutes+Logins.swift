@@ -1,11 +1,13 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
+import Orchestration
 import Raft
 import Telemetry
 
-extension Handlers {
+extension AccountRoutes {
     /// `POST /api/v1/auth/login`
     func logIn(_ call: Call) async throws(Problem) -> Answer {
         answer(try await accounts.logIn(call, limits))
@@ -72,13 +74,6 @@ extension Handlers {
     func secret(_ answer: Answer) -> Answer {
         var answer = answer
         answer.headers[.cacheControl] = "no-store"
-        answer.headers[.amasIndex] = cluster.state.revision.position
-        return answer
-    }
-
-    /// A write of which there is nothing to show.
-    func nothing() -> Answer {
-        var answer = Answer(status: 204)
         answer.headers[.amasIndex] = cluster.state.revision.position
         return answer
     }

@@ -1,19 +1,21 @@
+import APICore
 import Access
 import HTTPTypes
 
-extension Handlers {
+extension AccountRoutes {
     /// None without an identity provider.
     var providerLogins: [Route] {
         guard accounts.hasIdentityProvider else { return [] }
         return [
             Route(
-                method: .get, path: "\(Self.providerPath)/login", access: .open, operation: "begin_oidc_login",
+                method: .get, path: "\(Self.providerPath)/login", access: .open,
+                traits: .login, operation: "begin_oidc_login",
                 summary: "Start an OIDC login: redirect the browser to the identity provider.",
                 query: [.init("dashboard", "End the login with a session cookie, at the dashboard.", Schemas.boolean)],
                 responses: [.init(302, "Redirect to the identity provider.")], handler: beginProviderLogin),
             Route(
-                method: .get, path: "\(Self.providerPath)/callback", access: .open, takesOtherQuery: true,
-                operation: "finish_oidc_login",
+                method: .get, path: "\(Self.providerPath)/callback", access: .open,
+                traits: .login, takesOtherQuery: true, operation: "finish_oidc_login", auditAction: "auth.login",
                 summary: "Complete an OIDC login. Returns tokens to programs and an HTML page to browsers.",
                 query: [
                     .init("code", "Single-use authorization code from the identity provider.", Schemas.string),

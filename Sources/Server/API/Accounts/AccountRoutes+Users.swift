@@ -1,12 +1,14 @@
+import APICore
 import Access
 import ClusterState
 import Egress
 import HTTPTypes
 import JSON
+import Orchestration
 import Raft
 import Telemetry
 
-extension Handlers {
+extension AccountRoutes {
     /// `GET /api/v1/users`
     func listUsers(_ call: Call) async throws(Problem) -> Answer {
         let request = try PageRequest(call, limits)

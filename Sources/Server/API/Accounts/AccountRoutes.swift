@@ -1,39 +1,52 @@
+import APICore
 import Access
 import HTTPTypes
 
-extension Handlers {
+/// Logins, API keys, users and roles.
+struct AccountRoutes: RouteGroup, RequestHandler {
+    let context: APIContext
+    let accounts: AccessControl
+
+    var routes: [Route] { logins + users }
+    var schemas: [NamedSchema] { Schemas.accounts }
+
     /// How people and programs show who they are.
     var logins: [Route] {
         let path = "/api/v1/auth"
         let refused = Route.Response(401, "Authentication failed.", schema: "Problem")
         return [
             Route(
-                method: .post, path: "\(path)/login", access: .open, operation: "log_in",
+                method: .post, path: "\(path)/login", access: .open,
+                traits: .login, operation: "log_in", auditAction: "auth.login",
                 summary: "Log in with a user name and password.", body: .json(schema: "Login", isOptional: false),
                 responses: [.init(200, "An access token and a refresh token.", schema: "Tokens"), refused],
                 handler: logIn),
             Route(
-                method: .post, path: "\(path)/refresh", access: .open, operation: "refresh_login",
+                method: .post, path: "\(path)/refresh", access: .open,
+                traits: .confidential, operation: "refresh_login",
                 summary: "Exchange a single-use refresh token for new tokens.",
                 body: .json(schema: "TokenRefresh", isOptional: false),
                 responses: [.init(200, "The new tokens.", schema: "Tokens"), refused], handler: refreshLogin),
             Route(
-                method: .post, path: "\(path)/logout", access: .needs(.useAccount), operation: "log_out",
+                method: .post, path: "\(path)/logout", access: .needs(.useAccount),
+                traits: .confidential, operation: "log_out", auditAction: "auth.logout",
                 summary: "Revoke this login, or all of the caller's logins, and close their WebSockets.",
                 body: .json(schema: "Logout", isOptional: true),
                 responses: [.init(204, "Logged out.")], handler: logOut),
             Route(
-                method: .get, path: "\(path)/me", access: .needs(.useAccount), operation: "read_account",
+                method: .get, path: "\(path)/me", access: .needs(.useAccount),
+                traits: .confidential, operation: "read_account",
                 summary: "Get the caller's identity and permissions.", query: [.consistency], headers: ["X-Amas-Index"],
                 responses: [.init(200, "The caller.", schema: "Account")], handler: readAccount),
             Route(
-                method: .patch, path: "\(path)/me", access: .needs(.useAccount), operation: "change_account",
+                method: .patch, path: "\(path)/me", access: .needs(.useAccount),
+                traits: .confidential, operation: "change_account",
                 summary: "Change the caller's password and revoke the logins that used the old one.",
                 body: .json(schema: "PasswordChange", isOptional: false),
                 responses: [.init(204, "Password changed.")], handler: changeAccount),
             Route(
                 method: .post, path: "\(path)/ws-ticket", access: .needsOne(of: EventChannel.permissions),
-                operation: "create_ticket",
+                traits: .confidential, operation: "create_ticket",
                 summary: "Create a single-use WebSocket ticket (?ticket=…), valid for 30 seconds on any node.",
                 body: .json(schema: "Nothing", isOptional: true),
                 responses: [.init(201, "The ticket.", schema: "Ticket")], handler: createTicket),
@@ -48,13 +61,15 @@ extension Handlers {
         let path = "/api/v1/auth/api-keys"
         return [
             Route(
-                method: .get, path: path, access: .needs(.useAccount), operation: "list_api_keys",
+                method: .get, path: path, access: .needs(.useAccount),
+                traits: .confidential, operation: "list_api_keys",
                 summary: "List the caller's API keys, without their secrets.",
                 query: PageRequest.parameters + [.consistency],
                 headers: ["X-Amas-Index"], responses: [.init(200, "One page of results.", schema: "APIKeyList")],
                 handler: listKeys),
             Route(
-                method: .post, path: path, access: .needs(.useAccount), operation: "create_api_key",
+                method: .post, path: path, access: .needs(.useAccount),
+                traits: .confidential, operation: "create_api_key",
                 summary: "Create an API key with all or some of the caller's permissions.",
                 headers: ["Idempotency-Key"],
                 body: .json(schema: "NewAPIKey", isOptional: false),
@@ -64,7 +79,8 @@ extension Handlers {
                     .init(409, "The caller has reached the limit of API keys.", schema: "Problem"),
                 ], handler: createKey),
             Route(
-                method: .delete, path: "\(path)/{key_id}", access: .needs(.useAccount), operation: "delete_api_key",
+                method: .delete, path: "\(path)/{key_id}", access: .needs(.useAccount),
+                traits: .confidential, operation: "delete_api_key",
                 summary: "Revoke one of the caller's API keys on all nodes.",
                 responses: [.init(204, "Deleted.")], handler: deleteKey),
         ]

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 
@@ -9,7 +10,7 @@ extension Principal {
     }
 }
 
-extension Handlers {
+extension AccountRoutes {
     /// Whoever sets somebody's password can be that user a moment later: so it takes all that the user may do.
     func requireAuthority(over user: UserView, _ caller: Principal) throws(Problem) {
         guard caller.holds(user.record.spec.roles.compactMap { Role(rawValue: $0) }) else {

@@ -1,8 +1,10 @@
+import APICore
 import Access
 import JSON
+import Workers
 
 extension Schemas {
-    static let accounts: [(name: String, schema: JSONValue)] = [
+    static let accounts: [NamedSchema] = [
         ("Account", account),
         ("APIKey", object(apiKeyFields, required: ["key_id", "title", "scopes"])),
         ("APIKeyList", page("api_keys", of: "APIKey")),
@@ -67,14 +69,6 @@ extension Schemas {
         ),
         ("User", user), ("UserChange", object(userFields, isClosed: true)), ("UserList", page("users", of: "User")),
     ]
-
-    static func page(_ name: String, of schema: String) -> JSONValue {
-        object(
-            [name: list(of: reference(schema)), "total": integer, "next_cursor": nullable(string)],
-            required: [name, "total", "next_cursor"])
-    }
-
-    static func word(_ known: [String]) -> JSONValue { ["type": "string", "enum": .array(known.map { .string($0) })] }
 
     private static let roles: JSONValue = [
         "type": "array", "items": word(Role.allCases.map(\.rawValue)), "uniqueItems": true,

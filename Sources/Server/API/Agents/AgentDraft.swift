@@ -1,7 +1,9 @@
+import APICore
 import AgentRuntime
 import ClusterState
 import JSON
 import MCP
+import Workers
 
 /// A client's agent while it is read: what is right becomes the specification, what is wrong is listed, all of it.
 struct AgentDraft {

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import AgentRuntime
 import ClusterState
@@ -13,7 +14,7 @@ import Storage
 import SwiftProtobuf
 import Telemetry
 
-extension Handlers {
+extension AgentRoutes {
     /// `GET /api/v1/agents`: ours, then those that clients have made.
     func listAgents(_ call: Call) async throws(Problem) -> Answer {
         let request = try PageRequest(call, limits)
@@ -34,7 +35,7 @@ extension Handlers {
         let id = call.parameters[0]
         _ = try call.consistency()
         if let agent = catalog.agent(AgentID(rawValue: id)) {
-            let figures = await figures(ofAgent: id, call)
+            let figures = await database.figures(ofAgent: id, call)
             var answer = Answer.json { json in
                 agent.write(to: &json, view: nil)
                 Self.writeFigures(figures, to: &json)
@@ -46,7 +47,7 @@ extension Handlers {
         var state = try await state(for: call)
         if state.agent(tenant: call.caller.tenant, id: id) == nil { state = try await newest() }
         guard state.agent(tenant: call.caller.tenant, id: id) != nil else { throw refusal(.unknownAgent) }
-        let figures = await figures(ofAgent: id, call)
+        let figures = await database.figures(ofAgent: id, call)
         return try answer(id, call, in: state) { Self.writeFigures(figures, to: &$0) }
     }
 

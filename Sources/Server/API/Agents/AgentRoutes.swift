@@ -1,8 +1,21 @@
+import APICore
 import Access
+import AgentRuntime
 import HTTPTypes
+import MCP
+import Providers
 
-extension Handlers {
-    var agents: [Route] {
+/// Built-in and custom agents.
+struct AgentRoutes: RouteGroup, RequestHandler {
+    let context: APIContext
+    let catalog: AgentCatalog
+    let router: ProviderRouter
+    let mcp: MCPServers?
+    let database: HistoryReader
+
+    var schemas: [NamedSchema] { Schemas.agents }
+
+    var routes: [Route] {
         let (list, one) = ("/api/v1/agents", "/api/v1/agents/{agent_id}")
         let agent = { (status: Int, text: String) in Route.Response(status, text, schema: "Agent") }
         let conflict = Route.Response(409, "The agent is built in, or was modified concurrently.", schema: "Problem")

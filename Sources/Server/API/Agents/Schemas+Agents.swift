@@ -1,7 +1,9 @@
+import APICore
 import JSON
+import Workers
 
 extension Schemas {
-    static let agents: [(name: String, schema: JSONValue)] = [
+    static let agents: [NamedSchema] = [
         ("Agent", agent), ("AgentChange", object(newAgentFields, isClosed: true)),
         (
             "AgentList",

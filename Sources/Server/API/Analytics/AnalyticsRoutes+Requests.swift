@@ -1,3 +1,4 @@
+import APICore
 import Access
 import Cache
 import ClusterState
@@ -7,12 +8,12 @@ import Logging
 import Storage
 import Telemetry
 
-extension Handlers {
+extension AnalyticsRoutes {
     /// `GET /api/v1/analytics/tasks`: what the tasks come to that were created in a time.
     func readTaskFigures(_ call: Call) async throws(Problem) -> Answer {
         let query = try FiguresQuery(call, now: clock(), limits)
         return try await queryCache.answer(.analytics, key: "tasks \(query.key)", call) { () async throws(Problem) in
-            let series = try await fromHistory { (history, cluster) async throws(StorageError) in
+            let series = try await database.query { (history, cluster) async throws(StorageError) in
                 try await history.figures.tasks(query, of: cluster)
             }
             let body = JSONWriter.document { json in
@@ -31,7 +32,7 @@ extension Handlers {
         let paging = ["limit", "offset", "cursor"].map { call.query[$0] }
         return try await queryCache.answer(.analytics, key: "agents \(query.key) \(paging)", call) {
             () async throws(Problem) in
-            let agents = try await fromHistory { (history, cluster) async throws(StorageError) in
+            let agents = try await database.query { (history, cluster) async throws(StorageError) in
                 try await history.figures.agents(query, of: cluster)
             }
             let page = request.page(of: agents) { $0.agent }
@@ -51,7 +52,9 @@ extension Handlers {
             return QueryCache.Response(body: body, next: page.next)
         }
     }
+}
 
+extension HistoryReader {
     /// What an agent's last runs come to. Nil while PostgreSQL cannot be asked, which keeps nobody from reading the
     /// agent.
     func figures(ofAgent id: String, _ call: Call) async -> RunFigures? {
@@ -59,27 +62,10 @@ extension Handlers {
         var query = FiguresQuery(tenant: call.caller.tenant, from: now.daysBefore(limits.figuresDays), to: now)
         query.agent = id
         let (asked, newest) = (query, limits.figuresRuns)
-        let agents = try? await fromHistory { (history, cluster) async throws(StorageError) in
+        let agents = try? await self.query { (history, cluster) async throws(StorageError) in
             try await history.figures.agents(asked, newest: newest, of: cluster)
         }
         return agents.map { $0.first?.series.totals ?? RunFigures() }
-    }
-
-    /// For what only PostgreSQL can tell.
-    func fromHistory<Value: Sendable>(
-        _ feature: String = "analytics", _ read: (StoredHistory, ClusterIdentity) async throws(StorageError) -> Value
-    ) async throws(Problem) -> Value {
-        guard let history, let identity = ClusterIdentity(cluster.state) else {
-            throw Problem(.storeUnavailable, "\(feature) require PostgreSQL, which is not configured on this node")
-        }
-        do throws(StorageError) {
-            return try await read(history, identity)
-        } catch {
-            logger.debug("PostgreSQL query failed", metadata: ["error": "\(error)"])
-            var problem = Problem(error)
-            if case .unavailable = error { problem.detail = "\(feature) require PostgreSQL, which is unavailable" }
-            throw problem
-        }
     }
 }
 

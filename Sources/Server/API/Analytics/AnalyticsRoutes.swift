@@ -1,10 +1,18 @@
+import APICore
 import Access
 import HTTPTypes
 import JSON
 import Storage
 
-extension Handlers {
-    var analytics: [Route] {
+/// Statistics of tasks and agents.
+struct AnalyticsRoutes: RouteGroup, RequestHandler {
+    let context: APIContext
+    let database: HistoryReader
+    let queryCache: QueryCache
+
+    var schemas: [NamedSchema] { Schemas.analytics }
+
+    var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/analytics/tasks", access: .needs(.readAnalytics),
@@ -34,7 +42,7 @@ extension Handlers {
 }
 
 extension Schemas {
-    static let analytics: [(name: String, schema: JSONValue)] = [
+    static let analytics: [NamedSchema] = [
         (
             "TaskFigures",
             object(

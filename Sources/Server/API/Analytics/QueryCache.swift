@@ -1,10 +1,12 @@
+import APICore
 import Cache
 import ClusterState
 import HTTPTypes
+import Orchestration
 import Storage
 
 /// Responses that depend only on their key and on what PostgreSQL holds. Each is computed once for each version of that.
-struct QueryCache: Sendable {
+package struct QueryCache: Sendable {
     struct Response: Sendable {
         var body: [UInt8]
         /// The next page's cursor.
@@ -48,8 +50,4 @@ struct QueryCache: Sendable {
         let body = Array(found.bytes.dropFirst(next.count + 1))
         return (Response(body: body, next: next.isEmpty ? nil : String(decoding: next, as: UTF8.self)), found.level)
     }
-}
-
-extension Handlers {
-    var queryCache: QueryCache { QueryCache(cache: cache, history: history, cluster: cluster, version: version) }
 }

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -8,7 +9,7 @@ import RaftServer
 import Storage
 import Telemetry
 
-extension Handlers {
+extension AuditRoutes {
     static let auditParameters: [QueryParameter] = [
         .init("actor", "Who performed the action.", Schemas.string),
         .init("action", "Action name, such as task.create.", Schemas.string),
@@ -73,7 +74,7 @@ extension Handlers {
         } catch {
             throw auditProblem(error)
         }
-        if verdict.fault != nil { metrics.brokenAuditChains.increment() }
+        if verdict.fault != nil { brokenChains.increment() }
         note(verdict.fault == nil ? .done : .failed, "audit", call)
         return .json { json in
             json.field("sound", verdict.fault == nil)

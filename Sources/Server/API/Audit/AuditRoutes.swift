@@ -1,11 +1,26 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
+import Telemetry
 
-extension Handlers {
-    /// What everybody did.
-    var audit: [Route] {
+/// Lists and verifies the audit chain.
+struct AuditRoutes: RouteGroup, RequestHandler {
+    let context: APIContext
+    let auditStore: (any AuditStore)?
+    let brokenChains: Counter
+
+    init(_ context: APIContext, auditStore: (any AuditStore)?) {
+        self.context = context
+        self.auditStore = auditStore
+        brokenChains = context.registry.counter(
+            "amas_audit_verify_failures_total", help: "Audit verifications that found the chain broken.")
+    }
+
+    var schemas: [NamedSchema] { Schemas.audit }
+
+    var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/audit", access: .needs(.readAudit), operation: "list_audit",
@@ -27,9 +42,9 @@ extension Handlers {
 }
 
 extension Schemas {
-    static let auditResult = word(Handlers.auditResults.map(\.name))
+    static let auditResult = word(AuditRoutes.auditResults.map(\.name))
 
-    static let audit: [(name: String, schema: JSONValue)] = [
+    static let audit: [NamedSchema] = [
         (
             "AuditRecord",
             object(

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import Automation
 import HTTPTypes
@@ -75,7 +76,7 @@ extension AutomationRoutes {
             .post, "/integrations/{integration_id}/trigger", .needs(.useIntegrations), "trigger_integration",
             "Perform an action exactly once. With `Prefer: wait`, the response waits for the outcome.", body: "Trigger",
             isKeyed: true, responses: [.init(202, "The delivery is committed.", schema: "Delivery")]
-        ) { [waits = handlers.waits] automation, request in
+        ) { [waits = context.waits] automation, request in
             var delivery = try await automation.trigger(request.id, request.body, by: request.caller)
             let id = delivery["delivery_id"]?.stringValue ?? ""
             if let seconds = try request.call.wait(limits: request.limits) {

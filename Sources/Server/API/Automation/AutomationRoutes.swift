@@ -1,95 +1,18 @@
+package import APICore
 import Access
-public import Automation
-public import ClusterState
+package import Automation
+import ClusterState
 import HTTPTypes
 import Integrations
 import JSON
 import Orchestration
-public import RaftServer
+import RaftServer
 import Storage
 import SwiftProtobuf
 import Telemetry
 
-/// The cluster, as automation uses it.
-public struct ClusterAutomationLog: AutomationLog {
-    private let cluster: any ClusterService
-
-    public init(_ cluster: any ClusterService) { self.cluster = cluster }
-
-    public var state: ClusterState { cluster.state }
-    public var leads: Bool { cluster.status?.isLeader == true && cluster.hasRecovered }
-
-    public func newest() async throws(RequestError) -> ClusterState { try await cluster.read(.strong) }
-
-    public func propose(_ body: Command.OneOf_Body, act: Act?) async throws(RequestError) -> Outcome {
-        try await cluster.propose(body, tenant: Cluster.defaultTenant, act: act?.redacted)
-    }
-}
-
-extension Problem {
-    init(_ error: AutomationError) {
-        switch error {
-        case .invalid(let faults): self.init(.invalid, fields: faults.map { FieldProblem($0.field, $0.message) })
-        case .notFound: self.init(.notFound, error.description)
-        case .conflict(let reason): self.init(.wrongState, reason)
-        case .forbidden(let reason): self.init(.forbidden, reason)
-        case .unauthorized(let reason): self.init(.unauthenticated, reason)
-        case .unavailable(let reason): self.init(.notReady, reason)
-        case .read(let cause): self.init(read: cause)
-        case .write(let cause): self.init(write: cause)
-        case .rejected(let rejection): self.init(rejection)
-        }
-    }
-}
-
-extension AutomationError {
-    fileprivate init(_ problem: Problem) {
-        let reason = problem.detail ?? problem.code.title
-        self =
-            if problem.code.status >= 500 { .unavailable(reason) } else if !problem.fields.isEmpty {
-                .invalid(problem.fields.map { FieldFault($0.field, $0.message) })
-            } else if problem.code == .notFound { .notFound("task") } else if problem.code == .forbidden {
-                .forbidden(reason)
-            } else { .conflict(reason) }
-    }
-}
-
-/// Checks the tasks of rules and schedules like those of clients.
-struct HandlersIntake: TaskIntake {
-    let handlers: Handlers
-
-    func prepare(_ body: JSONValue, for principal: Principal) async throws(AutomationError) -> PreparedTask {
-        var random = SystemRandomNumberGenerator()
-        let (path, requestID) = ("/api/v1/tasks", RequestID.accepting(nil, using: &random))
-        let call = Call(
-            head: HTTPRequest(method: .post, scheme: nil, authority: nil, path: path), parameters: [], query: .none,
-            body: body.written(), principal: principal, origin: Origin(address: "", requestID: requestID.rawValue),
-            requestID: requestID, trace: .continuing(traceparent: [], tracestate: [], sampled: false, using: &random),
-            path: path, template: path)
-        do throws(Problem) {
-            let (submission, downloads) = try await handlers.submission(call)
-            return PreparedTask(submission, downloads: downloads)
-        } catch {
-            throw AutomationError(error)
-        }
-    }
-
-    func task(_ id: String) async throws(AutomationError) -> (task: StoredTask, findings: TaskFindings) {
-        do throws(Problem) {
-            guard let key = TaskKey(tenant: Cluster.defaultTenant, id: id) else { throw handlers.notFound }
-            let task = try await handlers.document(key, handlers.cluster.state, isStrong: false)
-            return (
-                task,
-                try await Problem.offLoop { [files = handlers.files] in try await TaskFindings(of: task, in: files) }
-            )
-        } catch {
-            throw AutomationError(error)
-        }
-    }
-}
-
 /// Builds the routes of integrations, deliveries, rules and schedules.
-struct AutomationRoutes: Sendable {
+package struct AutomationRoutes: RouteGroup, RequestHandler {
     typealias Work = @Sendable (Automation, Request) async throws -> Answer
 
     struct Request: Sendable {
@@ -120,10 +43,20 @@ struct AutomationRoutes: Sendable {
         }
     }
 
-    let handlers: Handlers
+    package let context: APIContext
+    let automation: Automation
+    let intake: any TaskIntake
+    private let webhook: WebhookRoute
 
-    var intake: HandlersIntake { HandlersIntake(handlers: handlers) }
-    var routes: [Route] { [WebhookRoute(handlers).route] + integrations + deliveries + rules + schedules + control }
+    package init(_ context: APIContext, automation: Automation, intake: any TaskIntake) {
+        self.context = context
+        self.automation = automation
+        self.intake = intake
+        webhook = WebhookRoute(automation, clock: context.clock)
+    }
+
+    package var routes: [Route] { [webhook.route] + integrations + deliveries + rules + schedules + control }
+    package var schemas: [NamedSchema] { Schemas.automation }
 
     /// - Parameters:
     ///   - body: the name of its schema.
@@ -140,14 +73,13 @@ struct AutomationRoutes: Sendable {
             headers: isKeyed ? ["Idempotency-Key"] : [],
             body: body.map { .json(schema: $0, isOptional: ["Nothing", "DryRunRequest"].contains($0)) } ?? .none,
             responses: responses + [conflict]
-        ) { [handlers] call throws(Problem) in
-            let node = call.body.isEmpty ? nil : try JSONNode.body(call.body, handlers.limits).node
-            if body == "Nothing" { _ = try handlers.fields(of: call, known: []) }
+        ) { call throws(Problem) in
+            let node = call.body.isEmpty ? nil : try JSONNode.body(call.body, limits).node
+            if body == "Nothing" { _ = try fields(of: call, known: []) }
             let caller = Caller(
-                call.caller, act: call.act(), idempotency: isKeyed ? try handlers.idempotency(call) : nil)
+                call.caller, act: call.act(), idempotency: isKeyed ? try idempotency(call) : nil)
             let request = Request(
-                call: call, caller: caller, body: node.map(JSONValue.init) ?? [:], limits: handlers.limits)
-            let automation = try handlers.requireAutomation()
+                call: call, caller: caller, body: node.map(JSONValue.init) ?? [:], limits: limits)
             return try await Problem.offLoop { try await work(automation, request) }
         }
     }

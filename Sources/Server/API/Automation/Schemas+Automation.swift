@@ -1,3 +1,4 @@
+import APICore
 import Automation
 import Integrations
 import JSON
@@ -5,12 +6,12 @@ import JSON
 extension Schemas {
     static let deliveryStatus: JSONValue = choice(Delivery.Status.allCases.map(\.rawValue))
 
-    static let automation: [(name: String, schema: JSONValue)] = integrations + deliveries + rules
+    static let automation: [NamedSchema] = integrations + deliveries + rules
 
     private static let anyObject: JSONValue = ["type": "object", "additionalProperties": true]
     private static let optionalText: JSONValue = nullable(string)
 
-    private static let integrations: [(name: String, schema: JSONValue)] = [
+    private static let integrations: [NamedSchema] = [
         ("NewIntegration", body(Integration.fields)), ("IntegrationChange", body(Integration.fields, isChange: true)),
         (
             "Integration",
@@ -61,7 +62,7 @@ extension Schemas {
 
     private static let platformFields: JSONValue = list(of: reference("PlatformField"))
 
-    private static let deliveries: [(name: String, schema: JSONValue)] = [
+    private static let deliveries: [NamedSchema] = [
         ("Trigger", body(Automation.triggerFields)),
         ("Resolution", object(["status": choice(["delivered", "failed"])], required: ["status"], isClosed: true)),
         (
@@ -86,7 +87,7 @@ extension Schemas {
         ("CallbackKeys", record(["keys": list(of: string)])),
     ]
 
-    private static let rules: [(name: String, schema: JSONValue)] = [
+    private static let rules: [NamedSchema] = [
         ("NewRule", body(Rule.fields)), ("RuleChange", body(Rule.fields, isChange: true)),
         ("Rule", stored(Rule.fields, ["rule_id": string, "last_firing": nullable(reference("Firing"))])),
         ("RuleList", page("rules", of: reference("Rule"))),

@@ -1,3 +1,4 @@
+import APICore
 import Automation
 import Egress
 import HTTPTypes
@@ -15,10 +16,14 @@ final class WebhookRoute: Sendable {
     private static let smallBytes: Int = 256 << 10
     private static let uploadTime = Duration.seconds(30)
 
-    private let handlers: Handlers
+    private let automation: Automation
+    private let clock: @Sendable () -> WallTime
     private let held = Atomic<Int>(0)
 
-    init(_ handlers: Handlers) { self.handlers = handlers }
+    init(_ automation: Automation, clock: @escaping @Sendable () -> WallTime) {
+        self.automation = automation
+        self.clock = clock
+    }
 
     var route: Route {
         Route(
@@ -45,7 +50,6 @@ final class WebhookRoute: Sendable {
                 .notFound, "valid platforms: \(IntegrationPlatform.allCases.map(\.rawValue).joined(separator: ", "))")
         }
         guard call.header(.contentLength).flatMap({ Int($0) }) ?? 0 <= Self.bodyBytes else { throw Self.tooLarge }
-        let automation = try handlers.requireAutomation()
         return try await Problem.offLoop { [self] in
             var body: [UInt8] = []
             defer { held.subtract(body.count, ordering: .relaxed) }
@@ -55,7 +59,7 @@ final class WebhookRoute: Sendable {
             let webhook = Webhook(
                 headers: call.head.headerFields.map { HTTPHeader($0.name.rawName, $0.value) },
                 token: call.query["token"].map(Secret.init), body: body,
-                now: handlers.clock().microsecondsSince1970 / 1_000_000)
+                now: clock().microsecondsSince1970 / 1_000_000)
             let (reply, events) = try await automation.receive(webhook, for: id)
             return reply.map { .text($0.body, type: $0.contentType) } ?? .json { $0.field("new_events", events) }
         }

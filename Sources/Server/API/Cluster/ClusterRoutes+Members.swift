@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -9,7 +10,7 @@ import SwiftProtobuf
 import TextEncoding
 
 // Changes of who takes part. Any node takes them: they are commands in the log, and the leader makes them true.
-extension Handlers {
+extension ClusterRoutes {
     /// `POST /api/v1/cluster/members`
     func addMember(_ call: Call) async throws(Problem) -> Answer {
         var fields = try fields(of: call, known: ["member_id", "peer_address", "name", "role"])

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import AgentRuntime
 import ClusterState
@@ -10,7 +11,7 @@ import RaftServer
 import SwiftProtobuf
 import Telemetry
 
-extension Handlers {
+extension ClusterRoutes {
     /// How often a change is tried again when somebody else was faster.
     private static let settingsAttempts = 5
 

@@ -1,3 +1,4 @@
+import APICore
 import ClusterState
 import HTTPTypes
 import JSON
@@ -6,7 +7,7 @@ import Orchestration
 import Raft
 import RaftServer
 
-extension Handlers {
+extension ClusterRoutes {
     /// `GET /api/v1/cluster`: members, roles, term, leader, indices, lag, failure tolerance, versions. What only a
     /// leader can know is as its last report says; without one the answer is what this node sees by itself.
     func readCluster(_ call: Call) async throws(Problem) -> Answer {
@@ -21,8 +22,8 @@ extension Handlers {
             json.field("leader", status.standing.leader.map(cluster.name(of:)))
             json.field("node", status.name)
             json.field("role", status.standing.role.name)
-            json.field("ready", status.unreadyReason == nil && !condition.isLeaving)
-            json.field("unready_reason", condition.isLeaving ? "the node is draining" : status.unreadyReason)
+            json.field("ready", status.unreadyReason == nil && !context.condition.isLeaving)
+            json.field("unready_reason", context.condition.isLeaving ? "the node is draining" : status.unreadyReason)
             json.field("has_quorum", members.hasQuorum)
             json.field("failure_tolerance", max(0, members.failureTolerance))
             json.field("seen_by", cluster.name(of: members.seenBy))

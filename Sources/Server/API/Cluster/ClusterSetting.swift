@@ -1,3 +1,4 @@
+import APICore
 public import ClusterState
 public import JSON
 

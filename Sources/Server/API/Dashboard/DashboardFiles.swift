@@ -1,3 +1,4 @@
+import APICore
 import FoundationEssentials
 import HTTPTypes
 import JSON
@@ -19,7 +20,7 @@ public struct EmbeddedFile: Sendable {
 }
 
 /// Serves the dashboard under `/ui/`. The page itself gets all its data from the public API.
-struct DashboardFiles: Sendable {
+struct DashboardFiles: RouteGroup {
     static let path = "/ui/"
 
     /// No inline script or style, no other origin, and no way to turn a string into markup.

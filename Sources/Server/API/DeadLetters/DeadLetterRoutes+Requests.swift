@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -8,7 +9,7 @@ import RaftServer
 import SwiftProtobuf
 import Telemetry
 
-extension Handlers {
+extension DeadLetterRoutes {
     /// `GET /api/v1/dead-letters`
     func listDeadLetters(_ call: Call) async throws(Problem) -> Answer {
         let request = try PageRequest(call, limits)
@@ -34,7 +35,7 @@ extension Handlers {
 
     /// `POST /api/v1/dead-letters/{task_id}/replay`: the task runs again.
     func replayDeadLetter(_ call: Call) async throws(Problem) -> Answer {
-        try await execute(call, onlyDeadLetter: true)
+        try await commands.execute(call, onlyDeadLetter: true)
     }
 
     /// `DELETE /api/v1/dead-letters/{task_id}`

@@ -1,9 +1,16 @@
+import APICore
 import Access
 import HTTPTypes
 import JSON
 
-extension Handlers {
-    var deadLetters: [Route] {
+/// Lists, replays and purges dead letters.
+struct DeadLetterRoutes: RouteGroup, RequestHandler {
+    let context: APIContext
+    let commands: TaskCommands
+
+    var schemas: [NamedSchema] { Schemas.deadLetters }
+
+    var routes: [Route] {
         let list = "/api/v1/dead-letters"
         return [
             Route(
@@ -27,7 +34,7 @@ extension Handlers {
 }
 
 extension Schemas {
-    static let deadLetters: [(name: String, schema: JSONValue)] = [
+    static let deadLetters: [NamedSchema] = [
         (
             "DeadLetter",
             object(

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -7,16 +8,16 @@ import Raft
 import Storage
 import TextEncoding
 
-extension Handlers {
+extension EventRoutes {
     /// `GET /api/v1/tasks/{task_id}/events`: all that has happened to a task, or, with `Accept: text/event-stream`,
     /// that and what happens from now on.
     func listEvents(_ call: Call) async throws(Problem) -> Answer {
         let key = try key(call)
         let (limit, after) = (try call.limit(limits), try call.lastEvent())
-        var (state, isStrong) = try await state(for: call, about: key)
+        var (state, isStrong) = try await tasks.state(for: call, about: key)
         var stored: StoredTask?
         if state.task(key) == nil {
-            stored = try await document(key, state, isStrong: isStrong)
+            stored = try await tasks.document(key, state, isStrong: isStrong)
             // The strong read that has found it may have shown more than was seen at first.
             state = cluster.state
         }
@@ -71,7 +72,7 @@ extension Handlers {
         let creator = seen.task(history.key)?.spec.createdBy ?? history.stored?.createdBy ?? ""
         let stream = TaskEventStream(
             history: history, principal: call.caller, gate: sockets, waits: streamWaits, limits: limits, clock: clock,
-            isConsented: { await isStillConsented(call, to: .readTasks, taskOf: creator) })
+            isConsented: { await self.isStillConsented(call, to: .readTasks, taskOf: creator) })
         let position = isKnown ? start : nil
         var answer = Answer.stream(type: "text/event-stream") { write in
             defer { withExtendedLifetime(place) {} }
@@ -96,12 +97,5 @@ extension Call {
             last = last ?? offset
         }
         return last
-    }
-
-    /// Whether the client asks for this media type by its name.
-    func accepts(_ type: String) -> Bool {
-        (header(.accept) ?? "").split(separator: ",").contains { range in
-            range.prefix { $0 != ";" }.trimmed.lowercased() == type
-        }
     }
 }

@@ -1,9 +1,93 @@
+import APICore
 import Access
 import HTTPTypes
 import JSON
+import NIOCore
+import NIOPosix
+import Storage
+import Synchronization
 
-extension Handlers {
-    var taskEvents: Route {
+/// A task's events as a list or a stream, and all events over WebSockets.
+final class EventRoutes: StreamingRouteGroup, RequestHandler {
+    let context: APIContext
+    let tasks: TaskReader
+    /// Nil: the node has no PostgreSQL.
+    let history: StoredHistory?
+    let sockets: SocketGate
+    /// Clients of event streams, while nothing happens.
+    let streamWaits = Waits()
+    private let hub: Hub
+    private let accessChecks = Mutex<RepeatedTask?>(nil)
+
+    init(_ context: APIContext, tasks: TaskReader, history: StoredHistory?, accounts: AccessControl, progress: ProgressBoard) {
+        let limits = context.configuration.limits
+        let metrics = EventMetrics(registry: context.registry, refusals: context.metrics.refusals)
+        self.context = context
+        self.tasks = tasks
+        self.history = history
+        sockets = SocketGate(
+            access: context.access, accounts: accounts, trail: context.trail, policy: context.policy,
+            origins: context.origins, cluster: context.cluster, condition: context.condition, metrics: metrics,
+            limits: limits)
+        hub = Hub(
+            context.cluster, progress: progress, metrics: metrics, limits: limits, clock: context.clock,
+            group: context.eventLoops, logger: context.logger)
+    }
+
+    func upgradeHandler() -> any RemovableChannelHandler {
+        WebSocketUpgrade(gate: sockets, hub: hub, proxies: context.configuration.proxies, limits: limits)
+    }
+
+    func start() {
+        hub.start()
+        let interval = TimeAmount.milliseconds(limits.accessCheckMilliseconds)
+        let checks = context.eventLoops.next().scheduleRepeatedTask(initialDelay: interval, delay: interval) {
+            [streamWaits] _ in streamWaits.check()
+        }
+        accessChecks.withLock { $0 = checks }
+    }
+
+    func drain() async {
+        streamWaits.close()
+        await hub.drain()
+    }
+
+    func stop(freesThreads: Bool) {
+        hub.stop(freesThread: freesThreads)
+        accessChecks.withLock { $0?.cancel() }
+    }
+
+    var routes: [Route] { [taskEvents] + socketRoutes }
+    var schemas: [NamedSchema] { Schemas.events }
+    var parameters: [ParameterDescription] {
+        [.init("Last-Event-ID", "Offset of the last event that the client received.", Schemas.position)]
+    }
+
+    private var socketRoutes: [Route] {
+        SocketGate.paths.map { path in
+            Route(
+                method: .get, path: path, access: .needsOne(of: EventChannel.permissions),
+                operation: path == "/ws" ? "socket" : "socket_v1", auditAction: "socket.open",
+                summary: "Subscribe to events over a WebSocket, and resume by offset on any node.",
+                query: [
+                    .init(
+                        "ticket", "Ticket from POST /api/v1/auth/ws-ticket, for clients that cannot set headers.",
+                        Schemas.string)
+                ],
+                responses: [
+                    .init(101, "The WebSocket is open."),
+                    .init(426, "The request is not a WebSocket handshake.", schema: "Problem"),
+                ],
+                handler: explainSocket)
+        }
+    }
+
+    /// `GET /api/v1/ws` without an upgrade, or with one that was refused.
+    func explainSocket(_ call: Call) async throws(Problem) -> Answer {
+        throw sockets.refusal(call.head, from: call.origin)
+    }
+
+    private var taskEvents: Route {
         Route(
             method: .get, path: "/api/v1/tasks/{task_id}/events", access: .needs(.readTasks), operation: "list_events",
             summary: "List a task's events. With Accept: text/event-stream, stream them until the task finishes.",
@@ -20,7 +104,7 @@ extension Handlers {
 }
 
 extension Schemas {
-    static let events: [(name: String, schema: JSONValue)] = [
+    static let events: [NamedSchema] = [
         ("Event", event),
         (
             "EventList",
@@ -34,9 +118,6 @@ extension Schemas {
                 ], required: ["events", "total", "next_cursor", "partial"])
         ),
     ]
-
-    /// One of a stream, as its lines say.
-    static let sentEvent = object(["event": string, "id": string, "data": string], required: ["data"])
 
     /// As WebSocket clients get it.
     private static let event = object(

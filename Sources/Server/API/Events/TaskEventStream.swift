@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import Orchestration

@@ -1,5 +1,7 @@
+import APICore
 import Access
 import ClusterState
+import Digests
 import Orchestration
 import Raft
 import Storage

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import AnalysisKit
 import ClusterState
@@ -6,8 +7,15 @@ import JSON
 import Orchestration
 import Storage
 
-extension Handlers {
-    var findings: [Route] {
+/// A task's findings, as a list and as SARIF.
+struct FindingRoutes: RouteGroup, RequestHandler {
+    let context: APIContext
+    let tasks: TaskReader
+    let files: FileStore?
+
+    var schemas: [NamedSchema] { Schemas.findings }
+
+    var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/tasks/{task_id}/findings", access: .needs(.readTasks),
@@ -61,7 +69,7 @@ extension Handlers {
     }
 
     private func findings(_ call: Call) async throws(Problem) -> (task: StoredTask, findings: TaskFindings) {
-        let task = try await document(try key(call), try await newest(), isStrong: true)
+        let task = try await tasks.document(try key(call), try await newest(), isStrong: true)
         return (task, try await Problem.offLoop { [files] in try await TaskFindings(of: task, in: files) })
     }
 }

@@ -1,30 +1,31 @@
+package import APICore
 import Access
 import Cache
 import ClusterState
-import Graph
+package import Graph
 import HTTPTypes
 import JSON
+import Orchestration
 import Storage
 import Telemetry
 
 /// Graph analytics: the list of queries, the queries, and the rebuild of Neo4j.
-struct GraphRoutes: Sendable {
+package struct GraphRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     private let service: GraphService?
-    private let cluster: any ClusterService
-    private let trail: AuditTrail
-    private let policy: PolicyGate?
-    private let creator: @Sendable (TaskKey) async throws(Problem) -> String
+    private let tasks: TaskReader
     private let cache: QueryCache
-    private let clock: @Sendable () -> WallTime
-    private let limits: APILimits
 
-    init(_ services: APIServices, handlers: Handlers) {
-        (service, cluster, trail, clock) = (services.graph, services.cluster, services.trail, services.clock)
-        (policy, cache, limits) = (handlers.policy, handlers.queryCache, handlers.limits)
-        creator = { (key) async throws(Problem) in try await handlers.creator(of: key) }
+    package init(_ context: APIContext, service: GraphService?, tasks: TaskReader, cache: QueryCache) {
+        self.context = context
+        self.service = service
+        self.tasks = tasks
+        self.cache = cache
     }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.graph }
+
+    package var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/analytics/graph", access: .needs(.readAnalytics),
@@ -93,7 +94,7 @@ struct GraphRoutes: Sendable {
         var context = call.policyContext
         context.path = "/api/v1/tasks/\(id)"
         let allowed = try await policy.permissions(
-            [.readTasks], leftTo: call.caller, on: id, of: creator(key), in: context)
+            [.readTasks], leftTo: call.caller, on: id, of: tasks.creator(of: key), in: context)
         if allowed.isEmpty { throw Problem(.forbidden, "denied by the cluster's policy") }
     }
 

@@ -1,8 +1,9 @@
+import APICore
 import Graph
 import JSON
 
 extension Schemas {
-    static let graph: [(name: String, schema: JSONValue)] = [
+    static let graph: [NamedSchema] = [
         (
             "GraphQueries",
             record([

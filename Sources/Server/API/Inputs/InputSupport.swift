@@ -1,3 +1,4 @@
+import APICore
 import Automation
 import ClusterState
 import Orchestration
@@ -14,17 +15,6 @@ extension ClusterState {
                     + "starts once all nodes have been upgraded")
         }
         return service
-    }
-}
-
-extension ClusterService {
-    /// The state with every write that was acknowledged before the call.
-    func newest() async throws(Problem) -> ClusterState {
-        do throws(RequestError) {
-            return try await read(.strong)
-        } catch {
-            throw Problem(read: error)
-        }
     }
 }
 

@@ -1,10 +1,11 @@
+import APICore
 import AgentRuntime
 import AnalysisKit
 import ClusterState
 import JSON
 
 extension Schemas {
-    static let inputs: [(name: String, schema: JSONValue)] = [
+    static let uploads: [NamedSchema] = [
         (
             "Upload",
             record([
@@ -18,6 +19,9 @@ extension Schemas {
                 "uploads", of: reference("Upload"),
                 ["used_bytes": integer, "quota_bytes": integer, "max_upload_bytes": integer])
         ),
+    ]
+
+    static let secrets: [NamedSchema] = [
         (
             "Secret",
             record([
@@ -33,6 +37,9 @@ extension Schemas {
                 secretFields.merging(["name": text(matching: SecretRoutes.namePattern, example: "github")]) { $1 },
                 required: ["name", "value", "host"], isClosed: true)
         ),
+    ]
+
+    static let findings: [NamedSchema] = [
         (
             "FindingList",
             page(
@@ -44,7 +51,7 @@ extension Schemas {
                             "False if the full list has expired or could not be stored; the highest-ranked findings remain.",
                     ]
                 ])
-        ),
+        )
     ]
 
     private static let listedFinding: JSONValue = object(
@@ -64,8 +71,4 @@ extension Schemas {
             "description": "Who may use it besides its owner; * for all users.",
         ],
     ]
-
-    static func page(_ name: String, of items: JSONValue, _ others: [String: JSONValue] = [:]) -> JSONValue {
-        record(others.merging([name: list(of: items), "total": integer, "next_cursor": nullable(string)]) { $1 })
-    }
 }

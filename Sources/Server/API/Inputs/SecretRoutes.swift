@@ -1,3 +1,4 @@
+package import APICore
 import Access
 import ClusterState
 import Egress
@@ -5,25 +6,27 @@ import HTTPTypes
 import JSON
 import Orchestration
 import RaftServer
-import Secrets
+package import Secrets
 import SwiftProtobuf
 import Telemetry
 import TextEncoding
 
 /// Named secrets. No route returns a value.
-struct SecretRoutes: Sendable {
+package struct SecretRoutes: RouteGroup, RequestHandler {
     static let namePattern: String = "^[A-Za-z0-9][A-Za-z0-9._-]{0,63}$"
     private static let fields: [String] = ["value", "host", "username", "users"]
 
-    private let cluster: any ClusterService
+    package let context: APIContext
     private let vault: SecretVault?
-    private let limits: APILimits
 
-    init(_ services: APIServices, limits: APILimits) {
-        (cluster, vault, self.limits) = (services.cluster, services.vault, limits)
+    package init(_ context: APIContext, vault: SecretVault?) {
+        self.context = context
+        self.vault = vault
     }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.secrets }
+
+    package var routes: [Route] {
         let readers = Route.Access.needsOne(of: [.useSecrets, .changeSecrets])
         let writers = Route.Access.needsOne(of: [.writeSecrets, .changeSecrets])
         let (all, one) = ("/api/v1/secrets", "/api/v1/secrets/{secret_name}")

@@ -1,3 +1,4 @@
+package import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -5,26 +6,27 @@ import Inputs
 import JSON
 import Orchestration
 import RaftServer
-import Storage
+package import Storage
 import SwiftProtobuf
 import Telemetry
 import TextEncoding
 
 /// Files that tasks name as `upload:ID`. Only their owner sees them.
-struct UploadRoutes: Sendable {
-    private let cluster: any ClusterService
+package struct UploadRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     private let files: FileStore?
-    private let trail: AuditTrail
-    private let limits: APILimits
     private let storedBytes: Counter
 
-    init(_ services: APIServices, limits: APILimits) {
-        (cluster, files, trail, self.limits) = (services.cluster, services.files, services.trail, limits)
-        storedBytes = services.registry.counter(
+    package init(_ context: APIContext, files: FileStore?) {
+        self.context = context
+        self.files = files
+        storedBytes = context.registry.counter(
             "amas_upload_bytes_total", help: "Bytes of the uploads that this node has stored.", unit: .bytes)
     }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.uploads }
+
+    package var routes: [Route] {
         let (access, one) = (Route.Access.needs(.createTasks), "/api/v1/uploads/{upload_id}")
         var name = QueryParameter(
             "name", "The file name. Its extension tells archives and data formats apart.",

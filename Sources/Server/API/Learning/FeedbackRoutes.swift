@@ -1,21 +1,37 @@
+package import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
+import Orchestration
 import RaftServer
-import Storage
+package import Storage
 import SwiftProtobuf
 import Telemetry
 
-extension Handlers {
-    var learning: [Route] {
+/// The prediction before a task, and the feedback after it.
+package struct FeedbackRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
+    let submission: TaskSubmission
+    let history: StoredHistory?
+
+    package init(_ context: APIContext, submission: TaskSubmission, history: StoredHistory?) {
+        self.context = context
+        self.submission = submission
+        self.history = history
+    }
+
+    private var tasks: TaskReader { submission.tasks }
+    package var schemas: [NamedSchema] { Schemas.prediction + Schemas.feedback }
+
+    package var routes: [Route] {
         let path = "/api/v1/tasks/{task_id}/feedback"
         return [
             Route(
                 method: .post, path: "/api/v1/predict/task", access: .needs(.createTasks), operation: "predict_task",
                 summary: "Predict a task's success, duration, cost and quality. Nothing is stored.",
                 body: .json(schema: "NewTask", isOptional: false),
-                responses: [.init(200, "The prediction.", schema: "Prediction")], handler: predictTask),
+                responses: [.init(200, "The prediction.", schema: "Prediction")], handler: submission.predictTask),
             Route(
                 method: .post, path: path, access: .needsForTask(.executeTasks), operation: "give_feedback",
                 summary: "Score a finished task's result. A later score replaces the earlier one.",
@@ -42,7 +58,7 @@ extension Handlers {
         try fields.check()
         let state = try await newest()
         try state.requireLearning()
-        let task = try await document(key, state, isStrong: true)
+        let task = try await tasks.document(key, state, isStrong: true)
         guard task.status.isTerminal else {
             throw Problem(.wrongState, "the task has not finished: it is \(task.status.name)")
         }
@@ -62,7 +78,7 @@ extension Handlers {
 
     private func readFeedback(_ call: Call) async throws(Problem) -> Answer {
         let (key, state) = (try key(call), try await newest())
-        return answer(try await feedback(on: try await document(key, state, isStrong: true), in: state), on: key)
+        return answer(try await feedback(on: try await tasks.document(key, state, isStrong: true), in: state), on: key)
     }
 
     private func feedback(on task: StoredTask, in state: ClusterState) async throws(Problem) -> FeedbackRecord? {

@@ -1,34 +1,35 @@
+package import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
 import Learning
-import Orchestration
+package import Orchestration
 import Raft
 import RaftServer
-import Storage
+package import Storage
 import Synchronization
 import Telemetry
 import TextEncoding
 
 /// The learned models: their accuracy, their forecast, and retraining.
-final class ModelRoutes: Sendable {
-    private let cluster: any ClusterService
+package final class ModelRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     private let learner: Learner
     private let store: LearningStore?
     private let sizes: TargetSizes
-    private let clock: @Sendable () -> WallTime
-    private let limits: APILimits
     private let isRetraining = Atomic(false)
 
-    init(_ services: APIServices, sizes: TargetSizes, limits: APILimits) {
-        (cluster, learner, store, clock) = (
-            services.cluster, services.learner, services.history?.learning, services.clock
-        )
-        (self.sizes, self.limits) = (sizes, limits)
+    package init(_ context: APIContext, learner: Learner, store: LearningStore?, sizes: TargetSizes) {
+        self.context = context
+        self.learner = learner
+        self.store = store
+        self.sizes = sizes
     }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.learnedModels }
+
+    package var routes: [Route] {
         let readers = Route.Access.needsOne(of: [.readAnalytics, .monitorSystem])
         let horizon = QueryParameter(
             "time_horizon", "Minutes to forecast. Default: \(ResourceForecast.defaultMinutes).",

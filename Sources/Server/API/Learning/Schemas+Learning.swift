@@ -1,10 +1,11 @@
+import APICore
 import ClusterState
 import JSON
 import Learning
 import Orchestration
 
 extension Schemas {
-    static let learning: [(name: String, schema: JSONValue)] = [
+    static let prediction: [NamedSchema] = [
         (
             "Prediction",
             record([
@@ -18,7 +19,10 @@ extension Schemas {
                     of: record(["agent_id": string, "score": probability, "reasons": list(of: string)])),
                 "risk_factors": list(of: string), "model_version": string,
             ])
-        ),
+        )
+    ]
+
+    static let learnedModels: [NamedSchema] = [
         (
             "ResourceForecast",
             record([
@@ -51,6 +55,9 @@ extension Schemas {
                     "trained_on": ["type": "integer", "description": "After a retraining: the examples that it used."]
                 ])
         ),
+    ]
+
+    static let feedback: [NamedSchema] = [
         (
             "NewFeedback",
             object(

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import AgentRuntime
 import ClusterState
@@ -6,10 +7,11 @@ import HTTPTypes
 import JSON
 import Orchestration
 import Telemetry
+import Workers
 
 /// The tools of the MCP endpoint. Each makes a request to the HTTP API's own route, in the caller's name, so the same
 /// permissions, policy, rate limits and audit apply.
-struct ClusterTools: Sendable {
+struct ClusterTools: RequestHandler {
     static let defaultWaitSeconds: Int64 = 20
     /// Arguments of `submit_task` that go into the task as they are.
     static let taskFields: [String] = [
@@ -17,14 +19,16 @@ struct ClusterTools: Sendable {
         "concurrency_key",
     ]
 
-    private let handlers: Handlers
+    let context: APIContext
     private let table: RouteTable
-    private let rates: RateLimiter
+    private let workers: WorkerPresence
     private let calls: CounterFamily
 
-    init(handlers: Handlers, routes: [Route], rates: RateLimiter) {
-        (self.handlers, self.rates, table) = (handlers, rates, RouteTable(routes.map(handlers.guarded)))
-        calls = handlers.registry.counters(
+    init(routes: [Route], authorizer: RouteAuthorizer, workers: WorkerPresence) {
+        context = authorizer.context
+        table = RouteTable(routes.map(authorizer.guarded))
+        self.workers = workers
+        calls = context.registry.counters(
             "amas_mcp_requests_total", help: "Tool calls to this node's MCP endpoint: ok or error.",
             labels: [
                 .known("tool", Self.definitions.compactMap { $0["name"]?.stringValue }),
@@ -72,7 +76,7 @@ struct ClusterTools: Sendable {
         var fields = try arguments.fields(
             Self.taskFields + ["agent", "wait_seconds", "idempotency_key"], at: "arguments")
         let (agent, key) = (
-            fields.text("agent", 1...64), fields.text("idempotency_key", 1...handlers.limits.idempotencyKeyBytes)
+            fields.text("agent", 1...64), fields.text("idempotency_key", 1...limits.idempotencyKeyBytes)
         )
         if key?.utf8.allSatisfy({ (0x21...0x7E).contains($0) }) == false {
             fields.refuse("idempotency_key", "must be visible ASCII characters without spaces")
@@ -112,7 +116,7 @@ struct ClusterTools: Sendable {
     private func cancel(_ arguments: JSONNode, _ call: Call) async throws(Problem) -> JSONValue {
         var fields = try arguments.fields(["task_id", "reason"], at: "arguments")
         let id = fields.requiredText("task_id", 1...64)
-        let body: JSONValue = ["reason": .string(fields.text("reason", 0...handlers.limits.cancelReasonBytes) ?? "")]
+        let body: JSONValue = ["reason": .string(fields.text("reason", 0...limits.cancelReasonBytes) ?? "")]
         try fields.check()
         return brief(
             try await request(
@@ -120,14 +124,14 @@ struct ClusterTools: Sendable {
     }
 
     private func waitSeconds(_ fields: inout BodyFields) -> Int64? {
-        fields.integer("wait_seconds", 0...Int64(handlers.limits.waitSeconds))
+        fields.integer("wait_seconds", 0...Int64(limits.waitSeconds))
     }
 
     /// What an assistant needs of a task: the whole document repeats the result three times.
     private func brief(_ task: JSONValue, _ call: Call) -> JSONValue {
-        let state = handlers.cluster.state
+        let state = cluster.state
         let waiting = TaskKey(tenant: call.tenant, id: task["task_id"]?.stringValue ?? "").flatMap(state.task)
-            .flatMap { WaitingReason($0, in: state, now: handlers.moment(in: state), workers: handlers.workers) }
+            .flatMap { WaitingReason($0, in: state, now: moment(in: state), workers: workers) }
         return [
             "task_id": task["task_id"] ?? .null, "status": task["status"] ?? .null, "summary": task["summary"] ?? .null,
             "output": task["output"] ?? .null, "data": task["result"]?["data"] ?? .null,
@@ -153,9 +157,9 @@ struct ClusterTools: Sendable {
             wait > 0 ? "wait=\(wait)" : nil, key
         )
         (call.path, call.parameters, call.body) = (path, parameters, body)
-        (call.operation, call.template) = (route.operation, route.path)
-        call.query = query.isEmpty ? .none : try QueryItems(parsing: query, limit: handlers.limits.queryItems)
-        if let rate = rates.admit(call, to: route), !rate.isAdmitted { throw rate.problem }
+        call.bind(to: route)
+        call.query = query.isEmpty ? .none : try QueryItems(parsing: query, limit: limits.queryItems)
+        if let rate = context.rates.admit(call, to: route), !rate.isAdmitted { throw rate.problem }
         return JSONValue.read(try await route.handler(call).body) ?? .null
     }
 }

@@ -1,25 +1,34 @@
+package import APICore
 import Access
 import HTTPTypes
 import JSON
 import MCP
+package import Workers
 
 /// The cluster as an MCP server. It keeps no session, so any node serves any request.
-struct MCPEndpoint: Sendable {
+package struct MCPEndpoint: RouteGroup, RequestHandler {
     static let path: String = "/mcp"
 
-    let tools: ClusterTools
-    let origins: CrossOrigin
-    let limits: APILimits
-    let version: String
+    package let context: APIContext
+    private let tools: ClusterTools
 
     private static let instructions: String =
         "AMAS runs AI agents as durable tasks. Find an agent with list_agents, start it with submit_task, and poll get_task until the task has finished."
 
-    var route: Route {
+    /// - Parameter routes: the task and agent routes, which the tools call.
+    package init(routes: [Route], authorizer: RouteAuthorizer, workers: WorkerPresence) {
+        context = authorizer.context
+        tools = ClusterTools(routes: routes, authorizer: authorizer, workers: workers)
+    }
+
+    package var routes: [Route] { [route] }
+    package var schemas: [NamedSchema] { Schemas.mcpEndpoint }
+
+    private var route: Route {
         Route(
             method: .post, path: Self.path,
             access: .needsOne(of: [.readAgents, .createTasks, .readTasks, .cancelTasks]),
-            takesOtherQuery: true, operation: "call_mcp",
+            traits: RouteTraits(requestClass: .waiting), takesOtherQuery: true, operation: "call_mcp",
             summary:
                 "Model Context Protocol endpoint with the tools list_agents, submit_task, get_task and cancel_task.",
             headers: ["MCP-Protocol-Version", "Mcp-Method", "Mcp-Name"],
@@ -33,7 +42,7 @@ struct MCPEndpoint: Sendable {
     }
 
     private func handle(_ call: Call) async throws(Problem) -> Answer {
-        guard origins.mayConnect(origin: call.header(.origin), host: call.head.authority) else {
+        guard context.origins.mayConnect(origin: call.header(.origin), host: call.head.authority) else {
             throw Problem(.forbidden, "this Origin is not allowed; see http.allowed_origins")
         }
         guard let node = try? JSONReader.read(call.body, limits: limits.json) else {
@@ -123,4 +132,10 @@ struct MCPEndpoint: Sendable {
     ) -> Answer {
         .json(MCPWire.error(code, message, id: id, data: data).written(), status: status)
     }
+}
+
+extension HTTPField.Name {
+    static let mcpVersion = known("MCP-Protocol-Version")
+    static let mcpMethod = known("Mcp-Method")
+    static let mcpName = known("Mcp-Name")
 }

@@ -1,23 +1,32 @@
+package import APICore
 import Access
 import ClusterState
 import Egress
 import HTTPTypes
 import JSON
-import MCP
+package import MCP
 import Orchestration
 import RaftServer
 import Secrets
 import Telemetry
 
 /// The MCP servers whose tools agents may use. No route returns a credential.
-struct MCPServerRoutes: Sendable {
+package struct MCPServerRoutes: RouteGroup, RequestHandler {
     static let timeoutSeconds: ClosedRange<Int> = 1...3_600
     private static let serverLimit: Int = 200
     private static let path: String = "/api/v1/mcp/servers"
 
-    let handlers: Handlers
+    package let context: APIContext
+    private let mcp: MCPServers?
 
-    var routes: [Route] {
+    package init(_ context: APIContext, mcp: MCPServers?) {
+        self.context = context
+        self.mcp = mcp
+    }
+
+    package var schemas: [NamedSchema] { Schemas.mcpServers }
+
+    package var routes: [Route] {
         let (all, one) = (Self.path, "\(Self.path)/{server_name}")
         let server = Route.Response(200, "The server with its tools.", schema: "MCPServer")
         let unreachable = Route.Response(
@@ -63,22 +72,22 @@ struct MCPServerRoutes: Sendable {
     }
 
     private func servers() throws(Problem) -> MCPServers {
-        guard let servers = handlers.mcp else { throw Problem(.wrongState, "this node has no MCP client") }
-        try handlers.cluster.state.requireWorkers(for: "an MCP server")
+        guard let servers = mcp else { throw Problem(.wrongState, "this node has no MCP client") }
+        try cluster.state.requireWorkers(for: "an MCP server")
         return servers
     }
 
     private func find(_ call: Call) async throws(Problem) -> (stored: StoredServer, state: ClusterState) {
-        let state = try await handlers.newest()
-        guard let stored = handlers.mcp?.find(call.parameters[0], in: state) else {
+        let state = try await newest()
+        guard let stored = mcp?.find(call.parameters[0], in: state) else {
             throw Problem(.notFound, "MCP server not found")
         }
         return (stored, state)
     }
 
     private func list(_ call: Call) async throws(Problem) -> Answer {
-        let (request, state) = (try PageRequest(call, handlers.limits), try await handlers.newest())
-        return request.page(of: handlers.mcp?.all(in: state) ?? [], id: \.server.name).answer(
+        let (request, state) = (try PageRequest(call, limits), try await newest())
+        return request.page(of: mcp?.all(in: state) ?? [], id: \.server.name).answer(
             "servers", from: state, to: call
         ) {
             json, stored in json.object(stored.server.write)
@@ -86,7 +95,7 @@ struct MCPServerRoutes: Sendable {
     }
 
     private func create(_ call: Call) async throws(Problem) -> Answer {
-        let body = try handlers.object(call.body, fields: ["name", "url", "headers", "timeout_seconds"])
+        let body = try object(call.body, fields: ["name", "url", "headers", "timeout_seconds"])
         var fields = BodyFields(body)
         var stored = StoredServer(MCPServer(name: fields.requiredText("name", 1...40)))
         if !MCPServer.isName(stored.server.name) {
@@ -95,7 +104,7 @@ struct MCPServerRoutes: Sendable {
         fields.require("url")
         var credentials = MCPCredentials(url: "", headers: [:])
         try read(body, &fields, into: &stored.server, &credentials)
-        let (servers, state) = (try servers(), try await handlers.newest())
+        let (servers, state) = (try servers(), try await newest())
         guard servers.find(stored.server.name, in: state) == nil else {
             throw Problem(.wrongState, "an MCP server with this name exists")
         }
@@ -108,7 +117,7 @@ struct MCPServerRoutes: Sendable {
     }
 
     private func change(_ call: Call) async throws(Problem) -> Answer {
-        let body = try handlers.object(call.body, fields: ["url", "headers", "timeout_seconds"])
+        let body = try object(call.body, fields: ["url", "headers", "timeout_seconds"])
         var (stored, state) = try await find(call)
         var fields = BodyFields(body)
         let isStdio = stored.server.url.isEmpty
@@ -166,14 +175,14 @@ struct MCPServerRoutes: Sendable {
     }
 
     private func refresh(_ call: Call) async throws(Problem) -> Answer {
-        _ = try handlers.fields(of: call, known: [])
+        _ = try fields(of: call, known: [])
         var (stored, state) = try await find(call)
         stored.server = try await refreshed(stored.server, with: try await credentials(of: stored.server, state))
         return try await commit(stored.change, call)
     }
 
     private func changeTool(_ call: Call) async throws(Problem) -> Answer {
-        var fields = try handlers.fields(of: call, known: ["policy", "accept"])
+        var fields = try fields(of: call, known: ["policy", "accept"])
         let (word, digest) = (fields.text("policy", 1...64), fields.text("accept", 64...64))
         let policy = word.flatMap(MCPTool.Policy.init)
         if word != nil, policy == nil {
@@ -220,7 +229,7 @@ struct MCPServerRoutes: Sendable {
 
     private func commit(_ change: DocumentsChanged, _ call: Call) async throws(Problem) -> Answer {
         try await propose(change, call)
-        guard let stored = try servers().find(change.changes[0].id, in: handlers.cluster.state) else {
+        guard let stored = try servers().find(change.changes[0].id, in: cluster.state) else {
             throw Problem(.notFound, "MCP server not found")
         }
         return answer(stored.server)
@@ -234,7 +243,7 @@ struct MCPServerRoutes: Sendable {
         }
         let outcome: Outcome
         do throws(RequestError) {
-            outcome = try await handlers.propose(.documentsChanged(change), for: call)
+            outcome = try await propose(.documentsChanged(change), for: call)
         } catch {
             throw Problem(write: error)
         }

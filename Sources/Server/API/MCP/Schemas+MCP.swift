@@ -1,8 +1,9 @@
+import APICore
 import JSON
 import MCP
 
 extension Schemas {
-    static let mcp: [(name: String, schema: JSONValue)] = [
+    static let mcpServers: [NamedSchema] = [
         (
             "MCPServer",
             record([
@@ -44,6 +45,9 @@ extension Schemas {
                     ],
                 ], isClosed: true)
         ),
+    ]
+
+    static let mcpEndpoint: [NamedSchema] = [
         (
             "MCPRequest",
             object(

@@ -1,10 +1,11 @@
+import APICore
 import HTTPTypes
 import JSON
 import Providers
 import Telemetry
 
 // The cluster as one model, for clients of the OpenAI API. Nothing here touches the log: it works without a quorum.
-extension Handlers {
+extension GatewayRoutes {
     /// `POST /v1/chat/completions`, `/v1/responses` and `/v1/messages`
     func chat<Format: ClientFormat>(_ call: Call, as type: Format.Type) async throws(Problem) -> Answer {
         let format = try Format(try promptBody(call))

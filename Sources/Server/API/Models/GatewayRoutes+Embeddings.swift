@@ -1,8 +1,9 @@
+import APICore
 import FoundationEssentials
 import JSON
 import Providers
 
-extension Handlers {
+extension GatewayRoutes {
     /// `POST /v1/embeddings`
     func embed(_ call: Call) async throws(Problem) -> Answer {
         var model = ModelChoice.automatic

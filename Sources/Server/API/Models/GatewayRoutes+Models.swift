@@ -1,7 +1,8 @@
+import APICore
 import JSON
 import Providers
 
-extension Handlers {
+extension GatewayRoutes {
     /// `GET /v1/models`: the names that a request may give, as long as somebody is behind them.
     func listModels(_ call: Call) async throws(Problem) -> Answer {
         .json { json in

@@ -1,20 +1,49 @@
+import APICore
 import Access
 import HTTPTypes
+import Providers
 
-extension Handlers {
-    /// For clients of the OpenAI and Anthropic APIs.
-    var models: [Route] {
+/// The cluster as one model provider, for clients of the OpenAI and Anthropic APIs.
+struct GatewayRoutes: RouteGroup, RequestHandler {
+    let context: APIContext
+    let router: ProviderRouter
+
+    var parameters: [ParameterDescription] {
+        [
+            .init(
+                "X-Amas-Cache",
+                "`max-age=SECONDS`: accept a cached response to the same request up to this age, at most one day.",
+                Schemas.text(matching: "^max-age=[0-9]+$", example: "max-age=60")),
+            .init("X-Amas-Budget-USD", "Skip providers whose estimated cost exceeds this amount.", Schemas.dollars),
+            .init(
+                "X-Amas-Timeout",
+                "Total timeout in seconds for all attempts. Default: \(Schemas.limits.modelDefaultSeconds).",
+                Schemas.whole(1...Int(Schemas.limits.modelSeconds))),
+        ]
+    }
+
+    var exposedHeaders: [String] {
+        [HTTPField.Name.amasAttempts, .amasCost, .amasDropped, .amasProvider, .amasRedacted].map(\.rawName)
+    }
+
+    var schemas: [NamedSchema] { Schemas.models }
+
+    var routes: [Route] {
         let options = ["X-Amas-Cache", "X-Amas-Budget-USD", "X-Amas-Timeout"]
+        let lookup = RouteTraits(dialect: .modelClients(of: cluster))
+        var modelCall = RouteTraits.modelCall(limits)
+        modelCall.dialect = lookup.dialect
+        modelCall.log = .failures
         return [
             Route(
-                method: .post, path: "/v1/chat/completions", access: .needs(.useProviders), asksModels: true,
+                method: .post, path: "/v1/chat/completions", access: .needs(.useProviders), traits: modelCall,
                 operation: "complete_chat",
                 summary: "Create a chat completion, optionally streamed, with failover between providers.",
                 headers: options, body: .json(schema: "ChatRequest", isOptional: false),
                 responses: [.init(200, "The completion.", schema: "ChatCompletion", streams: true)],
                 handler: { call throws(Problem) in try await chat(call, as: ChatCompletionsFormat.self) }),
             Route(
-                method: .post, path: "/v1/responses", access: .needs(.useProviders), asksModels: true,
+                method: .post, path: "/v1/responses", access: .needs(.useProviders), traits: modelCall,
                 operation: "create_response",
                 summary: "Create a response of OpenAI's Responses API, optionally streamed. Nothing is stored.",
                 headers: options, body: .json(schema: "ResponseRequest", isOptional: false),
@@ -22,31 +51,33 @@ extension Handlers {
                 handler: { call throws(Problem) in try await chat(call, as: ResponsesFormat.self) }),
             // Anthropic's SDKs add ?beta=true to their beta calls.
             Route(
-                method: .post, path: "/v1/messages", access: .needs(.useProviders), asksModels: true,
+                method: .post, path: "/v1/messages", access: .needs(.useProviders), traits: modelCall,
                 takesOtherQuery: true, operation: "create_message",
                 summary: "Create a message of Anthropic's Messages API, optionally streamed.",
                 headers: options, body: .json(schema: "MessageRequest", isOptional: false),
                 responses: [.init(200, "The message.", schema: "ModelMessage", streams: true)],
                 handler: { call throws(Problem) in try await chat(call, as: MessagesFormat.self) }),
             Route(
-                method: .post, path: "/v1/messages/count_tokens", access: .needs(.useProviders), asksModels: true,
+                method: .post, path: "/v1/messages/count_tokens", access: .needs(.useProviders), traits: modelCall,
                 takesOtherQuery: true, operation: "count_tokens",
                 summary: "Estimate the input tokens of a message request, at four bytes per token.",
                 body: .json(schema: "MessageRequest", isOptional: false),
                 responses: [.init(200, "The estimate.", schema: "TokenCount")], handler: countTokens),
             Route(
-                method: .post, path: "/v1/embeddings", access: .needs(.useProviders), asksModels: true,
+                method: .post, path: "/v1/embeddings", access: .needs(.useProviders), traits: modelCall,
                 operation: "create_embeddings",
                 summary: "Create embeddings. Failover uses only providers with the same embedding model.",
                 headers: options,
                 body: .json(schema: "EmbeddingRequest", isOptional: false),
                 responses: [.init(200, "One vector per input.", schema: "Embeddings")], handler: embed),
             Route(
-                method: .get, path: "/v1/models", access: .needs(.useProviders), operation: "list_models",
+                method: .get, path: "/v1/models", access: .needs(.useProviders), traits: lookup,
+                operation: "list_models",
                 summary: "List valid model names: any provider, a routing strategy, one provider or one model.",
                 responses: [.init(200, "The model names.", schema: "ModelList")], handler: listModels),
             Route(
-                method: .get, path: "/v1/models/{model*}", access: .needs(.useProviders), operation: "read_model",
+                method: .get, path: "/v1/models/{model*}", access: .needs(.useProviders), traits: lookup,
+                operation: "read_model",
                 summary: "Get a model by name.",
                 responses: [.init(200, "The model.", schema: "Model")], handler: readModel),
         ]

@@ -1,3 +1,4 @@
+import APICore
 import JSON
 
 /// Reading the fields of bodies that others have designed: each names itself where it is wrong.

@@ -1,3 +1,4 @@
+import APICore
 import Providers
 
 /// Who may answer, by the name that a request gives as its model.

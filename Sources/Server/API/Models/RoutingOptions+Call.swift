@@ -1,3 +1,4 @@
+import APICore
 import Access
 import HTTPTypes
 import Providers

@@ -1,7 +1,8 @@
+import APICore
 import JSON
 
 extension Schemas {
-    static let models: [(name: String, schema: JSONValue)] = [
+    static let models: [NamedSchema] = [
         ("ChatCompletion", chatCompletion),
         ("ChatRequest", chatRequest),
         ("EmbeddingRequest", embeddingRequest),

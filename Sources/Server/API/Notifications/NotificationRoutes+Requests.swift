@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -6,7 +7,7 @@ import Orchestration
 import Storage
 import Telemetry
 
-extension Handlers {
+extension NotificationRoutes {
     /// `GET /api/v1/notifications`: what the caller should know of own tasks, and of steps that wait for the caller's
     /// word.
     func listNotifications(_ call: Call) async throws(Problem) -> Answer {
@@ -25,7 +26,7 @@ extension Handlers {
             query.start = .offset(try call.number("offset", in: 0...limits.pageOffset) ?? 0)
         }
         let asked = query
-        var list = try await fromHistory("notifications") { (history, cluster) async throws(StorageError) in
+        var list = try await database.query("notifications") { (history, cluster) async throws(StorageError) in
             try await history.notifications.list(asked, of: cluster)
         }
         if let visibility = visibility(for: call) {
@@ -46,7 +47,7 @@ extension Handlers {
         if !call.body.isEmpty { _ = try object(call.body, fields: []) }
         let query = try await notificationQuery(for: call)
         guard let id = NotificationID(call.parameters[0]) else { throw noNotification }
-        let isFound = try await fromHistory("notifications") { (history, cluster) async throws(StorageError) in
+        let isFound = try await database.query("notifications") { (history, cluster) async throws(StorageError) in
             try await history.notifications.markRead(id, by: query, of: cluster)
         }
         guard isFound else { throw noNotification }

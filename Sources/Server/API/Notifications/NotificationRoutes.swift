@@ -1,9 +1,16 @@
+import APICore
 import Access
 import HTTPTypes
 import JSON
 
-extension Handlers {
-    var notifications: [Route] {
+/// The caller's notifications.
+struct NotificationRoutes: RouteGroup, RequestHandler {
+    let context: APIContext
+    let database: HistoryReader
+
+    var schemas: [NamedSchema] { Schemas.notifications }
+
+    var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/notifications", access: .needs(.useAccount),
@@ -23,7 +30,7 @@ extension Handlers {
 }
 
 extension Schemas {
-    static let notifications: [(name: String, schema: JSONValue)] = [
+    static let notifications: [NamedSchema] = [
         (
             "Notification",
             object(

@@ -1,20 +1,24 @@
+import APICore
 import Access
 import HTTPTypes
 import JSON
 import Providers
 
 /// `POST /api/v1/agents/ai-providers/{provider_id}/test`: one real call from the node that receives the request.
-struct ProviderChecks: Sendable {
+struct ProviderChecks: RouteGroup {
     /// Below the 70 seconds that the shipped load balancers allow a request with `Prefer`.
     private static let timeout = Duration.seconds(60)
 
     let router: ProviderRouter
     let limits: APILimits
 
-    var route: Route {
+    var routes: [Route] { [route] }
+    var schemas: [NamedSchema] { Schemas.providerChecks }
+
+    private var route: Route {
         Route(
             method: .post, path: "/api/v1/agents/ai-providers/{provider_id}/test", access: .needs(.changeProviders),
-            asksModels: true, operation: "test_provider",
+            traits: .modelCall(limits), operation: "test_provider",
             summary:
                 "Make one small call to a provider. It can take a minute: behind a load balancer, send Prefer: wait=60.",
             body: .json(schema: "ProviderCheckRequest", isOptional: false),
@@ -43,7 +47,7 @@ struct ProviderChecks: Sendable {
 extension Schemas {
     private static let check = word(CapabilityCheck.allCases.map(\.rawValue))
 
-    static let providerChecks: [(name: String, schema: JSONValue)] = [
+    static let providerChecks: [NamedSchema] = [
         (
             "ProviderCheck",
             record([

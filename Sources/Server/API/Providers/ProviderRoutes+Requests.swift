@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -10,7 +11,7 @@ import RaftServer
 import SwiftProtobuf
 import Telemetry
 
-extension Handlers {
+extension ProviderRoutes {
     /// `GET /api/v1/agents/ai-providers`: those that are configured in the order in which they are asked, then the others
     /// that could be.
     func listProviders(_ call: Call) async throws(Problem) -> Answer {

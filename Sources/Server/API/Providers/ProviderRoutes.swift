@@ -1,8 +1,17 @@
+import APICore
 import Access
 import HTTPTypes
+import Providers
 
-extension Handlers {
-    var providers: [Route] {
+/// Shows and controls the AI providers.
+struct ProviderRoutes: RouteGroup, RequestHandler {
+    let context: APIContext
+    let router: ProviderRouter
+    let catalogue: [CatalogueProvider]
+
+    var schemas: [NamedSchema] { Schemas.providers }
+
+    var routes: [Route] {
         let path = "/api/v1/agents/ai-providers"
         let list = Route(
             method: .get, path: path, access: .needs(.readProviders), operation: "list_providers",
@@ -21,7 +30,7 @@ extension Handlers {
     }
 }
 
-extension Handlers.ProviderAction {
+extension ProviderRoutes.ProviderAction {
     fileprivate var operation: String {
         switch self {
         case .enable: "enable_provider"

@@ -1,8 +1,9 @@
+import APICore
 import ClusterState
 import JSON
 
 extension Schemas {
-    static let providers: [(name: String, schema: JSONValue)] = [
+    static let providers: [NamedSchema] = [
         ("Provider", provider),
         (
             "ProviderList",

@@ -1,6 +1,6 @@
 public import Access
 public import ClusterState
-import Orchestration
+public import Orchestration
 import Raft
 public import RaftServer
 

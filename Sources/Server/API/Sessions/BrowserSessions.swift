@@ -1,10 +1,12 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
+import Orchestration
 
 /// Logins of browsers. The page holds a short-lived access token in memory; the refresh token stays in a cookie.
-struct BrowserSessions: Sendable {
+struct BrowserSessions: RouteGroup {
     let cluster: any ClusterService
     let accounts: AccessControl
     let trail: AuditTrail
@@ -13,6 +15,8 @@ struct BrowserSessions: Sendable {
     /// Whether the node itself terminates TLS.
     let hasTLS: Bool
 
+    var schemas: [NamedSchema] { Schemas.sessions }
+
     var routes: [Route] {
         let path = SessionCookie.path
         let session = Route.Response(200, "An access token. The cookie holds the refresh token.", schema: "Session")
@@ -20,20 +24,24 @@ struct BrowserSessions: Sendable {
         let otherOrigin = Route.Response(403, "The Origin header is missing or names another site.", schema: "Problem")
         return [
             Route(
-                method: .get, path: "/api/v1/auth/methods", access: .open, operation: "read_login_methods",
+                method: .get, path: "/api/v1/auth/methods", access: .open,
+                traits: .confidential, operation: "read_login_methods",
                 summary: "Get the ways to log in to this cluster.",
                 responses: [.init(200, "The login methods.", schema: "LoginMethods")], handler: readMethods),
             Route(
-                method: .post, path: path, access: .open, operation: "create_session",
+                method: .post, path: path, access: .open,
+                traits: .login, operation: "create_session", auditAction: "auth.login",
                 summary: "Log a browser in with a user name and password.",
                 body: .json(schema: "Login", isOptional: false),
                 responses: [session, refused, otherOrigin], handler: create),
             Route(
-                method: .delete, path: path, access: .open, operation: "delete_session",
+                method: .delete, path: path, access: .open,
+                traits: .confidential, operation: "delete_session",
                 summary: "Revoke the login of the session cookie, and delete the cookie.",
                 responses: [.init(204, "Logged out."), otherOrigin], handler: delete),
             Route(
-                method: .post, path: "\(path)/refresh", access: .open, operation: "refresh_session",
+                method: .post, path: "\(path)/refresh", access: .open,
+                traits: .confidential, operation: "refresh_session",
                 summary: "Exchange the session cookie for an access token and a new cookie.",
                 body: .json(schema: "Nothing", isOptional: true),
                 responses: [session, .init(204, "The browser has no session cookie."), refused, otherOrigin],
@@ -111,7 +119,7 @@ struct BrowserSessions: Sendable {
 }
 
 extension Schemas {
-    static let sessions: [(name: String, schema: JSONValue)] = [
+    static let sessions: [NamedSchema] = [
         ("LoginMethods", record(["oidc": boolean])),
         (
             "Session",

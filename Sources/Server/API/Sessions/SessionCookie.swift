@@ -1,4 +1,6 @@
+import APICore
 import Access
+import Digests
 import HTTPTypes
 import TextEncoding
 

@@ -1,16 +1,18 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
+import Orchestration
 import Synchronization
 import Telemetry
 
 /// `POST /api/v1/tasks/batch`. Each task is a submission of its own, with the policy, rate limit and audit record of
 /// `POST /api/v1/tasks`.
-final class BatchRoute: Sendable {
-    private typealias Outcome = Result<Handlers.Accepted, Problem>
+final class BatchRoute: RouteGroup, RequestHandler {
+    private typealias Outcome = Result<TaskCommands.Accepted, Problem>
 
-    static let schemas: [(name: String, schema: JSONValue)] = [
+    private static let schemas: [NamedSchema] = [
         (
             "NewTasks",
             Schemas.object(
@@ -37,16 +39,25 @@ final class BatchRoute: Sendable {
 
     private static let maximumOffset: Int64 = 1_000_000_000
 
-    private let handlers: Handlers
-    private let rates: RateLimiter
+    let context: APIContext
+    private let submission: TaskSubmission
+    private let authorizer: RouteAuthorizer
     /// The batches under way share one window, so that together they do not overload the node.
     private let active: Atomic<Int> = Atomic(0)
 
-    init(handlers: Handlers, rates: RateLimiter) { (self.handlers, self.rates) = (handlers, rates) }
+    init(_ context: APIContext, submission: TaskSubmission, authorizer: RouteAuthorizer) {
+        self.context = context
+        self.submission = submission
+        self.authorizer = authorizer
+    }
 
-    var route: Route {
+    var routes: [Route] { [route] }
+    var schemas: [NamedSchema] { Self.schemas }
+
+    private var route: Route {
         Route(
-            method: .post, path: "/api/v1/tasks/batch", access: .needs(.createTasks), isBatch: true,
+            method: .post, path: "/api/v1/tasks/batch", access: .needs(.createTasks),
+            traits: RouteTraits(requestClass: .waiting, bodyBytes: limits.batchBytes),
             operation: "create_tasks", summary: "Create many tasks. Each is accepted or fails by itself.",
             headers: ["Idempotency-Key"], body: .json(schema: "NewTasks", isOptional: false),
             responses: [.init(200, "The outcome of each task, in the order of the request.", schema: "SubmittedTasks")],
@@ -60,12 +71,13 @@ final class BatchRoute: Sendable {
 
     private func respond(_ call: Call) async throws(Problem) -> Answer {
         let (bodies, offset): ([ArraySlice<UInt8>], Int) = try tasks(in: call.body)
-        let key: String? = try call.idempotencyKey(limits: handlers.limits)
+        let key: String? = try call.idempotencyKey(limits: limits)
         var item: Call = call
-        (item.path, item.template, item.operation) = (Self.single.path, Self.single.path, Self.single.operation)
+        item.path = Self.single.path
+        item.bind(to: Self.single)
         // One trace must not get the spans of thousands of tasks.
         (item.body, item.trace) = ([], call.trace.sampled(false))
-        _ = try await handlers.guarded(Self.single).handler(item)
+        _ = try await authorizer.guarded(Self.single).handler(item)
         let outcomes: [Outcome] = await LogContext.with(trace: item.trace) {
             await submit(bodies, from: offset, as: item, key: key)
         }
@@ -73,7 +85,6 @@ final class BatchRoute: Sendable {
     }
 
     private func tasks(in body: [UInt8]) throws(Problem) -> (bodies: [ArraySlice<UInt8>], offset: Int) {
-        let limits: APILimits = handlers.limits
         // Each task is read again with the usual limits, and fails alone.
         var bounds: JSONLimits = .lenient
         bounds.depth = limits.jsonDepth + 2
@@ -106,7 +117,7 @@ final class BatchRoute: Sendable {
             var (next, running): (Int, Int) = (0, 0)
             var stop: Problem?
             while true {
-                let window: Int = max(1, handlers.limits.batchWindow / active.load(ordering: .relaxed))
+                let window: Int = max(1, limits.batchWindow / active.load(ordering: .relaxed))
                 while next < bodies.count, running < window, stop == nil {
                     group.addTask { [self, next] in
                         (next, await submit(bodies[next], at: offset + next, as: item, key: key))
@@ -124,21 +135,21 @@ final class BatchRoute: Sendable {
     }
 
     private func submit(_ body: ArraySlice<UInt8>, at index: Int, as template: Call, key: String?) async -> Outcome {
-        guard body.count <= handlers.limits.bodyBytes else {
-            return .failure(Problem(.tooLarge, "the limit for one task is \(handlers.limits.bodyBytes) bytes"))
+        guard body.count <= limits.bodyBytes else {
+            return .failure(Problem(.tooLarge, "the limit for one task is \(limits.bodyBytes) bytes"))
         }
         var item: Call = template
         item.body = Array(body)
         var idempotency: IdempotencyKey? = key.map { IdempotencyKey($0, of: item) }
         idempotency?.route += "/batch#\(index)"
         // Otherwise a batch above the rate limit would use it up again with each repetition, and never finish.
-        let isRepeated: Bool = idempotency.map { handlers.cluster.state.knows($0, tenant: item.tenant) } ?? false
-        if !isRepeated, let rate = rates.admit(item, to: Self.single), !rate.isAdmitted {
-            handlers.metrics.refusals.with("rate").increment()
+        let isRepeated: Bool = idempotency.map { cluster.state.knows($0, tenant: item.tenant) } ?? false
+        if !isRepeated, let rate = context.rates.admit(item, to: Self.single), !rate.isAdmitted {
+            metrics.refusals.with("rate").increment()
             return .failure(rate.problem)
         }
         do throws(Problem) {
-            return .success(try await handlers.submit(item, under: idempotency))
+            return .success(try await submission.submit(item, under: idempotency))
         } catch {
             return .failure(error)
         }
@@ -153,7 +164,7 @@ final class BatchRoute: Sendable {
                 json.name("tasks")
                 json.array(of: outcomes) { json, outcome in
                     json.object { json in
-                        let task: Handlers.Accepted? = try? outcome.get()
+                        let task: TaskCommands.Accepted? = try? outcome.get()
                         json.field("task_id", task?.key.id)
                         json.field("replayed", task?.isReplayed ?? false)
                         json.name("error")

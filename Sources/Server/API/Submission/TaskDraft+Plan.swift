@@ -1,3 +1,4 @@
+import APICore
 import AgentRuntime
 import ClusterState
 import JSON

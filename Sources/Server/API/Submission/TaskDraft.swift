@@ -1,3 +1,4 @@
+import APICore
 import AgentRuntime
 import AnalysisKit
 import ClusterState

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import AgentRuntime
 import AnalysisKit
@@ -47,22 +48,17 @@ extension TaskDraft {
     }
 }
 
-extension Handlers {
-    func requireAutomation() throws(Problem) -> Automation {
-        guard let automation else { throw Problem(.wrongState, "this node runs no integrations") }
-        return automation
-    }
-
+extension TaskSubmission {
     /// Whether the caller may have the task call back, and perform its steps' actions.
     func checkAutomation(of draft: TaskDraft.Accepted, _ call: Call) async throws(Problem) {
         if draft.namesSecretFile, !allowsSecretFiles {
             throw .invalid(FieldError.secretFileDisabled.field, FieldError.secretFileDisabled.message)
         }
         guard draft.spec.hasAutomation else { return }
-        let (automation, settings) = (try requireAutomation(), draft.spec.automation)
+        let settings = draft.spec.automation
         if !draft.actions.isEmpty { try await require(.useIntegrations, for: "parameters.integration", call) }
         let state = draft.actions.isEmpty ? cluster.state : try await newest()
-        try await Problem.offLoop {
+        try await Problem.offLoop { [automation] in
             try state.requireDocuments()
             for action in draft.actions { try automation.check(action, in: state) }
             if !settings.callbackURL.isEmpty, settings.callbackSecret.isEmpty {

@@ -1,12 +1,14 @@
+import APICore
 import Access
 import AgentRuntime
 import ClusterState
 import Egress
+import Orchestration
 import Storage
 import SwiftProtobuf
 
 // Whether the caller may use what a new task names: uploads, a secret and a baseline.
-extension Handlers {
+extension TaskSubmission {
     /// - Returns: the size of the task's uploads.
     func checkInputs(of draft: TaskDraft.Accepted, _ call: Call) async throws(Problem) -> UInt64 {
         let spec = draft.spec
@@ -39,17 +41,6 @@ extension Handlers {
             "upload \(id) does not exist, has expired or belongs to another user")
     }
 
-    /// For a permission that only some tasks need.
-    func require(_ permission: Permission, on id: String? = nil, for field: String, _ call: Call) async throws(Problem)
-    {
-        let held: [Permission] =
-            try await policy?.permissions([permission], leftTo: call.caller, on: id, in: call.policyContext)
-            ?? (call.caller.may(permission) ? [permission] : [])
-        guard !held.isEmpty else {
-            throw Problem(.forbidden, "\(field): permission \(permission.rawValue) is required")
-        }
-    }
-
     func usableSecret(_ name: String, in field: String, _ call: Call) async throws(Problem) -> SecretRecord {
         try await require(.useSecrets, on: name, for: field, call)
         guard let record = try await newest().secret(tenant: call.tenant, name: name),
@@ -71,7 +62,7 @@ extension Handlers {
         try await requireReading(of: [id], in: "baseline_task_id", call)
         let status: TaskStatus
         do throws(Problem) {
-            status = try await document(key, try await newest(), isStrong: true).status
+            status = try await tasks.document(key, try await newest(), isStrong: true).status
         } catch {
             throw error.code == .notFound ? missing : error
         }

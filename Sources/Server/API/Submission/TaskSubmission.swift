@@ -1,5 +1,9 @@
+package import APICore
 import Access
+import AgentRuntime
+import Automation
 import ClusterState
+import Egress
 import HTTPTypes
 import Orchestration
 import Providers
@@ -8,23 +12,52 @@ import SwiftProtobuf
 import Telemetry
 import TextEncoding
 
-extension Handlers {
+/// Checks new tasks and proposes them, for the routes and for rules and schedules.
+package final class TaskSubmission: RequestHandler {
+    package let context: APIContext
+    let tasks: TaskReader
+    let files: FileStore?
+    let automation: Automation
+    let allowsSecretFiles: Bool
+    private let commands: TaskCommands
+    private let catalog: AgentCatalog
+    private let learner: Learner
+    private let sizes: TargetSizes
+    private let router: ProviderRouter
+    /// Checks the targets of tasks before they are accepted.
+    private let egress: @Sendable () -> EgressPolicy
+
+    init(_ commands: TaskCommands, _ services: APIServices, sizes: TargetSizes) {
+        context = commands.context
+        tasks = commands.tasks
+        files = services.files
+        automation = services.automation
+        allowsSecretFiles = services.allowsSecretFiles
+        self.commands = commands
+        catalog = services.catalog
+        learner = services.learner
+        self.sizes = sizes
+        router = services.router
+        egress = services.egress
+    }
+
     /// `POST /api/v1/tasks`: answered after a quorum has the task on disk and this node has applied it.
     func submitTask(_ call: Call) async throws(Problem) -> Answer {
         let wait = try call.wait(limits: limits)
         let accepted = try await submit(call, under: try idempotency(call))
         var isWaitApplied = false
-        if let wait { isWaitApplied = await waitUntilTerminal(accepted.key, seconds: wait) }
+        if let wait { isWaitApplied = await tasks.waitUntilTerminal(accepted.key, seconds: wait) }
         let state = cluster.state
-        let document = try await document(accepted.key, state, isStrong: true)
-        var answer = answer(document, state, status: 201)
+        let document = try await tasks.document(accepted.key, state, isStrong: true)
+        var answer = tasks.answer(document, state, status: 201)
         answer.headers[.location] = "/api/v1/tasks/\(accepted.key.id)"
         if accepted.isReplayed { answer.headers[.idempotencyReplayed] = "true" }
         if let wait, isWaitApplied { answer.headers[.preferenceApplied] = "wait=\(wait)" }
         return answer
     }
 
-    func submit(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem) -> Accepted {
+    func submit(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem) -> TaskCommands.Accepted {
+        let submissions = commands.submissions
         // A repeated request takes no room, and gets its first outcome under any load.
         let isGated = idempotency.map { !cluster.state.knows($0, tenant: call.tenant) } ?? true
         let delay = LoopExecutor.current?.delay ?? .zero
@@ -37,7 +70,7 @@ extension Handlers {
         defer { if isGated { submissions.leave() } }
         var submission = try await submission(call).command
         if let idempotency { submission.idempotency = idempotency }
-        return try await propose(Provable(.submit(submission)), call)
+        return try await commands.propose(Provable(.submit(submission)), call)
     }
 
     /// The checked task of a request's body, and whether it downloads a repository or a file.
@@ -63,7 +96,7 @@ extension Handlers {
     }
 }
 
-extension Handlers {
+extension TaskSubmission {
     /// A task's agents are given what those before it have found.
     func requireReading(of tasks: [String], in field: String, _ call: Call) async throws(Problem) {
         guard tasks.isEmpty || call.caller.may(.readTasks) else {
@@ -74,7 +107,7 @@ extension Handlers {
             guard let key = TaskKey(tenant: call.caller.tenant, id: task) else { continue }
             let owner: String
             do throws(Problem) {
-                owner = try await creator(of: key)
+                owner = try await self.tasks.creator(of: key)
             } catch {
                 // The log says so itself.
                 guard error.code == .notFound else { throw error }

@@ -1,10 +1,11 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import Orchestration
 import RaftServer
 
-extension Handlers {
+extension SystemRoutes {
     var backup: [Route] {
         [
             Route(

@@ -1,3 +1,4 @@
+import APICore
 import ClusterState
 import HTTPTypes
 import JSON
@@ -6,7 +7,7 @@ import Raft
 import RaftServer
 import Telemetry
 
-extension Handlers {
+extension SystemRoutes {
     /// `GET /livez`: fails only for what a restart mends, a thread that hangs.
     func live(_ call: Call) async throws(Problem) -> Answer {
         if let thread = cluster.status?.server.stalledThread { throw Problem(.notReady, "\(thread)") }
@@ -22,7 +23,7 @@ extension Handlers {
 
     /// `GET /readyz` and `GET /api/v1/ready`: whether a balancer should send requests here.
     func ready(_ call: Call) async throws(Problem) -> Answer {
-        if condition.isLeaving { throw Problem(.notReady, "the node is draining") }
+        if context.condition.isLeaving { throw Problem(.notReady, "the node is draining") }
         guard let status = cluster.status else { throw Problem(.notReady, "the node is starting") }
         if let reason = status.unreadyReason { throw Problem(.notReady, reason) }
         return .json { $0.field("status", "ready") }
@@ -39,7 +40,7 @@ extension Handlers {
             json.field("node", cluster.status?.name)
             json.field("version", version)
             json.field("time", clock().rfc3339)
-            json.field("draining", condition.isLeaving)
+            json.field("draining", context.condition.isLeaving)
             json.name("components")
             json.array(of: components) { $1.write(to: &$0) }
         }

@@ -1,14 +1,15 @@
+import APICore
 import HTTPTypes
 import JSON
 import Orchestration
 import Raft
 import Telemetry
 
-extension Handlers {
+extension SystemRoutes {
     /// `GET /metrics`, `GET /api/v1/system/metrics`
     func readMetrics(_ call: Call) async throws(Problem) -> Answer {
         let format = ExpositionFormat.negotiate(accept: call.header(.accept))
-        return .text(registry.exposition(format), type: format.contentType)
+        return .text(context.registry.exposition(format), type: format.contentType)
     }
 
     /// `GET /problems/{code}`: what a problem's `type` leads to.
@@ -24,15 +25,10 @@ extension Handlers {
         }.taggedByContent()
     }
 
-    /// `GET /api/v1/ws` without an upgrade, or with one that was refused.
-    func explainSocket(_ call: Call) async throws(Problem) -> Answer {
-        throw sockets.refusal(call.head, from: call.origin)
-    }
-
     /// `GET /`: for a person with a browser.
     func frontPage(_ call: Call) async throws(Problem) -> Answer {
         let status = cluster.status
-        let isReady = status?.unreadyReason == nil && status != nil && !condition.isLeaving
+        let isReady = status?.unreadyReason == nil && status != nil && !context.condition.isLeaving
         let leader = status?.standing.leader.map(cluster.name(of:)) ?? "none"
         return .page(
             """
@@ -42,10 +38,10 @@ extension Handlers {
             <style>\(Self.style)</style></head><body>
             <h1>AMAS</h1>
             <p>A highly available cluster that runs AI agents.</p>
-            <dl><dt>Node</dt><dd>\(Self.escaped(status?.name ?? "starting"))</dd>
-            <dt>State</dt><dd>\(isReady ? "ready" : Self.escaped(status?.unreadyReason ?? "not ready"))</dd>
-            <dt>Leader</dt><dd>\(Self.escaped(leader))</dd>
-            <dt>Version</dt><dd>\(Self.escaped(version))</dd></dl>
+            <dl><dt>Node</dt><dd>\(HTML.escaped(status?.name ?? "starting"))</dd>
+            <dt>State</dt><dd>\(isReady ? "ready" : HTML.escaped(status?.unreadyReason ?? "not ready"))</dd>
+            <dt>Leader</dt><dd>\(HTML.escaped(leader))</dd>
+            <dt>Version</dt><dd>\(HTML.escaped(version))</dd></dl>
             <ul><li><a href="\(DashboardFiles.path)">Dashboard</a></li>
             <li><a href="/api/v1/health">Component health</a></li>
             <li><a href="/docs">API reference</a> and <a href="/openapi.json">OpenAPI 3.1</a>: use any user name, and \
@@ -58,16 +54,4 @@ extension Handlers {
 
     private static let style =
         "body{font:16px/1.5 system-ui,sans-serif;max-width:40rem;margin:3rem auto;padding:0 1rem}dt{font-weight:600}"
-
-    static func escaped(_ text: String) -> String {
-        text.reduce(into: "") { result, character in
-            switch character {
-            case "<": result += "&lt;"
-            case ">": result += "&gt;"
-            case "&": result += "&amp;"
-            case "\"": result += "&quot;"
-            default: result.append(character)
-            }
-        }
-    }
 }

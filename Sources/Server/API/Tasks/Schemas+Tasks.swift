@@ -1,20 +1,13 @@
+import APICore
 import AgentRuntime
 import ClusterState
 import JSON
 import Orchestration
 
-/// The JSON schemas of bodies and answers.
-enum Schemas {
-    static let all: [(name: String, schema: JSONValue)] = [
-        general, models, providers, agents, deadLetters, accounts, audit, events, analytics, notifications,
-        sessions, serviceLevels, providerChecks, learning, inputs, automation, graph, workers, mcp, BatchRoute.schemas,
-    ].flatMap { $0 }
-
-    private static let general: [(name: String, schema: JSONValue)] = [
+extension Schemas {
+    static let tasks: [NamedSchema] = [
         ("Cancellation", object(["reason": reason], isClosed: true)),
-        ("Cluster", cluster),
         ("Decision", object(["step": stepID, "reason": reason, "request": approvalRequest], isClosed: true)),
-        ("Drain", object(["drain": ["type": "boolean", "default": true]], isClosed: true)),
         ("Execution", execution),
         (
             "ExecutionList",
@@ -25,101 +18,18 @@ enum Schemas {
                 ],
                 required: ["executions", "total", "next_cursor"])
         ),
-        ("Health", health),
-        ("LeadershipTransfer", object(["member_id": positive], isClosed: true)),
-        ("ClusterSettings", clusterSettings(of: "integer")),
-        ("ClusterSettingsChange", clusterSettings(of: ["integer", "null"])),
-        ("MemberChange", memberChange),
-        ("NewMember", newMember),
         ("NewTask", newTask),
-        ("Nothing", object([:], isClosed: true)),
-        ("Problem", problem),
-        (
-            "ProblemKind",
-            object(["type": string, "title": string, "status": integer, "retry_after_seconds": nullable(integer)])
-        ),
         ("Progress", progress),
-        ("Replacement", replacement),
-        ("Status", object(["status": string])),
         ("Step", step),
         ("Task", task),
         ("TaskList", taskList),
         ("Waiting", waitingReason),
-        ("Trace", object(["resourceSpans": list(of: ["type": "object"])], required: ["resourceSpans"])),
     ]
 
-    /// What the handlers go by.
-    static let limits = APILimits()
-
-    static let string: JSONValue = ["type": "string"]
-    static let filled: JSONValue = ["type": "string", "minLength": 1]
-    /// In the log, or among its events.
-    static let position = text(matching: #"^[0-9]+\.[0-9]+$"#, example: "0.0")
-    static let integer: JSONValue = ["type": "integer"]
-    static let positive: JSONValue = ["type": "integer", "minimum": 1]
-    static let number: JSONValue = ["type": "number"]
-    static let dollars = amount(upTo: limits.budgetUSD)
-    static let boolean: JSONValue = ["type": "boolean"]
-    static let time: JSONValue = ["type": "string", "format": "date-time"]
     private static let strings: JSONValue = ["type": "array", "items": ["type": "string"]]
-    static let anything: JSONValue = [:]
-    static let share: JSONValue = ["type": ["number", "null"], "minimum": 0, "maximum": 1]
     private static let statuses: JSONValue = [
         "type": "string", "enum": .array(TaskStatus.allCases.map { .string($0.name) }),
     ]
-
-    static func reference(_ name: String) -> JSONValue { ["$ref": .string("#/components/schemas/\(name)")] }
-
-    static func text(_ bytes: ClosedRange<Int>) -> JSONValue {
-        [
-            "type": "string", "minLength": .integer(Int64(bytes.lowerBound)),
-            "maxLength": .integer(Int64(bytes.upperBound)),
-        ]
-    }
-
-    static func text(matching pattern: String, example: String) -> JSONValue {
-        ["type": "string", "pattern": .string(pattern), "examples": [.string(example)]]
-    }
-
-    static func whole(_ range: ClosedRange<Int>) -> JSONValue {
-        ["type": "integer", "minimum": .integer(Int64(range.lowerBound)), "maximum": .integer(Int64(range.upperBound))]
-    }
-
-    /// Above zero.
-    static func amount(upTo maximum: Double) -> JSONValue {
-        ["type": "number", "exclusiveMinimum": 0, "maximum": .number(maximum)]
-    }
-
-    /// - Parameter items: each is there once.
-    static func set(of items: JSONValue, _ count: ClosedRange<Int>) -> JSONValue {
-        [
-            "type": "array", "items": items, "minItems": .integer(Int64(count.lowerBound)),
-            "maxItems": .integer(Int64(count.upperBound)), "uniqueItems": true,
-        ]
-    }
-
-    static func list(of items: JSONValue) -> JSONValue { ["type": "array", "items": items] }
-
-    static func nullable(_ schema: JSONValue) -> JSONValue { ["anyOf": .array([schema, ["type": "null"]])] }
-
-    /// - Parameter others: further keywords.
-    static func object(
-        _ properties: [String: JSONValue], required: [String] = [], isClosed: Bool = false,
-        others: [String: JSONValue] = [:]
-    ) -> JSONValue {
-        var schema = others
-        schema["type"] = "object"
-        schema["properties"] = JSONValue(members: properties)
-        if !required.isEmpty { schema["required"] = .array(required.map { .string($0) }) }
-        if isClosed { schema["additionalProperties"] = false }
-        return JSONValue(members: schema)
-    }
-
-    /// An object that always has all these properties, and may have the optional ones.
-    static func record(_ properties: [String: JSONValue], optional: [String: JSONValue] = [:]) -> JSONValue {
-        object(properties.merging(optional) { $1 }, required: properties.keys.sorted())
-    }
-
     static let tokens = record(["input": integer, "output": integer])
 
     private static let reason = text(0...limits.cancelReasonBytes)
@@ -278,91 +188,5 @@ enum Schemas {
             "type": "integer",
             "description": "The first attempt of the current run; lower ones belong to earlier runs.",
         ],
-    ])
-
-    private static let problem = object(
-        [
-            "type": string, "title": string, "status": integer, "detail": string, "instance": string,
-            "request_id": string, "errors": list(of: record(["field": string, "message": string])),
-            "error": [
-                "type": "object", "description": "Only under /v1, for OpenAI API clients.",
-                "properties": ["message": string, "type": string, "code": string, "param": nullable(string)],
-            ],
-        ], required: ["type", "title", "status", "request_id"])
-
-    private static let health = record([
-        "status": ["type": "string", "enum": ["ok", "degraded", "down"]], "node": nullable(string), "version": string,
-        "time": time, "draining": boolean,
-        "components": list(of: record(["name": string, "status": string, "detail": nullable(string)])),
-    ])
-
-    private static let cluster = record([
-        "cluster_id": nullable(string), "generation": integer, "machine_version": integer, "term": integer,
-        "leader": nullable(string), "node": string, "role": string, "ready": boolean,
-        "unready_reason": nullable(string), "has_quorum": boolean, "failure_tolerance": integer,
-        "seen_by": [
-            "type": "string",
-            "description": "Source of this membership view: the leader, or this node if there is no leader.",
-        ],
-        "seen_seconds_ago": number, "members": list(of: member), "total": integer, "next_cursor": nullable(string),
-        "changing": [
-            "type": "array", "items": integer, "description": "Members that have not reached their target role.",
-        ],
-        "waits_for": nullable(string), "alarms": list(of: record(["alarm": string, "member": string])),
-        "indices": ["type": "object"], "state_hash": string,
-        "tasks": ["type": "object", "additionalProperties": integer],
-    ])
-
-    private static let newMemberFields: [String: JSONValue] = [
-        "member_id": positive, "peer_address": text(matching: "^.+:[0-9]{1,5}$", example: "10.0.0.4:7121"),
-        "name": text(1...limits.memberNameBytes),
-    ]
-
-    private static let newMember = object(
-        newMemberFields.merging(["role": ["type": "string", "enum": ["voter", "gateway"], "default": "voter"]]) { $1 },
-        required: ["member_id", "peer_address"], isClosed: true)
-
-    private static let replacement: JSONValue = [
-        "anyOf": [
-            object(newMemberFields, required: ["member_id", "peer_address"], isClosed: true),
-            object(
-                [
-                    "incarnation": [
-                        "type": "string", "pattern": "^[0-9a-fA-F]{1,16}$",
-                        "description":
-                            "Incarnation of the same member's new data directory, as printed by `amas init`.",
-                    ]
-                ], required: ["incarnation"], isClosed: true),
-        ]
-    ]
-
-    private static let memberChange = object([
-        "member_ids": list(of: integer), "done": boolean, "waits_for": nullable(string),
-        "voters": ["type": "integer", "description": "Number of voters after the change."],
-        "tolerance_before": [
-            "type": "integer", "description": "Number of additional voter failures that the cluster tolerates now.",
-        ],
-        "tolerance": [
-            "type": "integer", "description": "Number of voter failures that the cluster tolerates after the change.",
-        ],
-    ])
-
-    private static let member = record([
-        "member_id": integer, "name": string,
-        "role": ["type": "string", "enum": .array(MemberStatus.Role.allCases.map { .string("\($0)") })],
-        "leader": boolean, "self": boolean,
-        "status": ["type": "string", "enum": .array(MemberStatus.Condition.allCases.map { .string("\($0)") })],
-        "reachable": boolean,
-        "waits_for": [
-            "type": ["string", "null"], "description": "What prevents the member from reaching its target role.",
-        ],
-        "availability": [
-            "type": ["string", "null"],
-            "description": "Whether the member is assigned tasks, according to the replicated state.",
-        ],
-        "peer_address": nullable(string), "http_address": nullable(string), "version": nullable(string),
-        "machine_version_max": nullable(integer), "boot_id": nullable(integer), "slots": nullable(integer),
-        "used_slots": nullable(integer), "match_index": nullable(integer), "lag_entries": nullable(integer),
-        "last_contact_seconds": nullable(number), "round_trip_seconds": nullable(number),
     ])
 }

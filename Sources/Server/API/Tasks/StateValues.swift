@@ -1,3 +1,4 @@
+import APICore
 import ClusterState
 import Orchestration
 import RaftServer
@@ -23,7 +24,7 @@ struct ClusterMoment {
     }
 }
 
-extension Handlers {
+extension RequestHandler {
     func moment(in state: ClusterState) -> ClusterMoment {
         let time = ClusterTime(microseconds: cluster.status?.server.clusterTimeMicroseconds ?? 0)
         return ClusterMoment(cluster: max(state.now, time), wall: clock())

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import Logging
@@ -5,7 +6,7 @@ import Orchestration
 import Storage
 
 // What the log does not know of a task any more is read from PostgreSQL and travels with the command (`design/state.md` 21).
-extension Handlers {
+extension TaskCommands {
     /// Proposes a command, and again with evidence as long as it is refused for the want of it.
     func propose(_ command: Provable, _ call: Call) async throws(Problem) -> Accepted {
         var command = command
@@ -17,7 +18,7 @@ extension Handlers {
             case .rejected(let reason): rejection = reason
             }
             let state = cluster.state
-            guard let store, let identity = ClusterIdentity(state), command.lacksEvidence(rejection) else {
+            guard let store = tasks.store, let identity = ClusterIdentity(state), command.lacksEvidence(rejection) else {
                 throw refusal(rejection)
             }
             guard state.machineVersion >= Command.evidenceSince else {
@@ -35,7 +36,7 @@ extension Handlers {
                 throw Problem(error)
             }
             if state.tasksExpiredWall > 0, let id = command.subjectID, ids.contains(id),
-                let key = TaskKey(tenant: call.caller.tenant, id: id), try await stored(key).get() == nil
+                let key = TaskKey(tenant: call.caller.tenant, id: id), try await tasks.stored(key).get() == nil
             {
                 throw notFound
             }
@@ -64,7 +65,7 @@ extension Handlers {
     ) async throws(Problem) -> Problem {
         let id = if case .unknownDependency(let id) = rejection { id } else { command.subjectID }
         guard let key = id.flatMap({ TaskKey(tenant: call.caller.tenant, id: $0) }),
-            try await stored(key).get() != nil
+            try await tasks.stored(key).get() != nil
         else { return refusal(rejection) }
         return Problem(.archived, "task \(key.id) can be used again once all nodes have been upgraded")
     }

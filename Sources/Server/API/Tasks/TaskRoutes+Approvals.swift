@@ -1,9 +1,11 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
+import Orchestration
 import SwiftProtobuf
 
-extension Handlers {
+extension TaskRoutes {
     /// `POST /api/v1/tasks/{task_id}/approve`
     func approveStep(_ call: Call) async throws(Problem) -> Answer { try await decide(call, isApproved: true) }
 
@@ -26,8 +28,8 @@ extension Handlers {
         command.reason = reason
         command.request = request
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }
-        switch try await propose(.stepDecided(command), call) {
-        case .accepted(let accepted): return try await triggered(accepted)
+        switch try await commands.propose(.stepDecided(command), call) {
+        case .accepted(let accepted): return try await commands.triggered(accepted)
         case .rejected(.unknownStep): throw .invalid("step", "the task has no step with this ID")
         case .rejected(.stale): throw Problem(.wrongState, "the step is awaiting approval of another request")
         case .rejected(.wrongState): throw Problem(.wrongState, "the step is not awaiting approval")

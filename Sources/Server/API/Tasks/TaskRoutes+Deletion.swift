@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -6,7 +7,7 @@ import RaftServer
 import Storage
 import Telemetry
 
-extension Handlers {
+extension TaskRoutes {
     /// `DELETE /api/v1/tasks/{task_id}`
     func deleteTask(_ call: Call) async throws(Problem) -> Answer {
         let (key, state) = (try key(call), try await newest())
@@ -16,7 +17,7 @@ extension Handlers {
                 "deleting tasks needs state machine version \(ClusterState.deletionSince), which starts once all nodes "
                     + "have been upgraded")
         }
-        let task = try await document(key, state, isStrong: true)
+        let task = try await tasks.document(key, state, isStrong: true)
         let (dependent, lists) = try await Problem.offLoop {
             (state.unfinishedDependent(of: key), TaskFindings.files(of: task))
         }
@@ -37,8 +38,8 @@ extension Handlers {
                 .wrongState, "only a finished task can be deleted, and this one is \(status.name); cancel it first")
         }
         if case .rejected(let rejection) = outcome { throw refusal(rejection) }
-        metrics.deletedTasks.increment()
-        archive?.remove(key, in: state)
+        deletions.increment()
+        tasks.archive?.remove(key, in: state)
         // The projector finds these lists only if PostgreSQL has the task. One that is missed here expires.
         for id in lists where (try? await files?.file(id, .findings, tenant: key.tenant))?.owner == task.createdBy {
             try? await files?.discard(id)

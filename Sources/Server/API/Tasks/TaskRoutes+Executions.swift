@@ -1,3 +1,4 @@
+import APICore
 import ClusterState
 import HTTPTypes
 import JSON
@@ -5,13 +6,13 @@ import Orchestration
 import Storage
 import Telemetry
 
-extension Handlers {
+extension TaskRoutes {
     /// `GET /api/v1/tasks/{task_id}/executions`: every attempt at every step, and whom it asked.
     func listExecutions(_ call: Call) async throws(Problem) -> Answer {
         let request = try PageRequest(call, limits)
         let key = try key(call)
-        let (state, isStrong) = try await state(for: call, about: key)
-        let task = try await document(key, state, isStrong: isStrong)
+        let (state, isStrong) = try await tasks.state(for: call, about: key)
+        let task = try await tasks.document(key, state, isStrong: isStrong)
         let page = request.page(of: task.executions) { "\($0.stepID).\($0.attempt)" }
         return page.answer("executions", from: state, to: call) { $1.write(to: &$0) }
     }

@@ -1,12 +1,14 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
 import Logging
+import Orchestration
 import Storage
 import Telemetry
 
-extension Handlers {
+extension TaskRoutes {
     static let listParameters = filters + PageRequest.parameters + [.consistency]
 
     private static let filters: [QueryParameter] = [
@@ -105,7 +107,7 @@ extension Handlers {
         TaskListing, isPartial: Bool
     ) {
         // Without PostgreSQL nothing leaves the live state.
-        guard let store else { return (try await livePage(query, state), false) }
+        guard let store = tasks.store else { return (try await livePage(query, state), false) }
         do throws(StorageError) {
             return (TaskListing(try await store.list(query, over: state)), false)
         } catch {
@@ -114,21 +116,6 @@ extension Handlers {
             return (try await livePage(query, state), true)
         }
     }
-}
-
-extension QueryParameter {
-    init(_ name: String, _ description: String, _ schema: JSONValue) {
-        self.init(name: name, description: description, schema: schema)
-    }
-
-    static let consistency = QueryParameter(
-        "consistency",
-        """
-        Read consistency. `strong`: includes all acknowledged writes. `session`: at least as recent as `X-Amas-Index`; \
-        without that header, this node's state, except that a task's completion is confirmed with the cluster. \
-        `stale`: this node's state, even without a quorum.
-        """,
-        ["type": "string", "enum": ["strong", "session", "stale"], "default": "session"])
 }
 
 extension TaskListQuery {

@@ -1,3 +1,4 @@
+import APICore
 import ClusterState
 import HTTPTypes
 import JSON
@@ -5,12 +6,12 @@ import Orchestration
 import Storage
 import Telemetry
 
-extension Handlers {
+extension TaskRoutes {
     /// `GET /api/v1/tasks/{task_id}/progress`
     func readProgress(_ call: Call) async throws(Problem) -> Answer {
         let key = try key(call)
-        let (state, isStrong) = try await state(for: call, about: key)
-        let document = try await document(key, state, isStrong: isStrong)
+        let (state, isStrong) = try await tasks.state(for: call, about: key)
+        let document = try await tasks.document(key, state, isStrong: isStrong)
         let steps = state.steps(of: key)
         let tick = document.status.isTerminal ? nil : progress.latest(key, attempt: document.execution.attempt)
         let percent = percent(document, state.task(key), tick)

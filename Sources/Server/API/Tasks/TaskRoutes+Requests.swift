@@ -1,3 +1,4 @@
+import APICore
 import Access
 import Cache
 import ClusterState
@@ -6,21 +7,21 @@ import JSON
 import Orchestration
 import Storage
 
-extension Handlers {
+extension TaskRoutes {
     /// `GET /api/v1/tasks/{task_id}`
     func readTask(_ call: Call) async throws(Problem) -> Answer {
         let key = try key(call)
         let wait = try call.wait(limits: limits)
-        var first: (state: ClusterState, isStrong: Bool)? = try await state(
+        var first: (state: ClusterState, isStrong: Bool)? = try await tasks.state(
             for: call, about: key, waits: wait != nil)
         var applied: UInt64?
         if let wait, first?.state.task(key)?.status.isTerminal == false {
             first = nil
-            if await waitUntilTerminal(key, seconds: wait) { applied = wait }
+            if await tasks.waitUntilTerminal(key, seconds: wait) { applied = wait }
         }
         let seen = first ?? (state: cluster.state, isStrong: true)
         do throws(StorageError) {
-            if let (task, level) = try await archive?.entry(key, in: seen.state) {
+            if let (task, level) = try await tasks.archive?.entry(key, in: seen.state) {
                 var answer = Answer.json(task.json)
                 answer.headers[.eTag] = task.entityTag
                 answer.headers[.amasIndex] = seen.state.revision.position
@@ -34,33 +35,22 @@ extension Handlers {
         let document =
             try call.consistency() == .stale
             ? try await staleDocument(key, seen.state)
-            : try await document(key, seen.state, isStrong: seen.isStrong)
-        var answer = answer(document, seen.state)
+            : try await tasks.document(key, seen.state, isStrong: seen.isStrong)
+        var answer = tasks.answer(document, seen.state)
         if let applied { answer.headers[.preferenceApplied] = "wait=\(applied)" }
         return answer
     }
 
     /// A stale read works without a quorum, so it cannot promise that there is no such task.
     private func staleDocument(_ key: TaskKey, _ state: ClusterState) async throws(Problem) -> StoredTask {
-        if let document = try await live(key, state) { return document }
-        if let stored = try await stored(key).get() { return stored }
+        if let document = try await tasks.live(key, state) { return document }
+        if let stored = try await tasks.stored(key).get() { return stored }
         throw Problem(.notFound, "task not found on this node; use consistency=strong to be certain")
     }
 
     /// `POST /api/v1/tasks/{task_id}/execute`
     func executeTask(_ call: Call) async throws(Problem) -> Answer {
-        try await execute(call, onlyDeadLetter: false)
-    }
-
-    func execute(_ call: Call, onlyDeadLetter: Bool) async throws(Problem) -> Answer {
-        let key = try key(call)
-        if !call.body.isEmpty { _ = try object(call.body, fields: []) }
-        var command = ExecuteTask()
-        command.taskID = key.id
-        command.onlyDeadLetter = onlyDeadLetter
-        command.requestedBy = call.caller.name
-        if let idempotency = try idempotency(call) { command.idempotency = idempotency }
-        return try await triggered(try await propose(Provable(.execute(command)), call))
+        try await commands.execute(call, onlyDeadLetter: false)
     }
 
     /// `POST /api/v1/tasks/{task_id}/cancel`
@@ -72,12 +62,12 @@ extension Handlers {
         command.reason = try reason(call, limitBytes: limits.cancelReasonBytes)
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }
         let ended: TaskStatus
-        switch try await propose(.cancelTask(command), call) {
-        case .accepted(let accepted): return try await triggered(accepted)
+        switch try await commands.propose(.cancelTask(command), call) {
+        case .accepted(let accepted): return try await commands.triggered(accepted)
         case .rejected(.evicted(let status, _)): ended = status
         case .rejected(.unknownTask):
             // The log knows only what is live. Whether the task ever was is PostgreSQL's to say.
-            guard let stored = try await stored(key).get() else { throw refusal(.unknownTask) }
+            guard let stored = try await tasks.stored(key).get() else { throw refusal(.unknownTask) }
             ended = stored.status
         case .rejected(let rejection): throw refusal(rejection)
         }
@@ -85,28 +75,6 @@ extension Handlers {
         guard ended == .cancelled else {
             throw Problem(.wrongState, "the task has already finished: it is \(ended.name)")
         }
-        return try await triggered(Accepted(key: key, revision: .zero, isReplayed: false))
-    }
-
-    func triggered(_ accepted: Accepted) async throws(Problem) -> Answer {
-        let state = cluster.state
-        var answer = answer(try await document(accepted.key, state, isStrong: true), state, status: 202)
-        answer.headers[.location] = "/api/v1/tasks/\(accepted.key.id)"
-        if accepted.isReplayed { answer.headers[.idempotencyReplayed] = "true" }
-        return answer
-    }
-
-    // MARK: Small bodies
-
-    func object(_ text: [UInt8], fields: [String]) throws(Problem) -> JSONNode {
-        try JSONNode.object(text, fields: fields, limits)
-    }
-
-    /// Why the caller does it; empty for one that does not say.
-    func reason(_ call: Call, limitBytes: Int) throws(Problem) -> String {
-        var fields = try fields(of: call, known: ["reason"])
-        let reason = fields.text("reason", 0...limitBytes) ?? ""
-        try fields.check()
-        return reason
+        return try await commands.triggered(.init(key: key, revision: .zero, isReplayed: false))
     }
 }

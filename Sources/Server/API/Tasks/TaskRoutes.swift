@@ -1,45 +1,38 @@
+import APICore
 import Access
 import HTTPTypes
+import Storage
+import Telemetry
+import Workers
 
-extension Handlers {
-    /// Every route there is: the router, the OpenAPI document and the tests read these lines.
-    func routes() -> [Route] {
-        let all = probes + tasks + decisions + deadLetters + models + providers + agents + system + members + events
-        return all + logins + users + audit + analytics + notifications + traces + backup + learning + findings
+/// Creates, reads and controls tasks.
+struct TaskRoutes: RouteGroup, RequestHandler {
+    let context: APIContext
+    let commands: TaskCommands
+    let submission: TaskSubmission
+    let files: FileStore?
+    let progress: ProgressBoard
+    let workers: WorkerPresence
+    let deletions: Counter
+
+    init(
+        _ context: APIContext, commands: TaskCommands, submission: TaskSubmission, files: FileStore?,
+        progress: ProgressBoard, workers: WorkerPresence
+    ) {
+        self.context = context
+        self.commands = commands
+        self.submission = submission
+        self.files = files
+        self.progress = progress
+        self.workers = workers
+        deletions = context.registry.counter("amas_tasks_deleted_total", help: "Tasks deleted on request.")
     }
 
-    private var probes: [Route] {
-        let notReady = Route.Response(503, "The check failed.", schema: "Problem")
-        return [
-            Route(
-                method: .get, path: "/livez", access: .open, isProbe: true, operation: "livez",
-                summary: "Liveness probe: fails if the process hangs and should be restarted.",
-                responses: [.init(200, "The process is alive.", schema: "Status"), notReady],
-                handler: live),
-            Route(
-                method: .get, path: "/startupz", access: .open, isProbe: true, operation: "startupz",
-                summary: "Startup probe: succeeds once the log has been replayed.",
-                responses: [.init(200, "The node has started.", schema: "Status"), notReady], handler: started),
-            Route(
-                method: .get, path: "/readyz", access: .open, isProbe: true, operation: "readyz",
-                summary: "Readiness probe: whether a load balancer should send requests to this node.",
-                responses: [.init(200, "The node is ready.", schema: "Status"), notReady], handler: ready),
-            Route(
-                method: .get, path: "/api/v1/ready", access: .open, isProbe: true, operation: "ready",
-                summary: "Readiness probe: whether a load balancer should send requests to this node.",
-                responses: [.init(200, "The node is ready.", schema: "Status"), notReady], handler: ready),
-            Route(
-                method: .get, path: "/api/v1/health", access: .open, isProbe: true, operation: "health",
-                summary: "Get the health of each component.",
-                responses: [.init(200, "The health report.", schema: "Health")], handler: health),
-            Route(
-                method: .get, path: "/", access: .open, operation: "front_page",
-                summary: "Get the HTML status page.", responses: [.init(200, "The page.")],
-                handler: frontPage),
-        ]
-    }
+    var tasks: TaskReader { commands.tasks }
+    var routes: [Route] { lifecycle + decisions }
+    var schemas: [NamedSchema] { Schemas.tasks }
 
-    private var tasks: [Route] {
+    private var lifecycle: [Route] {
         let task = { (status: Int, text: String) in Route.Response(status, text, schema: "Task") }
         return [
             Route(
@@ -47,7 +40,7 @@ extension Handlers {
                 summary: "Create a task. It is accepted once a quorum has written it to disk.",
                 headers: ["Idempotency-Key", "Prefer"],
                 body: .json(schema: "NewTask", isOptional: false), responses: [task(201, "Accepted.")],
-                handler: submitTask),
+                handler: submission.submitTask),
             Route(
                 method: .get, path: "/api/v1/tasks", access: .needs(.readTasks), operation: "list_tasks",
                 summary: "List tasks, newest first.", query: Self.listParameters, headers: ["X-Amas-Index"],
@@ -105,7 +98,6 @@ extension Handlers {
                 ], handler: handler)
         }
         return [
-            taskEvents,
             decision(
                 "approve", "approve_step", "Approve a step that is awaiting approval, so that it can start.",
                 approveStep),
@@ -116,112 +108,5 @@ extension Handlers {
                 query: PageRequest.parameters + [.consistency], headers: ["X-Amas-Index"],
                 responses: [.init(200, "One page of results.", schema: "ExecutionList")], handler: listExecutions),
         ]
-    }
-
-    private var system: [Route] {
-        let metrics = { (path: String, operation: String) in
-            Route(
-                method: .get, path: path, access: .needs(.monitorSystem), isProbe: true, operation: operation,
-                summary: "Get metrics as Prometheus text or OpenMetrics, selected by the Accept header.",
-                responses: [.init(200, "The metrics.")],
-                handler: readMetrics)
-        }
-        return [
-            metrics("/metrics", "metrics"), metrics("/api/v1/system/metrics", "system_metrics"),
-            Route(
-                method: .get, path: "/api/v1/cluster", access: .needs(.readCluster), isProbe: true,
-                operation: "read_cluster",
-                summary: "Get the members, leader, log indexes and failure tolerance, as seen by this node.",
-                responses: [.init(200, "The cluster.", schema: "Cluster")], handler: readCluster),
-            Route(
-                method: .get, path: "/api/v1/cluster/settings", access: .needs(.readCluster),
-                operation: "read_settings", summary: "Get the cluster-wide settings.", query: [.consistency],
-                headers: ["X-Amas-Index", "If-None-Match"],
-                responses: [.init(200, "The settings.", schema: "ClusterSettings")], handler: readSettings),
-            Route(
-                method: .patch, path: "/api/v1/cluster/settings", access: .needs(.changeCluster),
-                operation: "change_settings",
-                summary: "Update the given settings on all nodes at once. Null restores a default.",
-                body: .json(schema: "ClusterSettingsChange", isOptional: false),
-                responses: [.init(200, "All settings.", schema: "ClusterSettings")], handler: changeSettings),
-            Route(
-                method: .get, path: "/problems/{code}", access: .needs(.readContract), operation: "read_problem",
-                summary: "Describe a problem type.", headers: ["If-None-Match"],
-                responses: [.init(200, "The problem.", schema: "ProblemKind")], handler: readProblem),
-        ]
-    }
-
-    private var members: [Route] {
-        let route = {
-            (path: String, operation: String, summary: String, schema: String, handler: @escaping Route.Handler) in
-            Route(
-                method: .post, path: "/api/v1/cluster/\(path)", access: .needs(.changeCluster), operation: operation,
-                summary: summary, headers: ["Prefer"],
-                body: .json(schema: schema, isOptional: !["NewMember", "Replacement"].contains(schema)),
-                responses: [
-                    .init(200, "The change is complete.", schema: "MemberChange"),
-                    .init(
-                        202, "The change is in progress; GET /api/v1/cluster reports its state.", schema: "MemberChange"
-                    ),
-                    .init(409, "The change was rejected; the detail gives the reason.", schema: "Problem"),
-                ], handler: handler)
-        }
-        let member = "members/{member_id}"
-        var removal = route(member, "remove_member", "Remove a member from the cluster.", "Nothing", removeMember)
-        removal.method = .delete
-        removal.body = .none
-        var transfer = route(
-            "transfer-leadership", "transfer_leadership", "Transfer leadership to another voter.", "LeadershipTransfer",
-            transferLeadership)
-        transfer.responses[0].schema = "Cluster"
-        return [
-            route(
-                "members", "add_member",
-                "Add a member. A voter joins as a learner and is promoted once it has caught up.", "NewMember",
-                addMember),
-            removal,
-            route(
-                "\(member)/promote", "promote_member", "Wait until a joining member is promoted to voter.", "Nothing",
-                promoteMember
-            ).repeatable,
-            route(
-                "\(member)/replace", "replace_member",
-                "Replace a voter with another node, or readmit it with a new data directory.",
-                "Replacement", replaceMember),
-            route(
-                "\(member)/drain", "drain_member", "Drain a member so that it gets no new tasks, or undo the drain.",
-                "Drain",
-                drainMember
-            ).repeatable,
-            transfer,
-        ]
-    }
-
-    private var events: [Route] {
-        SocketGate.paths.map { path in
-            Route(
-                method: .get, path: path, access: .needsOne(of: EventChannel.permissions),
-                operation: path == "/ws" ? "socket" : "socket_v1",
-                summary: "Subscribe to events over a WebSocket, and resume by offset on any node.",
-                query: [
-                    .init(
-                        "ticket", "Ticket from POST /api/v1/auth/ws-ticket, for clients that cannot set headers.",
-                        Schemas.string)
-                ],
-                responses: [
-                    .init(101, "The WebSocket is open."),
-                    .init(426, "The request is not a WebSocket handshake.", schema: "Problem"),
-                ],
-                handler: explainSocket)
-        }
-    }
-}
-
-extension Route {
-    /// The request says how something shall be: under a key or without one a repetition changes nothing.
-    fileprivate var repeatable: Route {
-        var route = self
-        route.headers.append("Idempotency-Key")
-        return route
     }
 }

@@ -1,6 +1,7 @@
 import ClusterState
 import JSON
 import Telemetry
+import Workers
 
 /// Why a task, or one of its steps, is not running.
 struct WaitingReason: Equatable {

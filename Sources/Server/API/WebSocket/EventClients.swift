@@ -1,3 +1,5 @@
+import APICore
+
 /// How many clients get events from this node, over WebSockets and streams together, and how fast they come. Times are
 /// milliseconds of any clock.
 struct EventClients: Sendable {

@@ -1,3 +1,4 @@
+import APICore
 import ClusterState
 import JSON
 import Logging
@@ -16,7 +17,7 @@ import Telemetry
 /// brought up to date by his shard from the same window.
 final class Hub: Sendable {
     let cluster: any ClusterService
-    let metrics: APIMetrics
+    let metrics: EventMetrics
     let limits: APILimits
     let clock: @Sendable () -> WallTime
     let logger: Logger
@@ -39,7 +40,7 @@ final class Hub: Sendable {
     }
 
     init(
-        _ cluster: any ClusterService, progress: ProgressBoard, metrics: APIMetrics, limits: APILimits,
+        _ cluster: any ClusterService, progress: ProgressBoard, metrics: EventMetrics, limits: APILimits,
         clock: @escaping @Sendable () -> WallTime, group connections: MultiThreadedEventLoopGroup, logger: Logger
     ) {
         self.cluster = cluster

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -36,13 +37,13 @@ final class SocketGate: Sendable {
     private let origins: CrossOrigin
     private let cluster: any ClusterService
     private let condition: ServerCondition
-    private let metrics: APIMetrics
+    private let metrics: EventMetrics
     private let limits: APILimits
     private let clients: Mutex<EventClients>
 
     init(
         access: any AccessPolicy, accounts: AccessControl, trail: AuditTrail, policy: PolicyGate?, origins: CrossOrigin,
-        cluster: any ClusterService, condition: ServerCondition, metrics: APIMetrics, limits: APILimits
+        cluster: any ClusterService, condition: ServerCondition, metrics: EventMetrics, limits: APILimits
     ) {
         self.access = access
         self.accounts = accounts

@@ -1,4 +1,6 @@
+import APICore
 import Access
+import Digests
 import FoundationEssentials
 import HTTPTypes
 import HummingbirdCore

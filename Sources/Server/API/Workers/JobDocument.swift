@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import JSON
@@ -18,13 +19,13 @@ struct JobDocument {
     private var inputs: [(name: String, json: [UInt8])] = []
     private var checkpoints: [(view: CheckpointView, json: [UInt8])] = []
 
-    init(_ job: JobView, lease: LeaseToken, in state: ClusterState, _ handlers: Handlers) async throws(Problem) {
+    init(_ job: JobView, lease: LeaseToken, in state: ClusterState, _ tasks: TaskReader) async throws(Problem) {
         let (key, spec, record) = (job.task.key, job.task.spec, job.task.record)
         (self.job, self.lease) = (job, lease)
         agent = state.agent(tenant: key.tenant, id: job.plan.agent)?.record.spec
         deadline =
             record.deadlineAt == 0
-            ? nil : handlers.moment(in: state).wall(at: ClusterTime(microseconds: record.deadlineAt))
+            ? nil : tasks.moment(in: state).wall(at: ClusterTime(microseconds: record.deadlineAt))
         for payload in [spec.parameters, job.plan.parameters] where !payload.isEmpty {
             let text = try await state.bytes(of: payload)
             guard case .object(let members)? = try? JSONReader.read(text, limits: StoredTask.ownLimits).value else {
@@ -36,7 +37,7 @@ struct JobDocument {
         }
         for dependency in spec.dependsOn.compactMap({ TaskKey(tenant: key.tenant, id: $0) }) {
             do throws(Problem) {
-                let task = try await handlers.document(dependency, state, isStrong: true)
+                let task = try await tasks.document(dependency, state, isStrong: true)
                 if let result = task.result { inputs.append((dependency.id, result)) }
                 for step in task.currentExecutions where task.currentExecutions.count > 1 && step.status == .completed {
                     if let result = step.result { inputs.append(("\(dependency.id)/\(step.stepID)", result)) }

@@ -1,12 +1,14 @@
+package import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
 import Orchestration
 import Telemetry
+package import Workers
 
 /// Shows the worker queues and their workers.
-struct QueueRoutes: Sendable {
+package struct QueueRoutes: RouteGroup, RequestHandler {
     /// A worker that is asking for jobs, or holds a lease.
     private struct Worker {
         var name: String
@@ -17,11 +19,18 @@ struct QueueRoutes: Sendable {
 
     private static let shownJobs: Int = 20
 
-    let cluster: any ClusterService
-    let presence: WorkerPresence
-    let limits: APILimits
+    package let context: APIContext
+    private let presence: WorkerPresence
 
-    var routes: [Route] {
+    package init(_ context: APIContext, presence: WorkerPresence) {
+        self.context = context
+        self.presence = presence
+        register(in: context.registry)
+    }
+
+    package var schemas: [NamedSchema] { Schemas.queues }
+
+    package var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/queues", access: .needs(.readAgents), operation: "list_queues",
@@ -34,7 +43,7 @@ struct QueueRoutes: Sendable {
         ]
     }
 
-    func register(in registry: MetricsRegistry) {
+    private func register(in registry: MetricsRegistry) {
         let tenant = Cluster.defaultTenant
         registry.gauges(
             "amas_queue_steps", help: "Steps in each worker queue: waiting, delayed after a failure, or running.",

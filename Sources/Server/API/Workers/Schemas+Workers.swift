@@ -1,8 +1,10 @@
+import APICore
 import ClusterState
 import JSON
+import Workers
 
 extension Schemas {
-    static let workers: [(name: String, schema: JSONValue)] = [
+    static let work: [NamedSchema] = [
         ("WorkClaim", workClaim), ("WorkHeartbeat", workHeartbeat), ("WorkCompletion", workCompletion),
         (
             "WorkCheckpoint",
@@ -12,6 +14,9 @@ extension Schemas {
         ),
         ("Checkpoint", record(["name": string, "value": anything])),
         ("Job", job), ("Jobs", record(["jobs": list(of: reference("Job"))])),
+    ]
+
+    static let queues: [NamedSchema] = [
         (
             "Queue",
             record([

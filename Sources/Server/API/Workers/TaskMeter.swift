@@ -1,5 +1,7 @@
+import APICore
 import Access
 import ClusterState
+import Orchestration
 import Providers
 import SwiftProtobuf
 import TextEncoding

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import ClusterState
 import FoundationEssentials
@@ -7,13 +8,16 @@ import Orchestration
 import Storage
 import SwiftProtobuf
 import Telemetry
+import Workers
 
 extension WorkRoutes {
     static let defaultLeaseSeconds: Int64 = 3
     static let longestLeaseSeconds: Int64 = Int64(Limits.version1.leaseMilliseconds / 1_000)
 
+    private var waiters: ClaimWaiters { workers.waiters }
+
     func claim(_ call: Call) async throws(Problem) -> Answer {
-        var fields = try handlers.fields(of: call, known: ["queues", "worker", "max", "lease_seconds"])
+        var fields = try fields(of: call, known: ["queues", "worker", "max", "lease_seconds"])
         fields.require("queues")
         var command = JobsClaimed()
         command.queues = fields.queues() ?? []
@@ -23,10 +27,10 @@ extension WorkRoutes {
         let limit = Int(fields.integer("max", 1...Int64(Limits.version1.jobsPerClaim)) ?? 1)
         try fields.check()
         for queue in command.queues { try require(queue, call.caller) }
-        let deadline = ContinuousClock.now + .seconds(try call.wait(limits: handlers.limits) ?? 0)
+        let deadline = ContinuousClock.now + .seconds(try call.wait(limits: limits) ?? 0)
         let worker = WorkerPresence.Worker(tenant: call.tenant, name: command.worker, queues: command.queues)
-        handlers.workers.claimBegins(worker)
-        defer { handlers.workers.claimEnds(worker) }
+        workers.presence.claimBegins(worker)
+        defer { workers.presence.claimEnds(worker) }
         let queues = command.queues.map { ClaimWaiters.Queue(tenant: call.tenant, name: $0) }
         repeat {
             let share = await share(of: queues, limit: limit, until: deadline, call)
@@ -53,7 +57,7 @@ extension WorkRoutes {
             _ = try? await cluster.newest()
             return waiters.reserve(queues, limit: limit)
         }
-        return await handlers.waits.run(limit: handlers.limits.waiters) { [waiters] in
+        return await context.waits.run(limit: limits.waiters) { [waiters] in
             await waiters.wait(queues, limit: limit, until: deadline)
         } ?? [:]
     }
@@ -67,7 +71,9 @@ extension WorkRoutes {
             defer { waiters.release(share) }
             // The worker may have gone, or its key may have been revoked, while it waited.
             if Task.isCancelled { return [] }
-            guard access.current(call.caller)?.may(.workQueues) == true else { throw Problem(AccessRefusal.invalid) }
+            guard context.access.current(call.caller)?.may(.workQueues) == true else {
+                throw Problem(AccessRefusal.invalid)
+            }
             var command = claim
             command.leaseSha256 = secrets.map { Data($0.id.bytes) }
             if case .rejected(let rejection) = try await propose(.jobsClaimed(command), call) {
@@ -80,7 +86,7 @@ extension WorkRoutes {
             guard let job = state.job(leased: secret.id) else { continue }
             let token = LeaseToken(secret, for: job, at: state.revision)
             do throws(Problem) {
-                documents.append(try await JobDocument(job, lease: token, in: state, handlers).encoded())
+                documents.append(try await JobDocument(job, lease: token, in: state, tasks).encoded())
             } catch {
                 await postpone(token, because: error, call)
             }
@@ -90,7 +96,7 @@ extension WorkRoutes {
 
     /// Puts back a job whose inputs cannot be read now, without counting an attempt.
     private func postpone(_ token: LeaseToken, because problem: Problem, _ call: Call) async {
-        handlers.logger.info(
+        logger.info(
             "cannot read the inputs of a worker's step",
             metadata: ["task_id": "\(token.taskID)", "reason": "\(problem.detail ?? "")"])
         var command = JobReported()

@@ -1,3 +1,4 @@
+import APICore
 import Access
 import AgentRuntime
 import ClusterState
@@ -7,6 +8,7 @@ import Orchestration
 import SwiftProtobuf
 import Telemetry
 import TextEncoding
+import Workers
 
 extension WorkRoutes {
     private enum Completion {
@@ -20,7 +22,7 @@ extension WorkRoutes {
 
     func complete(_ call: Call) async throws(Problem) -> Answer {
         let known = ["lease", "result", "summary", "output", "quality", "error", "approval", "release"]
-        let body = try JSONNode.object(call.body, fields: known, handlers.limits)
+        let body = try JSONNode.object(call.body, fields: known, limits)
         var fields = BodyFields(body)
         let text = fields.requiredText("lease", Self.leaseBytes)
         try fields.check()
@@ -54,7 +56,7 @@ extension WorkRoutes {
         case .outcome(let outcome):
             var command = JobReported()
             command.leaseSha256 = Data(token.id.bytes)
-            let now = UInt64(clamping: handlers.clock().microsecondsSince1970)
+            let now = UInt64(clamping: clock().microsecondsSince1970)
             command.report = await outcome.report(on: job, in: cluster.state, wallTime: now)
             let code = command.report.outcomeCode
             let label =

@@ -1,3 +1,4 @@
+package import APICore
 import Access
 import ClusterState
 import FoundationEssentials
@@ -7,43 +8,48 @@ import Orchestration
 import RaftServer
 import SwiftProtobuf
 import Telemetry
+package import Workers
 
 /// The four calls of a worker. Leases are in the replicated state, so any node serves any call.
-struct WorkRoutes: Sendable {
-    static let prefix: String = "/api/v1/work/"
+package struct WorkRoutes: RouteGroup, RequestHandler {
+    private static let prefix: String = "/api/v1/work/"
     static let leaseBytes: ClosedRange<Int> = 1...256
     static let leasesPerHeartbeat: Int = 1_024
 
-    let handlers: Handlers
-    let waiters: ClaimWaiters
-    let leases: LeaseWatch
-    let access: any AccessPolicy
+    package let context: APIContext
+    let workers: WorkerService
+    let tasks: TaskReader
     /// Removes from a result what the privacy policy does not let the cluster store.
     let redact: @Sendable (String) -> String
     let reports: CounterFamily
     private let checkpoints: Counter
 
-    init(_ services: APIServices, handlers: Handlers) {
-        (self.handlers, access, redact) = (handlers, services.access, services.redact)
-        waiters = ClaimWaiters(cluster: services.cluster)
-        leases = LeaseWatch(cluster: services.cluster, registry: services.registry, logger: handlers.logger)
-        reports = services.registry.counters(
+    package init(
+        _ context: APIContext, workers: WorkerService, tasks: TaskReader, redact: @escaping @Sendable (String) -> String
+    ) {
+        self.context = context
+        self.workers = workers
+        self.tasks = tasks
+        self.redact = redact
+        reports = context.registry.counters(
             "amas_worker_reports_total", help: "Leases that workers ended through this node, by outcome.",
             labels: ["queue", .known("outcome", ["completed", "failed", "retry", "released", "approval"])])
-        checkpoints = services.registry.counter(
+        checkpoints = context.registry.counter(
             "amas_worker_checkpoints_total", help: "Checkpoints that workers stored through this node.")
     }
 
-    var cluster: any ClusterService { handlers.cluster }
+    package var schemas: [NamedSchema] { Schemas.work }
 
-    var routes: [Route] {
+    package var routes: [Route] {
         let stale = Route.Response(409, "The lease has ended: stop working on the step.", schema: "Problem")
+        // These calls are as frequent as steps.
+        let traits = RouteTraits(rateLimit: .exempt, log: .failures, endsWithClient: true)
         func route(
             _ name: String, _ operation: String, _ summary: String, headers: [String] = [], body: String,
             _ responses: [Route.Response], _ handler: @escaping Route.Handler
         ) -> Route {
             Route(
-                method: .post, path: Self.prefix + name, access: .needs(.workQueues), isOfWorker: true,
+                method: .post, path: Self.prefix + name, access: .needs(.workQueues), traits: traits,
                 operation: operation,
                 summary: summary, headers: headers, body: .json(schema: body, isOptional: false), responses: responses,
                 handler: handler)
@@ -69,25 +75,16 @@ struct WorkRoutes: Sendable {
         ]
     }
 
-    /// Runs until it is cancelled.
-    func run() async {
-        let token = cluster.observe { [waiters] _ in waiters.wake() }
-        defer { cluster.remove(token) }
-        async let presence: Void = handlers.workers.run()
-        await leases.run()
-        await presence
-    }
-
     // MARK: Heartbeats
 
     private func heartbeat(_ call: Call) async throws(Problem) -> Answer {
-        let body = try JSONNode.object(call.body, fields: ["leases"], handlers.limits)
+        let body = try JSONNode.object(call.body, fields: ["leases"], limits)
         guard case .array(let entries)? = body["leases"]?.value, (1...Self.leasesPerHeartbeat).contains(entries.count)
         else {
             throw .invalid("leases", "must be an array of 1 to \(Self.leasesPerHeartbeat) objects with a lease")
         }
         var (renewed, ended): ([StateHash], [FieldProblem]) = ([], [])
-        defer { leases.renew(renewed) }
+        defer { workers.leases.renew(renewed) }
         for (place, entry) in entries.enumerated() {
             var fields = try entry.fields(["lease", "percent", "message"], at: "leases[\(place)]")
             let text = fields.requiredText("lease", Self.leaseBytes)
@@ -131,7 +128,7 @@ struct WorkRoutes: Sendable {
     // MARK: Checkpoints
 
     private func checkpoint(_ call: Call) async throws(Problem) -> Answer {
-        var limits = handlers.limits
+        var limits = self.limits
         limits.jsonValues = limits.bodyBytes
         let body = try JSONNode.object(call.body, fields: ["lease", "name", "value"], limits, takesNUL: true)
         var fields = BodyFields(body)

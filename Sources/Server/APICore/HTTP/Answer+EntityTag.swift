@@ -1,10 +1,11 @@
 import Access
+import Digests
 import HTTPTypes
 import TextEncoding
 
 extension Answer {
     /// For what has no revision of its own: what it says is its version.
-    func taggedByContent() -> Answer {
+    package func taggedByContent() -> Answer {
         var answer = self
         answer.headers[.eTag] = "\"\(Hexadecimal.text(Digest.sha256(body).prefix(16)))\""
         return answer

@@ -1,48 +1,48 @@
-import HTTPTypes
-import JSON
+package import HTTPTypes
+package import JSON
 
 /// What a route gives back. The responder adds what every answer has.
-struct Answer: Sendable {
-    var status: Int
-    var headers: HTTPFields = [:]
-    var body: [UInt8]
+package struct Answer: Sendable {
+    package var status: Int
+    package var headers: HTTPFields = [:]
+    package var body: [UInt8]
     /// Takes the place of `body` where it is made while it is sent.
-    var stream: Stream?
+    package var stream: Stream?
     /// The stream mostly waits for something to happen: the request is no work, and takes no place among those that
     /// are.
-    var isForListener = false
+    package var isForListener = false
     /// The connection cannot be used for another request.
     var closesConnection = false
     /// What was wrong, for logs.
-    var problem: ProblemCode?
+    package var problem: ProblemCode?
 
     /// Writes a body piece by piece; each `write` waits while the client is slow. The head has gone before: an error can
     /// only end the body, and the connection with it.
-    typealias Stream = @Sendable (_ write: ([UInt8]) async throws -> Void) async throws -> Void
+    package typealias Stream = @Sendable (_ write: ([UInt8]) async throws -> Void) async throws -> Void
 
-    init(status: Int, body: [UInt8] = []) {
+    package init(status: Int, body: [UInt8] = []) {
         self.status = status
         self.body = body
     }
 
-    static func json(_ body: [UInt8], status: Int = 200) -> Answer {
+    package static func json(_ body: [UInt8], status: Int = 200) -> Answer {
         var answer = Answer(status: status, body: body)
         answer.headers[.contentType] = "application/json"
         return answer
     }
 
-    static func json(status: Int = 200, _ body: (inout JSONWriter) -> Void) -> Answer {
+    package static func json(status: Int = 200, _ body: (inout JSONWriter) -> Void) -> Answer {
         json(JSONWriter.document { $0.object(body) }, status: status)
     }
 
-    static func stream(type: String, _ body: @escaping Stream) -> Answer {
+    package static func stream(type: String, _ body: @escaping Stream) -> Answer {
         var answer = Answer(status: 200)
         answer.headers[.contentType] = type
         answer.stream = body
         return answer
     }
 
-    static func text(_ text: String, type: String) -> Answer {
+    package static func text(_ text: String, type: String) -> Answer {
         var answer = Answer(status: 200, body: Array(text.utf8))
         answer.headers[.contentType] = type
         return answer

@@ -1,22 +1,22 @@
-import JSON
+package import JSON
 
 /// Reads the fields of a small body. What is wrong is gathered, so that all of it is answered at once.
-struct BodyFields {
+package struct BodyFields {
     private let body: JSONNode
     private var problems: [FieldProblem] = []
 
-    init(_ body: JSONNode) {
+    package init(_ body: JSONNode) {
         self.body = body
     }
 
     /// An unknown field is rejected, and a missing body has no fields.
-    init(of call: Call, known: [String], _ limits: APILimits) throws(Problem) {
+    package init(of call: Call, known: [String], _ limits: APILimits) throws(Problem) {
         let isEmpty = call.body.isEmpty
         self.init(isEmpty ? JSONNode(value: .object([]), range: 0..<0) : try .object(call.body, fields: known, limits))
     }
 
     /// Nil for a field that is not there, or is wrong.
-    mutating func text(_ field: String, _ bytes: ClosedRange<Int>) -> String? {
+    package mutating func text(_ field: String, _ bytes: ClosedRange<Int>) -> String? {
         guard let value = body[field] else { return nil }
         guard let text = value.stringValue, bytes.contains(text.utf8.count) else {
             refuse(field, "must be a string of \(bytes.lowerBound) to \(bytes.upperBound) bytes")
@@ -25,12 +25,12 @@ struct BodyFields {
         return text
     }
 
-    mutating func requiredText(_ field: String, _ bytes: ClosedRange<Int>) -> String {
+    package mutating func requiredText(_ field: String, _ bytes: ClosedRange<Int>) -> String {
         require(field)
         return text(field, bytes) ?? ""
     }
 
-    mutating func texts(_ field: String, _ bytes: ClosedRange<Int>, atMost count: Int) -> [String]? {
+    package mutating func texts(_ field: String, _ bytes: ClosedRange<Int>, atMost count: Int) -> [String]? {
         guard let value = body[field] else { return nil }
         if case .array(let elements) = value.value, elements.count <= count {
             let texts = elements.compactMap(\.stringValue).filter { bytes.contains($0.utf8.count) }
@@ -40,23 +40,23 @@ struct BodyFields {
         return nil
     }
 
-    mutating func require(_ field: String) { if body[field] == nil { refuse(field, "is required") } }
+    package mutating func require(_ field: String) { if body[field] == nil { refuse(field, "is required") } }
 
-    mutating func flag(_ field: String) -> Bool? {
+    package mutating func flag(_ field: String) -> Bool? {
         guard let value = body[field] else { return nil }
         if case .bool(let flag) = value.value { return flag }
         refuse(field, "must be a boolean, not \(value.typeName)")
         return nil
     }
 
-    mutating func integer(_ field: String, _ range: ClosedRange<Int64>) -> Int64? {
+    package mutating func integer(_ field: String, _ range: ClosedRange<Int64>) -> Int64? {
         guard let value = body[field] else { return nil }
         if let number = value.integerValue, range.contains(number) { return number }
         refuse(field, "must be a whole number from \(range.lowerBound) to \(range.upperBound)")
         return nil
     }
 
-    mutating func number(_ field: String, _ range: ClosedRange<Int>) -> Double? {
+    package mutating func number(_ field: String, _ range: ClosedRange<Int>) -> Double? {
         guard let value = body[field] else { return nil }
         if let number = JSONValue(value).numberValue, number >= Double(range.lowerBound),
             number <= Double(range.upperBound)
@@ -68,7 +68,7 @@ struct BodyFields {
     }
 
     /// An array of words that each stand for one of `Word`'s cases, each once.
-    mutating func words<Word: RawRepresentable<String> & CaseIterable & Hashable>(
+    package mutating func words<Word: RawRepresentable<String> & CaseIterable & Hashable>(
         _ field: String, of type: Word.Type
     ) -> [Word]? {
         guard let value = body[field] else { return nil }
@@ -81,26 +81,38 @@ struct BodyFields {
         return nil
     }
 
-    mutating func refuse(_ field: String, _ message: String) { problems.append(FieldProblem(field, message)) }
+    package mutating func refuse(_ field: String, _ message: String) { problems.append(FieldProblem(field, message)) }
 
     /// Throws all that was wrong.
     /// - Parameter parent: the field whose object was read, if it was not the body.
-    func check(within parent: String? = nil) throws(Problem) {
+    package func check(within parent: String? = nil) throws(Problem) {
         guard !problems.isEmpty else { return }
         throw Problem(.invalid, fields: problems.map { FieldProblem((parent.map { $0 + "." } ?? "") + $0.field, $0.message) })
     }
 }
 
-extension Handlers {
+extension RequestHandler {
+    package func object(_ text: [UInt8], fields: [String]) throws(Problem) -> JSONNode {
+        try JSONNode.object(text, fields: fields, limits)
+    }
+
+    /// Why the caller does it; empty for one that does not say.
+    package func reason(_ call: Call, limitBytes: Int) throws(Problem) -> String {
+        var fields = try fields(of: call, known: ["reason"])
+        let reason = fields.text("reason", 0...limitBytes) ?? ""
+        try fields.check()
+        return reason
+    }
+
     /// The fields of a body; an unknown one is refused, and a missing body has none.
-    func fields(of call: Call, known: [String]) throws(Problem) -> BodyFields {
+    package func fields(of call: Call, known: [String]) throws(Problem) -> BodyFields {
         try BodyFields(of: call, known: known, limits)
     }
 }
 
 extension JSONNode {
     /// Reads a request body that may have only these fields.
-    static func object(_ text: [UInt8], fields: [String], _ limits: APILimits, takesNUL: Bool = false) throws(Problem) -> JSONNode {
+    package static func object(_ text: [UInt8], fields: [String], _ limits: APILimits, takesNUL: Bool = false) throws(Problem) -> JSONNode {
         let (node, members) = try JSONNode.body(text, limits, takesNUL: takesNUL)
         let known =
             fields.isEmpty ? "this request accepts no fields" : "valid fields: \(fields.joined(separator: ", "))"
@@ -112,7 +124,7 @@ extension JSONNode {
     }
 
     /// The fields of an object within a body.
-    func fields(_ known: [String], at parent: String) throws(Problem) -> BodyFields {
+    package func fields(_ known: [String], at parent: String) throws(Problem) -> BodyFields {
         guard case .object(let members) = value else { throw .invalid(parent, "must be an object, not \(typeName)") }
         var fields = BodyFields(self)
         for member in members where !known.contains(member.name) {
@@ -122,7 +134,7 @@ extension JSONNode {
     }
 
     /// Reads what a client has sent, which must be an object.
-    static func body(_ text: [UInt8], _ limits: APILimits, takesNUL: Bool = false) throws(Problem) -> (node: JSONNode, members: [JSONMember]) {
+    package static func body(_ text: [UInt8], _ limits: APILimits, takesNUL: Bool = false) throws(Problem) -> (node: JSONNode, members: [JSONMember]) {
         var bounds = limits.json
         bounds.takesNUL = takesNUL
         let node: JSONNode

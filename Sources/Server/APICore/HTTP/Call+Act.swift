@@ -1,37 +1,20 @@
-import Access
-import ClusterState
+package import Access
+package import ClusterState
 import Orchestration
 
 extension Call {
     /// What the audit chain says of the request: who, what, where from. What came of it is added where that is known.
     /// - Parameter resource: what it is about, such as `task/task_01…`.
-    func act(_ resource: String = "") -> Act {
-        Act(Self.action(of: operation), on: resource, by: principal, from: origin)
+    package func act(_ resource: String = "") -> Act {
+        Act(auditAction, on: resource, by: principal, from: origin)
     }
 
-    var tenant: String { principal?.tenant ?? Cluster.defaultTenant }
-
-    /// `purge_dead_letter` is `dead_letter.purge`: operations begin with their verb.
-    static func action(of operation: String) -> String {
-        switch operation {
-        case "metrics", "system_metrics": "metrics.read"
-        case "openapi": "contract.read"
-        case "socket", "socket_v1": "socket.open"
-        case "log_in", "create_session", "finish_oidc_login": "auth.login"
-        case "log_out": "auth.logout"
-        default:
-            if let verb = operation.firstIndex(of: "_") {
-                "\(operation[operation.index(after: verb)...]).\(operation[..<verb])"
-            } else {
-                operation
-            }
-        }
-    }
+    package var tenant: String { principal?.tenant ?? Cluster.defaultTenant }
 }
 
 extension Act {
     /// - Parameter principal: nil for somebody of whom nothing is known.
-    init(_ action: String, on resource: String, by principal: Principal?, from origin: Origin) {
+    package init(_ action: String, on resource: String, by principal: Principal?, from origin: Origin) {
         self.init()
         actor = principal?.name ?? ""
         self.action = action
@@ -45,7 +28,7 @@ extension Act {
 extension Command.OneOf_Body {
     /// What a client's command is about, as the audit chain names it. Empty for those that only nodes propose, and for
     /// those of the room Access, which gets its acts from the handlers.
-    var resource: String {
+    package var resource: String {
         switch self {
         case .submitTask(let command): "task/\(command.taskID)"
         case .executeTask(let command): "task/\(command.taskID)"

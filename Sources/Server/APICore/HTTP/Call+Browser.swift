@@ -10,13 +10,9 @@ extension Route {
 }
 
 extension Call {
-    /// Anthropic's SDKs send the key in a header of its own.
-    var modelAuthorization: String? { header(.authorization) ?? header(.apiKey).map { "Bearer \($0)" } }
-
     /// The header `Authorization`, with what a person has typed as the bearer token that it is.
-    func authorization(for route: Route) -> String? {
+    package func authorization(for route: Route) -> String? {
         let value = header(.authorization)
-        if route.path.hasPrefix("/v1/") { return modelAuthorization }
         guard route.opensToBrowsers, let value, value.isBasicAuthorization,
             let pair = Data(base64Encoded: String(value.dropFirst("Basic ".count))),
             let colon = pair.firstIndex(of: UInt8(ascii: ":"))
@@ -26,7 +22,7 @@ extension Call {
 }
 
 extension String {
-    var isBasicAuthorization: Bool { lowercased().hasPrefix("basic ") }
+    package var isBasicAuthorization: Bool { lowercased().hasPrefix("basic ") }
 }
 
 extension Problem {

@@ -1,10 +1,10 @@
 import ClusterState
-import Orchestration
+package import Orchestration
 import Raft
 
 extension Call {
     /// `?consistency=`, and for `session` what the client has seen.
-    func consistency() throws(Problem) -> ReadConsistency {
+    package func consistency() throws(Problem) -> ReadConsistency {
         let seen = try seenRevision()
         switch query["consistency"] {
         case nil, "session": return .session(seen)
@@ -26,10 +26,10 @@ extension Call {
 // What `X-Amas-Index` carries, opaque to clients: generation and index, so that one that was seen before a backup was
 // restored is not mistaken for a later one.
 extension Revision {
-    var position: String { "\(generation).\(index)" }
+    package var position: String { "\(generation).\(index)" }
 
     /// Nil for what no answer carried.
-    init?(position: String) {
+    package init?(position: String) {
         let parts = position.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count == 2, let generation = UInt16(digits: parts[0]), let index = UInt64(digits: parts[1]),
             index < 1 << 48

@@ -1,49 +1,57 @@
-import Access
-import HTTPTypes
+package import Access
+package import HTTPTypes
 import Orchestration
 import Raft
-import Telemetry
+package import Telemetry
 import TextEncoding
 
 /// A request on its way through a route: checked as far as every request is checked.
-struct Call: Sendable {
-    var head: HTTPRequest
+package struct Call: Sendable {
+    package var head: HTTPRequest
     /// Decoded values of the path template's names.
-    var parameters: [String]
-    var query: QueryItems
+    package var parameters: [String]
+    package var query: QueryItems
     /// Empty unless the route takes a body.
-    var body: [UInt8]
+    package var body: [UInt8]
     /// Nil on open routes.
-    var principal: Principal?
-    var origin: Origin
+    package var principal: Principal?
+    package var origin: Origin
     /// That of the route; empty while there is none.
-    var operation = ""
-    var requestID: RequestID
-    var trace: TraceContext
+    package var auditAction = ""
+    package var traits = RouteTraits()
+    package var requestID: RequestID
+    package var trace: TraceContext
     /// The path as sent, without the query.
-    var path: String
+    package var path: String
     /// That of the route, for figures; `none` while there is no route.
-    var template: String
+    package var template: String
     /// What is left of the caller's limit; nil where there is none.
-    var rate: RateVerdict?
+    package var rate: RateVerdict?
     /// That of the route.
     var deprecation: Deprecation?
-    var requestClass = RequestClass.immediate
+    package var requestClass = RequestClass.immediate
     /// Nil unless the request is sampled.
-    var span: NodeSpan?
+    package var span: NodeSpan?
     /// Set for a route whose body is a stream.
-    var stream: StreamedBody?
+    package var stream: StreamedBody?
 
     /// Whoever calls a route that is not open is somebody.
-    var caller: Principal {
+    package var caller: Principal {
         guard let principal else { preconditionFailure("only open routes are called by nobody") }
         return principal
     }
 
-    func header(_ name: HTTPField.Name) -> String? { head.headerFields[name] }
+    /// Whether the client asks for this media type by its name.
+    package func accepts(_ type: String) -> Bool {
+        (header(.accept) ?? "").split(separator: ",").contains { range in
+            range.prefix { $0 != ";" }.trimmed.lowercased() == type
+        }
+    }
+
+    package func header(_ name: HTTPField.Name) -> String? { head.headerFields[name] }
 
     /// A boolean query parameter; false if absent.
-    func flag(_ name: String) throws(Problem) -> Bool {
+    package func flag(_ name: String) throws(Problem) -> Bool {
         switch query[name] {
         case nil, "false": return false
         case "true": return true
@@ -52,7 +60,7 @@ struct Call: Sendable {
     }
 
     /// The seconds of `Prefer: wait=N` (RFC 7240), cut to the limit; nil without that preference.
-    func wait(limits: APILimits) throws(Problem) -> UInt64? {
+    package func wait(limits: APILimits) throws(Problem) -> UInt64? {
         for preference in (header(.prefer) ?? "").split(separator: ",") {
             let parts = preference.prefix { $0 != ";" }.split(separator: "=", maxSplits: 1)
             guard parts.first?.trimmed.lowercased() == "wait" else { continue }
@@ -66,7 +74,7 @@ struct Call: Sendable {
     }
 
     /// The `Idempotency-Key`, with or without the quotes of a structured field.
-    func idempotencyKey(limits: APILimits) throws(Problem) -> String? {
+    package func idempotencyKey(limits: APILimits) throws(Problem) -> String? {
         guard let text = header(.idempotencyKey) else { return nil }
         let isQuoted = text.utf8.count >= 2 && text.hasPrefix("\"") && text.hasSuffix("\"")
         let key = isQuoted ? String(text.dropFirst().dropLast()) : text
@@ -80,17 +88,38 @@ struct Call: Sendable {
     }
 
     /// Whether the client has this version already (`If-None-Match`, weak comparison).
-    func has(entityTag: String) -> Bool {
+    package func has(entityTag: String) -> Bool {
         header(.ifNoneMatch).map { Self.list($0, names: [entityTag, "W/\(entityTag)"]) } ?? false
     }
 
     /// Refuses to change what is no longer the version that the client has read (`If-Match`, strong comparison).
-    func requireVersion(_ entityTag: String) throws(Problem) {
+    package func requireVersion(_ entityTag: String) throws(Problem) {
         guard let condition = header(.ifMatch), !Self.list(condition, names: [entityTag]) else { return }
         throw Problem(.preconditionFailed, "the current ETag is \(entityTag)")
     }
 
     private static func list(_ condition: String, names tags: [String]) -> Bool {
         condition.split(separator: ",").map(\.trimmed).contains { $0 == "*" || tags.contains($0) }
+    }
+}
+
+extension Call {
+    /// A request that the node makes itself on behalf of a user.
+    package init(posting body: [UInt8], to path: String, as principal: Principal) {
+        var random = SystemRandomNumberGenerator()
+        let requestID = RequestID.accepting(nil, using: &random)
+        self.init(
+            head: HTTPRequest(method: .post, scheme: nil, authority: nil, path: path), parameters: [], query: .none,
+            body: body, principal: principal, origin: Origin(address: "", requestID: requestID.rawValue),
+            requestID: requestID, trace: .continuing(traceparent: [], tracestate: [], sampled: false, using: &random),
+            path: path, template: path)
+    }
+
+    /// Makes this a request to `route`, for metrics, logs and audit events.
+    package mutating func bind(to route: Route) {
+        template = route.path
+        auditAction = route.auditAction
+        traits = route.traits
+        deprecation = route.deprecation
     }
 }

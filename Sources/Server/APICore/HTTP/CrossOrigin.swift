@@ -1,9 +1,25 @@
 import HTTPTypes
 
 /// Which web pages of other origins may call (CORS), and what OPTIONS answers. Nobody by default.
-struct CrossOrigin: Sendable {
+package struct CrossOrigin: Sendable {
     /// Exact origins, such as `https://ops.example.org`.
-    let allowed: [String]
+    package let allowed: [String]
+    private let requestHeaders: String
+    private let responseHeaders: String
+
+    private static let commonRequestHeaders = ["Authorization", "Content-Type", "X-Request-Id", "traceparent", "tracestate"]
+    private static let commonResponseHeaders = [
+        "Allow", "Deprecation", "ETag", "Idempotency-Replayed", "Link", "Location", "Preference-Applied", "RateLimit",
+        "RateLimit-Policy", "Retry-After", "Sunset", "WWW-Authenticate", "X-Amas-Cache", "X-Amas-Index", "X-Request-Id",
+    ]
+
+    /// - Parameter groups: the pages may send and read the headers that these declare.
+    init(allowed: [String], groups: [any RouteGroup] = []) {
+        func list(_ names: [String]) -> String { Set(names).sorted().joined(separator: ", ") }
+        self.allowed = allowed
+        requestHeaders = list(Self.commonRequestHeaders + groups.flatMap { $0.routes }.flatMap(\.headers))
+        responseHeaders = list(Self.commonResponseHeaders + groups.flatMap { $0.exposedHeaders })
+    }
 
     /// OPTIONS, or a method that the path does not have.
     func otherMethod(_ call: Call, allowed methods: [HTTPRequest.Method]) throws(Problem) -> Answer {
@@ -17,30 +33,24 @@ struct CrossOrigin: Sendable {
         answer.headers[.allow] = list
         if isAllowed(call.header(.origin)) {
             answer.headers[.accessControlAllowMethods] = list
-            answer.headers[.accessControlAllowHeaders] =
-                "Authorization, Content-Type, Idempotency-Key, If-Match, If-None-Match, Last-Event-ID, Prefer, "
-                + "MCP-Protocol-Version, Mcp-Method, Mcp-Name, "
-                + "X-Amas-Budget-USD, X-Amas-Cache, X-Amas-Index, X-Amas-Timeout, X-Request-Id, traceparent, tracestate"
+            answer.headers[.accessControlAllowHeaders] = requestHeaders
             answer.headers[.accessControlMaxAge] = "600"
         }
         return answer
     }
 
-    func allow(_ call: Call, _ answer: inout Answer) {
+    package func allow(_ call: Call, _ answer: inout Answer) {
         guard !allowed.isEmpty else { return }
         answer.headers[.vary] = answer.headers[.vary].map { "\($0), Origin" } ?? "Origin"
         guard let origin = call.header(.origin), isAllowed(origin) else { return }
         answer.headers[.accessControlAllowOrigin] = origin
-        answer.headers[.accessControlExposeHeaders] =
-            "Allow, Deprecation, ETag, Idempotency-Replayed, Link, Location, Preference-Applied, RateLimit, "
-            + "RateLimit-Policy, Retry-After, Sunset, WWW-Authenticate, X-Amas-Attempts, X-Amas-Cost-USD, "
-            + "X-Amas-Cache, X-Amas-Dropped-Parameters, X-Amas-Index, X-Amas-Provider, X-Amas-Redacted, X-Request-Id"
+        answer.headers[.accessControlExposeHeaders] = responseHeaders
     }
 
     private func isAllowed(_ origin: String?) -> Bool { origin.map(allowed.contains) ?? false }
 
     /// Whether a browser's page of that origin may open a WebSocket here: the same host, or one of the list.
-    func mayConnect(origin: String?, host: String?) -> Bool {
+    package func mayConnect(origin: String?, host: String?) -> Bool {
         guard let origin else { return true }
         if allowed.contains(origin) { return true }
         return host != nil && origin.split(separator: "://", maxSplits: 1).last.map(String.init) == host

@@ -1,4 +1,4 @@
-import HTTPTypes
+package import HTTPTypes
 
 /// In which header trusted proxies say who the client is. What is in another one may be the client's own word.
 public enum ForwardingHeader: String, CaseIterable, Sendable {
@@ -6,7 +6,7 @@ public enum ForwardingHeader: String, CaseIterable, Sendable {
     /// RFC 7239.
     case forwarded = "Forwarded"
 
-    var name: HTTPField.Name {
+    package var name: HTTPField.Name {
         switch self {
         case .xForwardedFor: .forwardedFor
         case .forwarded: .forwarded

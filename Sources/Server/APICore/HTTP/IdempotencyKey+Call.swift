@@ -1,5 +1,6 @@
 import Access
-import ClusterState
+package import ClusterState
+import Digests
 import FoundationEssentials
 import HTTPTypes
 import SwiftProtobuf
@@ -7,7 +8,7 @@ import Telemetry
 
 extension IdempotencyKey {
     /// The key with its scope: the same key under another path, or of another caller, is another key.
-    init(_ key: String, of call: Call) {
+    package init(_ key: String, of call: Call) {
         self.init()
         self.key = key
         principal = call.caller.name
@@ -16,9 +17,14 @@ extension IdempotencyKey {
     }
 }
 
-extension Handlers {
+extension RequestHandler {
+    package func idempotency(_ call: Call) throws(Problem) -> IdempotencyKey? {
+        guard let key = try call.idempotencyKey(limits: limits) else { return nil }
+        return IdempotencyKey(key, of: call)
+    }
+
     /// Says that an earlier request with the same key did what this one asks for. What it made is shown as it is now.
-    func repeated(_ answer: Answer) -> Answer {
+    package func repeated(_ answer: Answer) -> Answer {
         metrics.idempotencyReplays.increment()
         var answer = answer
         answer.headers[.idempotencyReplayed] = "true"

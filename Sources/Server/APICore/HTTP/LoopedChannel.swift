@@ -28,19 +28,19 @@ struct LoopedChannel<Base: ServerChildChannel>: ServerChildChannel {
 }
 
 /// Runs tasks on an event loop, between its reads and writes.
-final class LoopExecutor: TaskExecutor {
+package final class LoopExecutor: TaskExecutor {
     /// That of the connection being served.
-    @TaskLocal static var current: LoopExecutor?
+    @TaskLocal package static var current: LoopExecutor?
 
     private let loop: any EventLoop
     private let waitedNanoseconds: Atomic<Int64> = Atomic(0)
 
     /// How long the job that runs now has waited for the loop.
-    var delay: Duration { .nanoseconds(waitedNanoseconds.load(ordering: .relaxed)) }
+    package var delay: Duration { .nanoseconds(waitedNanoseconds.load(ordering: .relaxed)) }
 
     init(_ loop: any EventLoop) { self.loop = loop }
 
-    func enqueue(_ job: consuming ExecutorJob) {
+    package func enqueue(_ job: consuming ExecutorJob) {
         let (job, enqueued) = (UnownedJob(job), NIODeadline.now())
         loop.execute { [self] in
             waitedNanoseconds.store((.now() - enqueued).nanoseconds, ordering: .relaxed)

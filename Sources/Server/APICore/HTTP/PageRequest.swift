@@ -1,20 +1,20 @@
-import ClusterState
+package import ClusterState
 import HTTPTypes
-import JSON
-import Telemetry
+package import JSON
+package import Telemetry
 import TextEncoding
 
 /// Which part of a list that is in memory a client wants: `limit`, with `offset` or `cursor`.
 ///
 /// A cursor names the last element that the client has, and its place. So nothing is left out or shown twice when
 /// others come or go before it; once it is gone itself, the list goes on at its place.
-struct PageRequest {
-    static let parameters: [QueryParameter] = [
+package struct PageRequest {
+    package static let parameters: [QueryParameter] = [
         .init("limit", "Maximum number of items per page.", limitSchema),
         .init("offset", "Number of items to skip.", Schemas.whole(0...Schemas.limits.pageOffset)),
         .init("cursor", "The next_cursor of the previous page. Alternative to offset.", Schemas.filled),
     ]
-    static let limitSchema: JSONValue = [
+    package static let limitSchema: JSONValue = [
         "type": "integer", "minimum": 1, "maximum": .integer(Int64(Schemas.limits.pageMaximum)),
         "default": .integer(Int64(Schemas.limits.pageDefault)),
     ]
@@ -24,7 +24,7 @@ struct PageRequest {
     /// The id of the element before the page, if a cursor names one.
     private var last: String?
 
-    init(_ call: Call, _ limits: APILimits) throws(Problem) {
+    package init(_ call: Call, _ limits: APILimits) throws(Problem) {
         limit = try call.limit(limits)
         let places = 0...limits.pageOffset
         guard let cursor = call.query["cursor"] else {
@@ -41,10 +41,10 @@ struct PageRequest {
     }
 
     /// For a list that never changes.
-    var places: Range<Int> { offset..<offset + limit }
+    package var places: Range<Int> { offset..<offset + limit }
 
     /// - Parameter id: differs for each element.
-    func page<Element>(of elements: [Element], id: (Element) -> String) -> Page<Element> {
+    package func page<Element>(of elements: [Element], id: (Element) -> String) -> Page<Element> {
         var start = min(offset, elements.count)
         if let last, let place = elements.firstIndex(where: { id($0) == last }) { start = place + 1 }
         let end = min(start + limit, elements.count)
@@ -54,15 +54,21 @@ struct PageRequest {
 }
 
 /// A part of a list.
-struct Page<Element> {
-    var elements: ArraySlice<Element>
+package struct Page<Element> {
+    package var elements: ArraySlice<Element>
     /// Of the whole list.
-    var total: Int
+    package var total: Int
     /// The cursor of the next page; nil at the end.
-    var next: String?
+    package var next: String?
+
+    package init(elements: ArraySlice<Element>, total: Int, next: String?) {
+        self.elements = elements
+        self.total = total
+        self.next = next
+    }
 
     /// What every list ends with.
-    func writeEnd(to json: inout JSONWriter) {
+    package func writeEnd(to json: inout JSONWriter) {
         json.field("total", total)
         json.field("next_cursor", next)
     }
@@ -71,7 +77,7 @@ struct Page<Element> {
     /// - Parameters:
     ///   - name: of the list in the answer.
     ///   - state: where the list comes from.
-    func answer(
+    package func answer(
         _ name: String, from state: ClusterState, to call: Call, _ each: (inout JSONWriter, Element) -> Void
     ) -> Answer {
         var answer = Answer.json { json in
@@ -87,7 +93,7 @@ struct Page<Element> {
 
 extension Call {
     /// A whole number of the query; nil if it is not there.
-    func number(_ name: String, in range: ClosedRange<Int>) throws(Problem) -> Int? {
+    package func number(_ name: String, in range: ClosedRange<Int>) throws(Problem) -> Int? {
         guard let text = query[name] else { return nil }
         guard let number = Int(digits: text), range.contains(number) else {
             throw .badRequest(name, "must be a whole number from \(range.lowerBound) to \(range.upperBound)")
@@ -96,20 +102,20 @@ extension Call {
     }
 
     /// A moment of the query; nil if it is not there.
-    func time(_ name: String) throws(Problem) -> WallTime? {
+    package func time(_ name: String) throws(Problem) -> WallTime? {
         guard let text = query[name] else { return nil }
         guard let time = WallTime(rfc3339: text) else { throw .badRequest(name, "must be an RFC 3339 time") }
         return time
     }
 
-    func limit(_ limits: APILimits) throws(Problem) -> Int {
+    package func limit(_ limits: APILimits) throws(Problem) -> Int {
         try number("limit", in: 1...limits.pageMaximum) ?? limits.pageDefault
     }
 }
 
 extension FixedWidthInteger {
     /// A whole number without a sign: `+5` is none.
-    init?(digits text: some StringProtocol) {
+    package init?(digits text: some StringProtocol) {
         guard text.utf8.allSatisfy(\.isDigit) else { return nil }
         self.init(text, radix: 10)
     }
@@ -117,7 +123,7 @@ extension FixedWidthInteger {
 
 extension Answer {
     /// Says where the list goes on (RFC 8288).
-    mutating func link(next cursor: String?, of call: Call) {
+    package mutating func link(next cursor: String?, of call: Call) {
         guard let cursor else { return }
         let rest = call.query.replacing([("offset", nil), ("after", nil), ("cursor", cursor)])
         headers[.link] = "<\(call.path)?\(rest)>; rel=\"next\""

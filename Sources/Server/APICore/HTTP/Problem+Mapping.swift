@@ -1,14 +1,14 @@
-import Access
-import ClusterState
+package import Access
+package import ClusterState
 import HTTPTypes
-import JSON
-import RaftServer
-import Storage
+package import JSON
+package import RaftServer
+package import Storage
 
 // The one place where what other rooms refuse becomes what a client reads.
 extension Problem {
     /// A write that the cluster did not answer.
-    init(write error: RequestError) {
+    package init(write error: RequestError) {
         let repeatable = "it may still take effect; retry with the same Idempotency-Key to learn the outcome"
         switch error {
         case .noQuorum: self.init(.noQuorum, "\(repeatable)")
@@ -23,7 +23,7 @@ extension Problem {
     }
 
     /// A read that the cluster did not answer.
-    init(read error: RequestError) {
+    package init(read error: RequestError) {
         switch error {
         case .noQuorum, .cutOff:
             self.init(.noQuorum, "use ?consistency=stale to read this node's local state")
@@ -36,7 +36,7 @@ extension Problem {
     }
 
     /// PostgreSQL did not answer, or not so that its answer can be used.
-    init(_ error: StorageError) {
+    package init(_ error: StorageError) {
         switch error {
         case .unavailable, .notMigrated, .tooFarBehind, .behind:
             self.init(.storeUnavailable, "the data is not in the live state, and PostgreSQL is unavailable")
@@ -48,7 +48,7 @@ extension Problem {
         }
     }
 
-    init(_ error: FileStoreError) {
+    package init(_ error: FileStoreError) {
         switch error {
         case .unavailable: self.init(.storeUnavailable, "the file store is unavailable")
         case .noSharedStore:
@@ -65,11 +65,11 @@ extension Problem {
     }
 
     /// The live state names bytes that cannot be had.
-    init(_ error: PayloadError) {
+    package init(_ error: PayloadError) {
         self.init(.internal, "this node cannot read a payload of the task; try another node")
     }
 
-    init(_ error: JSONError) {
+    package init(_ error: JSONError) {
         switch error.reason {
         case .tooDeep, .stringTooLong, .tooManyValues, .empty, .unexpectedEnd, .unexpectedByte, .invalidNumber,
             .numberOutOfRange, .controlCharacter, .invalidEscape, .loneSurrogate, .nulCharacter, .invalidUTF8,
@@ -78,7 +78,7 @@ extension Problem {
         }
     }
 
-    init(_ refusal: AccessRefusal) {
+    package init(_ refusal: AccessRefusal) {
         switch refusal {
         case .missing: self.init(.unauthenticated, "send Authorization: Bearer <key>")
         case .invalid: self.init(.unauthenticated, "the credential is unknown or was revoked")
@@ -92,7 +92,7 @@ extension Problem {
     }
 
     /// What somebody wanted to change about users and credentials.
-    init(_ failure: AccessFailure) {
+    package init(_ failure: AccessFailure) {
         switch failure {
         case .refused(let refusal): self.init(refusal)
         case .loginTooOld(let seconds):
@@ -112,7 +112,7 @@ extension Problem {
     }
 
     /// A command that changed nothing.
-    init(_ rejection: Rejection) {
+    package init(_ rejection: Rejection) {
         switch rejection {
         case .invalid("machine_version"):
             self.init(.notReady, "this operation is available once all nodes have started with this release")
@@ -162,7 +162,7 @@ extension Problem {
 
 extension StorageError {
     /// A list is answered from the live state instead.
-    var meansPartial: Bool {
+    package var meansPartial: Bool {
         switch self {
         case .unavailable, .notMigrated, .tooFarBehind, .behind, .newerSchema, .foreignDatabase, .newerGeneration: true
         case .invalidQuery, .ahead, .unwritable, .failed: false

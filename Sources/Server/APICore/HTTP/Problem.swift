@@ -1,19 +1,19 @@
-import HTTPTypes
+package import HTTPTypes
 import JSON
 
 /// A request that cannot be answered as asked: RFC 9457.
-struct Problem: Error, Sendable {
-    var code: ProblemCode
+package struct Problem: Error, Sendable {
+    package var code: ProblemCode
     /// One sentence about this very request. No secrets, no insides.
-    var detail: String?
+    package var detail: String?
     /// Each field that is wrong, in the order found.
-    var fields: [FieldProblem] = []
-    var retryAfterSeconds: UInt64?
-    var headers: HTTPFields = [:]
+    package var fields: [FieldProblem] = []
+    package var retryAfterSeconds: UInt64?
+    package var headers: HTTPFields = [:]
     /// The connection cannot be used for another request.
     var closesConnection = false
 
-    init(_ code: ProblemCode, _ detail: String? = nil, fields: [FieldProblem] = []) {
+    package init(_ code: ProblemCode, _ detail: String? = nil, fields: [FieldProblem] = []) {
         self.code = code
         self.detail = detail
         self.fields = fields
@@ -21,16 +21,17 @@ struct Problem: Error, Sendable {
     }
 
     /// One field that is wrong.
-    static func invalid(_ field: String, _ message: String) -> Problem {
+    package static func invalid(_ field: String, _ message: String) -> Problem {
         Problem(.invalid, fields: [FieldProblem(field, message)])
     }
 
-    static func badRequest(_ field: String, _ message: String) -> Problem {
+    package static func badRequest(_ field: String, _ message: String) -> Problem {
         Problem(.badRequest, fields: [FieldProblem(field, message)])
     }
 
-    func answer(instance: String, requestID: String) -> Answer {
-        var answer = Answer(status: code.status, body: document(instance: instance, requestID: requestID))
+    package func answer(instance: String, requestID: String, dialect: ClientDialect? = nil) -> Answer {
+        let body = document(instance: instance, requestID: requestID, dialect: dialect)
+        var answer = Answer(status: code.status, body: body)
         answer.headers = headers
         answer.headers[.contentType] = "application/problem+json"
         if let retryAfterSeconds { answer.headers[.retryAfter] = String(retryAfterSeconds) }
@@ -39,7 +40,7 @@ struct Problem: Error, Sendable {
         return answer
     }
 
-    func document(instance: String, requestID: String) -> [UInt8] {
+    package func document(instance: String, requestID: String, dialect: ClientDialect? = nil) -> [UInt8] {
         JSONWriter.document { json in
             json.object { json in
                 json.field("type", "/problems/\(code.rawValue)")
@@ -48,7 +49,7 @@ struct Problem: Error, Sendable {
                 if let sentence { json.field("detail", sentence) }
                 json.field("instance", instance)
                 json.field("request_id", requestID)
-                if instance.hasPrefix("/v1/") { openAIError(&json) }
+                dialect?.writeError(self, &json)
                 guard !fields.isEmpty else { return }
                 json.name("errors")
                 json.array(of: fields) { json, field in
@@ -63,36 +64,14 @@ struct Problem: Error, Sendable {
 }
 
 extension Problem {
-    private var sentence: String? { detail ?? fields.first.map { "\($0.field): \($0.message)" } }
-
-    /// What is wrong where clients of the OpenAI API look for it.
-    func openAIError(_ json: inout JSONWriter) {
-        json.field(
-            "error",
-            object: { json in
-                json.field("message", sentence ?? code.title)
-                json.field("type", openAIType)
-                json.field("code", code.rawValue)
-                json.field("param", fields.first?.field)
-            })
-    }
-
-    private var openAIType: String {
-        switch code.status {
-        case 401: "authentication_error"
-        case 403: "permission_error"
-        case 429: code == .rateLimited ? "requests" : "insufficient_quota"
-        case 500...: "server_error"
-        default: "invalid_request_error"
-        }
-    }
+    package var sentence: String? { detail ?? fields.first.map { "\($0.field): \($0.message)" } }
 }
 
-struct FieldProblem: Equatable, Sendable {
-    var field: String
-    var message: String
+package struct FieldProblem: Equatable, Sendable {
+    package var field: String
+    package var message: String
 
-    init(_ field: String, _ message: String) {
+    package init(_ field: String, _ message: String) {
         self.field = field
         self.message = message
     }

@@ -1,5 +1,5 @@
 /// Everything that can be wrong with a request or with the answer to it. The raw value ends the problem's `type`.
-enum ProblemCode: String, CaseIterable, Sendable {
+package enum ProblemCode: String, CaseIterable, Sendable {
     case badRequest = "bad_request"
     case malformedJSON = "malformed_json"
     case invalid
@@ -38,7 +38,7 @@ enum ProblemCode: String, CaseIterable, Sendable {
     case noProviderAvailable = "no_provider_available"
     case providersFailed = "providers_failed"
 
-    var status: Int {
+    package var status: Int {
         switch self {
         case .badRequest, .malformedJSON, .contextLengthExceeded, .contentPolicyViolation: 400
         case .unauthenticated, .loginTooOld: 401
@@ -63,7 +63,7 @@ enum ProblemCode: String, CaseIterable, Sendable {
         }
     }
 
-    var title: String {
+    package var title: String {
         switch self {
         case .badRequest: "The request is malformed"
         case .malformedJSON: "The body is not valid JSON"
@@ -119,7 +119,7 @@ enum ProblemCode: String, CaseIterable, Sendable {
     }
 
     /// Seconds after which a client should try again; nil where that would not help.
-    var retryAfterSeconds: UInt64? {
+    package var retryAfterSeconds: UInt64? {
         switch self {
         case .noQuorum, .notReady, .outcomeUnknown, .readTimeout, .overloaded, .policyUnavailable, .providersFailed:
             1

@@ -2,14 +2,14 @@ import Egress
 import TextEncoding
 
 /// The part of a URL behind the question mark, decoded.
-struct QueryItems: Sendable {
+package struct QueryItems: Sendable {
     private var items: [(name: String, value: String)] = []
 
-    static let none = QueryItems()
+    package static let none = QueryItems()
 
     private init() {}
 
-    init(parsing text: Substring, limit: Int) throws(Problem) {
+    package init(parsing text: Substring, limit: Int) throws(Problem) {
         for part in text.split(separator: "&") {
             guard items.count < limit else { throw Problem(.badRequest, "the query has more than \(limit) parameters") }
             let pair = part.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false)
@@ -22,10 +22,10 @@ struct QueryItems: Sendable {
         }
     }
 
-    subscript(name: String) -> String? { items.first { $0.name == name }?.value }
+    package subscript(name: String) -> String? { items.first { $0.name == name }?.value }
 
     /// A misspelled filter would silently select everything, so unknown names are refused.
-    func requireNames(_ known: [String]) throws(Problem) {
+    package func requireNames(_ known: [String]) throws(Problem) {
         let unknown = items.filter { !known.contains($0.name) }
         let hint =
             known.isEmpty
@@ -36,7 +36,7 @@ struct QueryItems: Sendable {
     }
 
     /// The query again with some values replaced (nil: removed), for links.
-    func replacing(_ changes: [(name: String, value: String?)]) -> String {
+    package func replacing(_ changes: [(name: String, value: String?)]) -> String {
         var pairs = items.filter { item in !changes.contains { $0.name == item.name } }
         for change in changes {
             if let value = change.value { pairs.append((change.name, value)) }
@@ -48,7 +48,7 @@ struct QueryItems: Sendable {
 
 extension PercentEncoding {
     /// Nil unless the text is well-formed and decodes to UTF-8.
-    static func decode(_ text: Substring, plusIsSpace: Bool) -> String? {
+    package static func decode(_ text: Substring, plusIsSpace: Bool) -> String? {
         let utf8 = text.utf8
         guard utf8.contains(where: { $0 == UInt8(ascii: "%") || $0 == UInt8(ascii: "+") }) else { return String(text) }
         var bytes: [UInt8] = []

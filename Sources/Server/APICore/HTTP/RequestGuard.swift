@@ -1,8 +1,8 @@
 import HTTPTypes
-import NIOCore
+package import NIOCore
 import NIOHTTP1
 import NIOHTTP2
-import NIOHTTPTypes
+package import NIOHTTPTypes
 import NIOSSL
 import Telemetry
 
@@ -10,11 +10,11 @@ import Telemetry
 /// with a problem document, and ends requests that take longer than `requestSeconds`, whether their body does not
 /// arrive or their answer does not. An answer that has begun may take longer, as long as it goes on. Whoever refuses a
 /// request on its way to the router sends the `Problem` here as an event.
-final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
-    typealias InboundIn = HTTPRequestPart
-    typealias InboundOut = HTTPRequestPart
-    typealias OutboundIn = HTTPResponsePart
-    typealias OutboundOut = HTTPResponsePart
+package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
+    package typealias InboundIn = HTTPRequestPart
+    package typealias InboundOut = HTTPRequestPart
+    package typealias OutboundIn = HTTPResponsePart
+    package typealias OutboundOut = HTTPResponsePart
 
     private let limits: APILimits
     private let isSecure: Bool
@@ -42,16 +42,16 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
     /// - Parameters:
     ///   - isSecure: whether answers go out under TLS.
     ///   - isStream: of HTTP/2; `StreamRules` and `ConnectionGuard` then see to what ends it.
-    init(limits: APILimits, isSecure: Bool, isStream: Bool = false, requiresLoopbackHost: Bool = false) {
+    package init(limits: APILimits, isSecure: Bool, isStream: Bool = false, requiresLoopbackHost: Bool = false) {
         self.limits = limits
         self.isSecure = isSecure
         self.isStream = isStream
         self.requiresLoopbackHost = requiresLoopbackHost
     }
 
-    func handlerRemoved(context: ChannelHandlerContext) { timer?.cancel() }
+    package func handlerRemoved(context: ChannelHandlerContext) { timer?.cancel() }
 
-    func channelInactive(context: ChannelHandlerContext) {
+    package func channelInactive(context: ChannelHandlerContext) {
         timer?.cancel()
         clientIsGone()
         context.fireChannelInactive()
@@ -59,7 +59,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
 
     // MARK: The client
 
-    func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?) {
+    package func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?) {
         if let refusal = event as? Problem { return finish(context, refusal) }
         if let event = event as? StreamedBody.Event {
             isBodyStreamed = event == .began && isReading
@@ -74,7 +74,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
         promise?.succeed()
     }
 
-    func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
+    package func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {
         // Whoever closes the connection is first seen to send nothing more.
         if case .inputClosed? = event as? ChannelEvent { clientIsGone() }
         if event is TimeCheck { return timeUp(context) }
@@ -91,7 +91,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
 
     // MARK: Requests
 
-    func channelRead(context: ChannelHandlerContext, data: NIOAny) {
+    package func channelRead(context: ChannelHandlerContext, data: NIOAny) {
         guard !hasEnded else { return }
         switch unwrapInboundIn(data) {
         case .head(let request):
@@ -115,7 +115,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
         }
     }
 
-    func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
+    package func write(context: ChannelHandlerContext, data: NIOAny, promise: EventLoopPromise<Void>?) {
         guard !hasEnded else {
             promise?.fail(ChannelError.ioOnClosedChannel)
             return
@@ -188,7 +188,7 @@ final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler {
 
     // MARK: Errors
 
-    func errorCaught(context: ChannelHandlerContext, error: any Error) {
+    package func errorCaught(context: ChannelHandlerContext, error: any Error) {
         guard !hasEnded else { return }
         // A broken connection, or a request that is being answered: not for this handler.
         guard !Self.isOfConnection(error), !hasBegunAnswer, outstanding == 0 || isReading else {

@@ -11,7 +11,7 @@ extension Responder {
             return
         }
         let caller = call.header(.traceparent).flatMap { TraceContext(traceparent: $0) }
-        let span = tracer?.startRequest(
+        let span = context.tracer?.startRequest(
             "\(call.head.method.rawValue) \(call.template)", trace: call.trace,
             caller: caller?.traceID == call.trace.traceID ? caller : nil, since: .now - start)
         if let span { (call.span, call.trace) = (span, span.trace) }

@@ -11,38 +11,25 @@ import Telemetry
 import TextEncoding
 
 /// What happens to every request, in this order: ids, route, room, access, limits, body, handler, answer.
-struct Responder: Sendable {
-    var table: RouteTable
-    let access: any AccessPolicy
-    let cluster: any ClusterService
-    let trail: AuditTrail
-    let limits: APILimits
-    let metrics: APIMetrics
-    let serviceLevels: ServiceLevels
-    let tracer: NodeTracer?
+struct Responder: RequestHandler {
+    let context: APIContext
+    let table: RouteTable
     let origins: CrossOrigin
-    let proxies: TrustedProxies
-    let rates: RateLimiter
-    let condition: ServerCondition
-    /// Whether answers go out under TLS.
-    let isSecure: Bool
+    let serviceLevels: ServiceLevels
     /// Sent as `X-Amas-Node`; nil: not sent.
     let nodeName: String?
-    let clock: @Sendable () -> WallTime
-    let logger: Logger
+
+    /// Whether answers go out under TLS.
+    var isSecure: Bool { context.configuration.tls != nil }
 
     func respond(_ request: Request, _ writer: consuming ResponseWriter, _ channel: any Channel) async throws {
         let start = ContinuousClock.now
-        let busy = condition.enter()
+        let busy = context.condition.enter()
         metrics.activeRequests.add(1)
         var isAtWork = true
         defer { if isAtWork { endWork() } }
         var call = makeCall(request.head, channel)
         var answer: Answer
-        // A worker may use its lease here before this node has applied the claim.
-        if call.path.hasPrefix("/v1/"), let lease = LeaseToken(authorization: call.modelAuthorization) {
-            _ = try? await cluster.read(.session(lease.revision))
-        }
         do {
             switch try await admit(&call, busy: busy) {
             case .answered(let early): answer = early
@@ -55,11 +42,14 @@ struct Responder: Sendable {
                         try await route.handler(complete)
                     }
                 }
-                answer = route.asksModels || route.isOfWorker && call.requestClass == .waiting ? try await ClientWatch.run(on: channel, handle) : try await handle()
+                let watchesClient = route.traits.endsWithClient && call.requestClass == .waiting
+                answer = watchesClient ? try await ClientWatch.run(on: channel, handle) : try await handle()
             }
         } catch let problem as Problem {
             if [.forbidden, .loginTooOld].contains(problem.code) { noteRefusal(problem, call) }
-            answer = problem.answer(instance: call.path, requestID: call.requestID.rawValue)
+            answer = problem.answer(
+                instance: call.path, requestID: call.requestID.rawValue,
+                dialect: call.traits.dialect ?? table.dialect(of: call.path))
             // The rest of the body may be gigabytes.
             if call.stream != nil { answer.closesConnection = true }
             // A balancer can tell by nothing but the status whether to ask another node.
@@ -79,7 +69,7 @@ struct Responder: Sendable {
     }
 
     private func endWork() {
-        condition.leave()
+        context.condition.leave()
         metrics.activeRequests.add(-1)
     }
 
@@ -90,7 +80,8 @@ struct Responder: Sendable {
         return Call(
             head: head, parameters: [], query: .none, body: [], principal: nil,
             origin: Origin(
-                of: head, peer: channel.remoteAddress, behind: proxies, requestID: requestID.rawValue),
+                of: head, peer: channel.remoteAddress, behind: context.configuration.proxies,
+                requestID: requestID.rawValue),
             requestID: requestID,
             trace: .continuing(
                 traceparent: head.headerFields[values: .traceparent],
@@ -112,18 +103,16 @@ struct Responder: Sendable {
         case .otherMethods(let methods): return .answered(try origins.otherMethod(call, allowed: methods))
         case .route(let found, let parameters): (route, call.parameters) = (found, parameters)
         }
-        call.operation = route.operation
-        call.template = route.path
-        call.deprecation = route.deprecation
-        let waits = route.asksModels || route.isBatch || route.path == MCPEndpoint.path || (try? call.wait(limits: limits)) != nil
-        call.requestClass = route.isProbe ? .probe : waits ? .waiting : .immediate
+        call.bind(to: route)
+        let prefersWait = route.traits.requestClass == .immediate && (try? call.wait(limits: limits)) != nil
+        call.requestClass = prefersWait ? .waiting : route.traits.requestClass
         guard busy <= limits.requestsInFlight || route.isProbe else {
             metrics.refusals.with("in_flight").increment()
             throw Problem(
                 .overloaded, "this node has reached its limit of \(limits.requestsInFlight) requests in flight")
         }
         try await identify(route, &call)
-        call.rate = rates.admit(call, to: route)
+        call.rate = context.rates.admit(call, to: route)
         try requireRate(call)
         try requirePermission(route, call)
         try requireRepeatable(route, call)
@@ -152,7 +141,7 @@ struct Responder: Sendable {
     /// Whoever sends a key relies on it: where the cluster cannot keep it that is said, and nothing done. Questions to
     /// models change nothing, and are asked again.
     private func requireRepeatable(_ route: Route, _ call: Call) throws(Problem) {
-        guard route.method == .post, !route.asksModels, try call.idempotencyKey(limits: limits) != nil,
+        guard route.method == .post, !route.traits.isProxied, try call.idempotencyKey(limits: limits) != nil,
             !route.headers.contains("Idempotency-Key")
         else { return }
         throw .badRequest(
@@ -162,10 +151,12 @@ struct Responder: Sendable {
     /// Who calls, unless the route is open.
     private func identify(_ route: Route, _ call: inout Call) async throws(Problem) {
         guard !route.access.permissions.isEmpty else { return }
-        var caller = access.authenticate(call.authorization(for: route), from: call.origin)
+        let credential =
+            if let dialect = route.traits.dialect { await dialect.authorization(call) } else { call.authorization(for: route) }
+        var caller = context.access.authenticate(credential, from: call.origin)
         // Another node may have issued the credential a moment ago.
         if case .failure(.invalid) = caller, (try? await cluster.read(.strong)) != nil {
-            caller = access.authenticate(call.authorization(for: route), from: call.origin)
+            caller = context.access.authenticate(credential, from: call.origin)
         }
         switch caller {
         case .success(let principal): call.principal = principal
@@ -174,7 +165,7 @@ struct Responder: Sendable {
             if route.opensToBrowsers, call.accepts("text/html") { problem.askPerson() }
             // Whoever guesses is held up before it is written down. A token that has expired was no guess.
             if refusal == .invalid {
-                call.rate = rates.admitFailure(from: call.origin)
+                call.rate = context.rates.admitFailure(from: call.origin)
                 try requireRate(call)
             }
             if refusal != .missing, refusal != .unavailable { noteRefusal(problem, call) }
@@ -208,7 +199,7 @@ struct Responder: Sendable {
         }
         guard case .json(_, let isOptional) = route.body else { return }
         let length = call.header(.contentLength).flatMap { Int($0) }
-        let limit = route.asksModels ? limits.promptBytes : route.isBatch ? limits.batchBytes : limits.bodyBytes
+        let limit = route.traits.bodyBytes ?? limits.bodyBytes
         guard length ?? 0 <= limit else { throw bodyTooLarge(limit) }
         try await invite(bodyOf: call, writer)
         var body: [UInt8] = []
@@ -248,13 +239,12 @@ struct Responder: Sendable {
         call.deprecation?.announce(in: &answer)
         answer.headers[.requestID] = call.requestID.rawValue
         if call.span != nil { answer.headers[.serverTiming] = "trace;desc=\(call.trace.traceparent)" }
-        answer.headers[.date] = condition.date(clock())
+        answer.headers[.date] = context.condition.date(clock())
         SecurityHeaders.add(to: &answer.headers, isSecure: isSecure)
         call.rate?.add(to: &answer.headers)
         if answer.headers[.cacheControl] == nil {
             // Tokens and keys are in no cache, not even the browser's own.
-            let isSecret = call.template.hasPrefix("/api/v1/auth/")
-            answer.headers[.cacheControl] = isSecret ? "no-store" : "private, no-cache"
+            answer.headers[.cacheControl] = call.traits.isConfidential ? "no-store" : "private, no-cache"
         }
         if answer.status != 204 && answer.status != 304 && answer.stream == nil {
             answer.headers[.contentLength] = String(answer.body.count)
@@ -262,7 +252,7 @@ struct Responder: Sendable {
         if let nodeName { answer.headers[.amasNode] = nodeName }
         // NIO's decoder reads nothing behind a request that wanted another protocol, be it `h2c` or a refused
         // WebSocket.
-        if condition.isLeaving || call.header(.upgrade) != nil || call.head.method == .connect {
+        if context.condition.isLeaving || call.header(.upgrade) != nil || call.head.method == .connect {
             answer.closesConnection = true
         }
         if answer.closesConnection { answer.headers[.connection] = "close" }
@@ -311,13 +301,12 @@ struct Responder: Sendable {
     private static func level(of call: Call, _ answer: Answer) -> Logger.Level {
         // Who asks for too much would fill the log as well.
         if answer.problem == .rateLimited || answer.problem == .overloaded { return .debug }
-        switch call.head.method {
-        case .get, .head, .options,
-            _ where call.template.hasPrefix("/v1/") || call.template.hasPrefix(WorkRoutes.prefix):
-            let isProbe = ["/readyz", "/livez", "/startupz", "/api/v1/ready", "/api/v1/health"].contains(call.path)
-            let isRefused = answer.status >= 500 || answer.status == 401 || answer.status == 403
-            return isRefused && !isProbe ? .info : .debug
-        default: return .info
+        let isFailure = answer.status >= 500 || answer.status == 401 || answer.status == 403
+        let isRead = call.head.method == .get || call.head.method == .head || call.head.method == .options
+        switch call.traits.log {
+        case .writesAndFailures: return isFailure || !isRead ? .info : .debug
+        case .failures: return isFailure ? .info : .debug
+        case .nothing: return .debug
         }
     }
 }

@@ -1,4 +1,5 @@
 import Access
+import Digests
 import FoundationEssentials
 import HTTPTypes
 
@@ -21,7 +22,7 @@ extension Answer {
     /// - Parameters:
     ///   - style: exactly what is between `<style>` and `</style>`; nil if there is none.
     ///   - script: the same of `<script>`.
-    static func page(_ html: String, style: String? = nil, script: String? = nil) -> Answer {
+    package static func page(_ html: String, style: String? = nil, script: String? = nil) -> Answer {
         var policy = "default-src 'none'; base-uri 'none'; form-action 'none'; frame-ancestors 'none'"
         for (kind, text) in [("style", style), ("script", script)] {
             guard let text else { continue }

@@ -1,31 +1,31 @@
 import Glibc
 import Synchronization
-import Telemetry
+package import Telemetry
 
 /// What all connections of the server share: how busy it is, whether it drains, and today's date.
-final class ServerCondition: Sendable {
+package final class ServerCondition: Sendable {
     private let inFlight = Atomic<Int>(0)
     private let leaving = Atomic<Bool>(false)
     private let draining = Atomic<Bool>(false)
     private let dateLine = Mutex<(second: Int64, text: String)>((.min, ""))
 
     /// Counts a request in; returns how many there are.
-    func enter() -> Int { inFlight.wrappingAdd(1, ordering: .relaxed).newValue }
-    func leave() { inFlight.wrappingSubtract(1, ordering: .relaxed) }
+    package func enter() -> Int { inFlight.wrappingAdd(1, ordering: .relaxed).newValue }
+    package func leave() { inFlight.wrappingSubtract(1, ordering: .relaxed) }
     var requestsInFlight: Int { inFlight.load(ordering: .relaxed) }
 
     /// The node asks balancers to look elsewhere, and answers everything meanwhile.
-    var isLeaving: Bool { leaving.load(ordering: .relaxed) }
+    package var isLeaving: Bool { leaving.load(ordering: .relaxed) }
     /// True the first time.
     func beginLeaving() -> Bool { !leaving.exchange(true, ordering: .relaxed) }
 
     /// The node takes no new WebSocket and lets nobody wait.
-    var isDraining: Bool { draining.load(ordering: .relaxed) }
+    package var isDraining: Bool { draining.load(ordering: .relaxed) }
     /// True the first time.
     func beginDraining() -> Bool { !draining.exchange(true, ordering: .relaxed) }
 
     /// The `Date` header (RFC 9110 §6.6.1), made once a second.
-    func date(_ now: WallTime) -> String {
+    package func date(_ now: WallTime) -> String {
         let second = now.microsecondsSince1970 / 1_000_000
         return dateLine.withLock { line in
             if line.second != second { line = (second, Self.format(second)) }
@@ -34,7 +34,7 @@ final class ServerCondition: Sendable {
     }
 
     /// Seconds since 1970 as HTTP writes them.
-    static func format(_ second: Int64) -> String {
+    package static func format(_ second: Int64) -> String {
         var time = time_t(second)
         var parts = tm()
         gmtime_r(&time, &parts)

@@ -2,9 +2,9 @@ import HummingbirdCore
 import NIOCore
 
 /// A request body that the handler reads as it arrives.
-struct StreamedBody: Sendable {
+package struct StreamedBody: Sendable {
     /// For `RequestGuard`.
-    enum Event {
+    package enum Event {
         /// The request's time limit now starts again with each piece of the body.
         case began
         /// Fails unless the whole body has arrived. Hummingbird ends a broken body like a complete one.
@@ -20,7 +20,9 @@ struct StreamedBody: Sendable {
     }
 
     /// Can be called once. The function that `consume` gets returns nil after the last piece.
-    func read<Value>(_ consume: (_ next: () async throws -> [UInt8]?) async throws -> Value) async throws -> Value {
+    package func read<Value>(_ consume: (_ next: () async throws -> [UInt8]?) async throws -> Value) async throws
+        -> Value
+    {
         var pieces = body.makeAsyncIterator()
         return try await consume {
             do {

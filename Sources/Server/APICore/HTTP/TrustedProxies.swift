@@ -1,18 +1,18 @@
 import Access
-import Egress
-import HTTPTypes
-import NIOCore
+package import Egress
+package import HTTPTypes
+package import NIOCore
 import TextEncoding
 
 /// Who may say for whom it sends a request. Nobody else is believed: an address that clients choose would let them out
 /// of their limits, and put what they do down to others.
-struct TrustedProxies: Sendable {
-    let ranges: [IPRange]
-    var header = ForwardingHeader.xForwardedFor
+package struct TrustedProxies: Sendable {
+    package let ranges: [IPRange]
+    package var header = ForwardingHeader.xForwardedFor
 
     /// The client's address: the nearest one on the way here that no trusted proxy has.
     /// - Parameter peer: who has opened the connection.
-    func client(of fields: HTTPFields, peer text: String) -> String {
+    package func client(of fields: HTTPFields, peer text: String) -> String {
         guard let peer = Self.address(text[...]) else { return text }
         guard isTrusted(peer) else { return peer.description }
         let way = Self.elements(fields[values: header.name]).map { element in
@@ -61,12 +61,12 @@ struct TrustedProxies: Sendable {
 }
 
 extension APIConfiguration {
-    var proxies: TrustedProxies { TrustedProxies(ranges: trustedProxies, header: forwardingHeader) }
+    package var proxies: TrustedProxies { TrustedProxies(ranges: trustedProxies, header: forwardingHeader) }
 }
 
 extension Origin {
     /// - Parameter peer: who has opened the connection.
-    init(of head: HTTPRequest, peer: SocketAddress?, behind proxies: TrustedProxies, requestID: String = "") {
+    package init(of head: HTTPRequest, peer: SocketAddress?, behind proxies: TrustedProxies, requestID: String = "") {
         self.init(
             address: proxies.client(of: head.headerFields, peer: peer?.ipAddress ?? ""),
             client: head.headerFields[.userAgent] ?? "", requestID: requestID)

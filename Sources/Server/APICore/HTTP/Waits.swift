@@ -1,7 +1,7 @@
 import Synchronization
 
 /// Requests that wait for a task (`Prefer: wait`, event streams): counted, and ended when the node drains.
-final class Waits: Sendable {
+package final class Waits: Sendable {
     private struct State {
         var next: UInt64 = 0
         /// By number.
@@ -16,9 +16,11 @@ final class Waits: Sendable {
 
     private let state = Mutex(State())
 
+    package init() {}
+
     /// Runs `body`, which ends early when its task is cancelled. Nil beyond the limit and after `close`.
     /// - Parameter isWanted: asked by `check` as long as it lasts.
-    func run<Value: Sendable>(
+    package func run<Value: Sendable>(
         limit: Int, while isWanted: @escaping @Sendable () -> Bool = { true },
         _ body: @escaping @Sendable () async -> Value
     ) async -> Value? {
@@ -45,13 +47,13 @@ final class Waits: Sendable {
     }
 
     /// Ends the waits that nobody wants any more.
-    func check() {
+    package func check() {
         let waiting = state.withLock { Array($0.waiting.values) }
         for wait in waiting where !wait.isWanted() { wait.end() }
     }
 
     /// Ends all waits now; those that come later do not begin.
-    func close() {
+    package func close() {
         let waiting = state.withLock { state in
             state.isClosed = true
             return Array(state.waiting.values)

@@ -5,7 +5,7 @@ extension WallTime {
     /// Reads an RFC 3339 time: `2026-01-02T03:04:05.678Z`, or with an offset such as `+02:00`. Digits beyond
     /// microseconds are cut; a leap second is the second after it. Nil for anything else, and for days that a month
     /// does not have.
-    init?(rfc3339 text: String) {
+    package init?(rfc3339 text: String) {
         var rest = Array(text.utf8)[...]
         func digits(_ count: Int) -> Int64? {
             guard rest.count >= count, rest.prefix(count).allSatisfy(\.isDigit) else { return nil }

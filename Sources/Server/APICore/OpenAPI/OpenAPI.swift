@@ -1,29 +1,45 @@
 import Access
 import HTTPTypes
-import JSON
+package import JSON
 
 /// The OpenAPI 3.1 document, made from the route table.
-enum OpenAPI {
+struct OpenAPI: Sendable {
     static let path = "/openapi.json"
 
+    let version: String
+    /// Sorted by name.
+    let schemas: [NamedSchema]
+    let parameterDescriptions: [ParameterDescription]
+
+    /// - Precondition: no two schemas have the same name.
+    init(version: String, groups: [any RouteGroup]) {
+        self.version = version
+        schemas = (Schemas.common + groups.flatMap { $0.schemas }).sorted { $0.name < $1.name }
+        parameterDescriptions = Self.commonHeaders + groups.flatMap { $0.parameters }
+        for (first, second) in zip(schemas, schemas.dropFirst()) {
+            precondition(first.name != second.name, "the schema \(first.name) is declared twice")
+        }
+    }
+
     /// The table with the routes that serve the document, to programs and to people; it describes these too.
-    static func completed(_ routes: [Route], version: String) -> [Route] {
+    func completed(_ routes: [Route]) -> [Route] {
         var own = Route(
-            method: .get, path: path, access: .needs(.readContract), operation: "openapi",
+            method: .get, path: Self.path, access: .needs(.readContract), operation: "openapi",
+            auditAction: "contract.read",
             summary: "Get this OpenAPI document.", headers: ["If-None-Match"], responses: [.init(200, "OpenAPI 3.1.")],
             handler: { _ in .json([]) })
         var readable = Route(
-            method: .get, path: pagePath, access: .needs(.readContract), operation: "read_contract",
+            method: .get, path: Self.pagePath, access: .needs(.readContract), operation: "read_contract",
             summary: "Get the API reference as HTML.", responses: [.init(200, "The page.")],
             handler: { _ in .json([]) })
         let all = routes + [own, readable]
-        let answer = Answer.json(document(all, version: version)).taggedByContent()
+        let answer = Answer.json(document(all)).taggedByContent()
         own.handler = { _ in answer }
-        readable.handler = { _ in page(all, version: version) }
+        readable.handler = { _ in page(all) }
         return routes + [own, readable]
     }
 
-    static func document(_ routes: [Route], version: String) -> [UInt8] {
+    func document(_ routes: [Route]) -> [UInt8] {
         JSONWriter.document(capacity: 1 << 16) { json in
             json.object { json in
                 json.field("openapi", "3.1.0")
@@ -32,7 +48,7 @@ enum OpenAPI {
                     object: { json in
                         json.field("title", "AMAS")
                         json.field("version", version)
-                        json.field("description", strings)
+                        json.field("description", Self.strings)
                     })
                 json.field("paths", object: { paths(routes, &$0) })
                 json.field("components", object: components)
@@ -47,7 +63,7 @@ enum OpenAPI {
         and description, where it counts characters.
         """
 
-    private static func components(_ json: inout JSONWriter) {
+    private func components(_ json: inout JSONWriter) {
         json.field(
             "securitySchemes",
             object: { json in
@@ -61,7 +77,7 @@ enum OpenAPI {
         json.field(
             "responses",
             object: { json in
-                for (status, description) in commonResponses {
+                for (status, description) in Self.commonResponses {
                     json.name(String(status))
                     json.object { json in
                         json.field("description", description)
@@ -72,7 +88,7 @@ enum OpenAPI {
         json.field(
             "schemas",
             object: { json in
-                for (name, schema) in Schemas.all {
+                for (name, schema) in schemas {
                     json.name(name)
                     json.value(schema)
                 }
@@ -90,7 +106,7 @@ enum OpenAPI {
         return responses
     }()
 
-    private static func paths(_ routes: [Route], _ json: inout JSONWriter) {
+    private func paths(_ routes: [Route], _ json: inout JSONWriter) {
         var described: Set<String> = []
         for path in routes.map(\.path) where described.insert(path).inserted {
             json.name(path.replacing("*}", with: "}"))
@@ -103,7 +119,7 @@ enum OpenAPI {
         }
     }
 
-    private static func operation(_ route: Route, _ json: inout JSONWriter) {
+    private func operation(_ route: Route, _ json: inout JSONWriter) {
         json.field("operationId", route.operation)
         json.field("summary", route.summary)
         if route.deprecation != nil { json.field("deprecated", true) }
@@ -151,12 +167,12 @@ enum OpenAPI {
             })
     }
 
-    private static func content(_ schema: String, type: String, streams: Bool = false, _ json: inout JSONWriter) {
+    private func content(_ schema: String, type: String, streams: Bool = false, _ json: inout JSONWriter) {
         json.field(
             "content",
             object: { json in
                 // An error in another protocol's form; the faults of every request remain problems.
-                let isForeign = type == "application/problem+json" && schema == "MCPResponse"
+                let isForeign = type == "application/problem+json" && schema != "Problem"
                 if isForeign {
                     json.name(type)
                     json.value(["schema": Schemas.reference("Problem")])
@@ -175,7 +191,7 @@ enum OpenAPI {
 
 extension JSONWriter {
     /// Members in the order of their names.
-    mutating func value(_ value: JSONValue) {
+    package mutating func value(_ value: JSONValue) {
         switch value {
         case .null: null()
         case .bool(let flag): bool(flag)

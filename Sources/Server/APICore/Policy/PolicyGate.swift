@@ -1,14 +1,14 @@
-import Access
+package import Access
 import HTTPTypes
-import Telemetry
+package import Telemetry
 
 /// Asks the operator's policy about what the roles have allowed. It can take away, and never give.
-struct PolicyGate: Sendable {
-    let agent: PolicyAgent
-    let decisions: CounterFamily
+package struct PolicyGate: Sendable {
+    package let agent: PolicyAgent
+    package let decisions: CounterFamily
 
     /// Those of the permissions that the caller has, and the policy leaves.
-    func permissions(
+    package func permissions(
         _ permissions: [Permission], leftTo principal: Principal, on id: String? = nil, of owner: String? = nil,
         in context: PolicyQuestion.Context
     ) async throws(Problem) -> [Permission] {
@@ -19,7 +19,7 @@ struct PolicyGate: Sendable {
     }
 
     /// In the order of the questions.
-    func answers(to questions: [PolicyQuestion]) async throws(Problem) -> [Bool] {
+    package func answers(to questions: [PolicyQuestion]) async throws(Problem) -> [Bool] {
         do throws(PolicyAgent.Unavailable) {
             let answers = try await agent.decisions(on: questions)
             let allowed = answers.count(where: { $0 })
@@ -33,27 +33,20 @@ struct PolicyGate: Sendable {
     }
 }
 
-extension Handlers {
-    /// Has the policy, if there is one, judge each request that the roles have allowed. Probes do without it, and so
-    /// does whoever administers the cluster with the operator's key: both must work when the policy does not.
-    func consented(_ route: Route) -> Route {
-        guard let policy, !route.isProbe, !route.access.permissions.isEmpty else { return route }
-        var result = route
-        result.handler = { call throws(Problem) in
-            if !route.isAdministrative || call.caller.credential != .operatorKey {
-                let owner = try await route.isAboutTask ? creator(of: key(call)) : nil
-                let left = try await policy.permissions(
-                    route.access.permissions, leftTo: call.caller, on: call.parameters.first, of: owner,
-                    in: call.policyContext)
-                if left.isEmpty { throw Problem(.forbidden, "denied by the cluster's policy") }
-            }
-            return try await route.handler(call)
+extension RequestHandler {
+    /// For a permission that only some requests need.
+    package func require(_ permission: Permission, on id: String? = nil, for field: String, _ call: Call) async throws(Problem)
+    {
+        let held: [Permission] =
+            try await policy?.permissions([permission], leftTo: call.caller, on: id, in: call.policyContext)
+            ?? (call.caller.may(permission) ? [permission] : [])
+        guard !held.isEmpty else {
+            throw Problem(.forbidden, "\(field): permission \(permission.rawValue) is required")
         }
-        return result
     }
 
     /// Whether the policy still allows what it allowed when the request came, for an answer that outlasts its word.
-    func isStillConsented(_ call: Call, to permission: Permission, taskOf creator: String) async -> Bool {
+    package func isStillConsented(_ call: Call, to permission: Permission, taskOf creator: String) async -> Bool {
         guard let policy else { return true }
         let left = try? await policy.permissions(
             [permission], leftTo: call.caller, on: call.parameters.first, of: creator, in: call.policyContext)
@@ -62,7 +55,7 @@ extension Handlers {
 }
 
 extension Call {
-    var policyContext: PolicyQuestion.Context {
+    package var policyContext: PolicyQuestion.Context {
         .init(address: origin.address, method: head.method.rawValue, path: path)
     }
 }

@@ -1,23 +1,24 @@
-import Access
+package import Access
 import ClusterState
+import Orchestration
 
 // A list shows nothing that the policy keeps its caller from. Of tasks that depends on who has made them.
-extension Handlers {
+extension RequestHandler {
     /// Nil: there is no policy, and everybody who may read tasks sees all.
-    func visibility(for call: Call) -> TaskVisibility? {
+    package func visibility(for call: Call) -> TaskVisibility? {
         policy.map { TaskVisibility($0, for: call.caller, at: call.origin.address) }
     }
 
     /// Those users whose tasks the policy hides from the caller. Of very many users some are not asked about: what they
     /// have made is hidden where it shows.
-    func hiddenCreators(_ visibility: TaskVisibility, _ call: Call) async throws(Problem) -> [String] {
+    package func hiddenCreators(_ visibility: TaskVisibility, _ call: Call) async throws(Problem) -> [String] {
         let names = cluster.state.userNames(tenant: call.caller.tenant).prefix(limits.policyUsers)
         return try await visibility.hidden(among: Array(names))
     }
 
     /// The elements of a list of anything but tasks that the caller may read.
     /// - Parameter resource: what is asked about an element: its id, if it can be read by itself, and its owner.
-    func readable<Element>(
+    package func readable<Element>(
         _ elements: some Sequence<Element>, by permission: Permission, _ call: Call,
         as resource: (Element) -> (id: String?, owner: String?)
     ) async throws(Problem) -> [Element] {

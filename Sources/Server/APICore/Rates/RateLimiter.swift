@@ -1,5 +1,5 @@
-import Access
-import HTTPTypes
+package import Access
+package import HTTPTypes
 import NIOCore
 import Orchestration
 import Raft
@@ -8,7 +8,7 @@ import Synchronization
 
 /// Limits what callers may ask of the cluster. Nodes tell each other beside the log what they have let in: within
 /// `interval`, and within `haste` what is much for a caller.
-final class RateLimiter: Sendable {
+package final class RateLimiter: Sendable {
     private static let interval = TimeAmount.milliseconds(250)
     private static let haste = TimeAmount.milliseconds(20)
     /// In one message.
@@ -31,7 +31,7 @@ final class RateLimiter: Sendable {
         self.loop = loop
     }
 
-    func start() {
+    package func start() {
         cluster.subscribe(.admissions) { [weak self] node, bytes in
             guard let self, node != cluster.identity.node else { return }
             let reports = RateReport.decode(bytes)
@@ -40,10 +40,10 @@ final class RateLimiter: Sendable {
     }
 
     /// No report is due any more.
-    func stop() { state.withLock { $0.reportAt = .uptimeNanoseconds(0) } }
+    package func stop() { state.withLock { $0.reportAt = .uptimeNanoseconds(0) } }
 
     /// Everybody begins anew, unless the limits are those that hold.
-    func change(_ limits: RateLimits) {
+    package func change(_ limits: RateLimits) {
         state.withLock { state in
             guard state.table.limits != limits else { return }
             state.table = RateTable(limits: limits, capacity: state.table.capacity)
@@ -51,7 +51,7 @@ final class RateLimiter: Sendable {
     }
 
     /// Counts a request in; nil if nothing limits it.
-    func admit(_ call: Call, to route: Route) -> RateVerdict? {
+    package func admit(_ call: Call, to route: Route) -> RateVerdict? {
         guard let key = RateKey(call, to: route) else { return nil }
         return admit(key)
     }
@@ -96,27 +96,21 @@ final class RateLimiter: Sendable {
 }
 
 extension RateKey {
-    /// Open routes that check no password.
-    private static let notLogins: Set = ["refresh_login", "refresh_session", "delete_session", "read_login_methods"]
-
-    /// Nil for what is not counted: probes, workers' calls, and what the operator's own key asks.
-    init?(_ call: Call, to route: Route) {
-        guard !route.isProbe, !route.isOfWorker, let caller = Self.caller(call.principal, at: call.origin.network) else { return nil }
+    /// Nil for what is not counted: exempt routes, and what the operator's own key asks.
+    package init?(_ call: Call, to route: Route) {
+        switch route.traits.rateLimit {
+        case .exempt: return nil
+        case .policy(let declared): policy = declared
+        case .byMethod: policy = call.head.method == .get || call.head.method == .head ? .reads : .writes
+        }
+        guard let caller = Self.caller(call.principal, at: call.origin.network) else { return nil }
         self.route = route.operation
         self.caller = caller
-        // Nobody guesses a refresh token, and all who are behind one address need a new one every quarter of an hour.
-        if call.principal == nil, route.path.hasPrefix("/api/v1/auth/"), !Self.notLogins.contains(route.operation) {
-            policy = .logins
-        } else if route.asksModels {
-            policy = .models
-        } else {
-            policy = call.head.method == .get || call.head.method == .head ? .reads : .writes
-        }
     }
 
     /// Nil: without a limit.
     /// - Parameter network: of the request's origin.
-    static func caller(_ principal: Principal?, at network: String) -> String? {
+    package static func caller(_ principal: Principal?, at network: String) -> String? {
         switch principal?.credential {
         case .operatorKey: nil
         // Each key by itself: a program that runs wild does not lock out the one who made its key.
@@ -127,19 +121,19 @@ extension RateKey {
     }
 
     /// Apart from the logins of the same address: whoever has a wrong key can still log in.
-    static func failures(from origin: Origin) -> RateKey {
+    package static func failures(from origin: Origin) -> RateKey {
         RateKey(policy: .logins, route: "authenticate", caller: origin.network)
     }
 }
 
 extension RateVerdict {
     /// The headers of draft-ietf-httpapi-ratelimit-headers-10.
-    func add(to headers: inout HTTPFields) {
+    package func add(to headers: inout HTTPFields) {
         headers[.rateLimitPolicy] = "\"\(route)\";q=\(limit);w=\(RateTable.windowSeconds)"
         headers[.rateLimit] = "\"\(route)\";r=\(remaining);t=\(waitSeconds)"
     }
 
-    var problem: Problem {
+    package var problem: Problem {
         var problem = Problem(.rateLimited, "the rate limit is \(limit) requests per minute")
         problem.retryAfterSeconds = waitSeconds
         return problem

@@ -15,7 +15,7 @@ public struct RateLimits: Equatable, Sendable {
 
     public init() {}
 
-    subscript(key: RateKey) -> Int {
+    package subscript(key: RateKey) -> Int {
         if let limit = routes[key.route] { return limit }
         return switch key.policy {
         case .reads: reads
@@ -27,7 +27,7 @@ public struct RateLimits: Equatable, Sendable {
 }
 
 /// Which limit holds for a route that has none of its own. The raw values travel between nodes.
-enum RatePolicy: UInt8, CaseIterable, Sendable {
+package enum RatePolicy: UInt8, CaseIterable, Sendable {
     case reads = 1
     case writes = 2
     case models = 3
@@ -35,12 +35,12 @@ enum RatePolicy: UInt8, CaseIterable, Sendable {
 }
 
 /// Which requests are counted together.
-struct RateKey: Hashable, Sendable {
-    var policy: RatePolicy
+package struct RateKey: Hashable, Sendable {
+    package var policy: RatePolicy
     /// Its `operationId`, which has no space.
-    var route: String
+    package var route: String
     /// A user, a key or an address.
-    var caller: String
+    package var caller: String
 }
 
 /// What one node has let in and not told the others before.

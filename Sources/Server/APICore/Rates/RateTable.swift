@@ -98,13 +98,13 @@ struct RateTable: Sendable {
 }
 
 /// What has become of a request, and what is left for its caller.
-struct RateVerdict: Equatable, Sendable {
-    var route: String
-    var limit: Int
-    var remaining: UInt64
+package struct RateVerdict: Equatable, Sendable {
+    package var route: String
+    package var limit: Int
+    package var remaining: UInt64
     /// Nanoseconds until there is room for one more than now.
-    var wait: UInt64
-    var isAdmitted: Bool
+    package var wait: UInt64
+    package var isAdmitted: Bool
 
-    var waitSeconds: UInt64 { (wait + 999_999_999) / 1_000_000_000 }
+    package var waitSeconds: UInt64 { (wait + 999_999_999) / 1_000_000_000 }
 }

@@ -1,10 +1,10 @@
 import HTTPTypes
-import Telemetry
+package import Telemetry
 
 /// That a route is on its way out. Every answer of it says so, and the OpenAPI document.
-struct Deprecation: Sendable {
+package struct Deprecation: Sendable {
     /// Since when nobody should begin to use it.
-    var since: WallTime
+    package var since: WallTime
     /// From when on it may be gone; nil while that is open.
     var sunset: WallTime?
     /// The path that takes its place; nil if none does.

@@ -1,5 +1,5 @@
 /// What the service levels make of a request.
-enum RequestClass: String, Sendable {
+package enum RequestClass: String, Sendable {
     /// Counts for availability and latency.
     case immediate
     /// Takes as long as a task, a model or a stream does, and counts for availability alone.

@@ -14,15 +14,15 @@ extension Route {
             (headers.contains("Idempotency-Key"), [422]),
             (headers.contains("If-Match"), [412]),
             (headers.contains("If-None-Match"), [304]),
-            (method != .get && !asksModels, [409]),
-            (asksModels, [404, 502]),
+            (method != .get && !traits.isProxied, [409]),
+            (traits.isProxied, [404, 502]),
         ]
         let statuses = Set(causes.filter { $0.applies }.flatMap { $0.statuses })
         return statuses.subtracting(responses.map(\.status)).sorted()
     }
 
     /// All that it answers with, as the OpenAPI document says.
-    var statuses: [Int] { responses.map(\.status) + commonStatuses }
+    package var statuses: [Int] { responses.map(\.status) + commonStatuses }
 
     private var takesBody: Bool { if case .none = body { false } else { true } }
 }

@@ -1,24 +1,24 @@
-import Access
-import HTTPTypes
-import JSON
+package import Access
+package import HTTPTypes
+package import JSON
 
 /// One line of the route table: what the router matches, what the caller must be allowed, what OpenAPI says, who
 /// answers.
-struct Route: Sendable {
-    typealias Handler = @Sendable (Call) async throws(Problem) -> Answer
+package struct Route: Sendable {
+    package typealias Handler = @Sendable (Call) async throws(Problem) -> Answer
 
     /// A route without a declared access does not compile.
-    enum Access: Sendable {
+    package enum Access: Sendable {
         case open
         case needs(Permission)
         /// For what is done to the task that the path names first: it must also be the caller's own, unless the caller
-        /// reaches all (`Handlers.guarded`).
+        /// reaches all (`RouteAuthorizer`).
         case needsForTask(Permission)
         /// For what shows each caller as much as it may see.
         case needsOne(of: [Permission])
 
         /// Any of these lets a caller in; empty: anybody.
-        var permissions: [Permission] {
+        package var permissions: [Permission] {
             switch self {
             case .open: []
             case .needs(let permission), .needsForTask(let permission): [permission]
@@ -27,7 +27,7 @@ struct Route: Sendable {
         }
     }
 
-    enum Body: Sendable {
+    package enum Body: Sendable {
         case none
         /// A JSON object of that schema; it may be missing if `isOptional`.
         case json(schema: String, isOptional: Bool)
@@ -35,15 +35,15 @@ struct Route: Sendable {
         case stream
     }
 
-    struct Response: Sendable {
-        var status: Int
-        var description: String
+    package struct Response: Sendable {
+        package var status: Int
+        package var description: String
         /// The name of a schema; nil for answers without a JSON body.
-        var schema: String?
+        package var schema: String?
         /// It can also come as a stream of events (`text/event-stream`).
-        var streams: Bool
+        package var streams: Bool
 
-        init(_ status: Int, _ description: String, schema: String? = nil, streams: Bool = false) {
+        package init(_ status: Int, _ description: String, schema: String? = nil, streams: Bool = false) {
             self.status = status
             self.description = description
             self.schema = schema
@@ -51,34 +51,55 @@ struct Route: Sendable {
         }
     }
 
-    var method: HTTPRequest.Method
+    package var method: HTTPRequest.Method
     /// Such as `/api/v1/tasks/{task_id}`. A last name with a star, `{model*}`, stands for all that is left, slashes
     /// included.
-    var path: String
-    var access: Access
-    /// Answered however busy the node is.
-    var isProbe = false
+    package var path: String
+    package var access: Access
+    package var traits: RouteTraits
     /// Nil as long as it is to be used.
     var deprecation: Deprecation?
-    /// Models answer it: that may take `modelSeconds`, costs money, and ends when the client goes away.
-    var asksModels = false
-    /// A call of a worker: as frequent as steps, so it has no rate limit and no log line, and it ends with its client.
-    var isOfWorker = false
-    /// Its body is larger, and it takes as long as that needs.
-    var isBatch = false
     /// Another server writes its query, and may say more there than anybody here knows.
-    var takesOtherQuery = false
+    package var takesOtherQuery: Bool
     /// Unique, for generated clients.
-    var operation: String
-    var summary: String
-    var query: [QueryParameter] = []
-    var headers: [String] = []
-    var body = Body.none
-    var responses: [Response]
-    var handler: Handler
+    package var operation: String
+    /// The action of its audit events.
+    package let auditAction: String
+    package var summary: String
+    package var query: [QueryParameter]
+    package var headers: [String]
+    package var body: Body
+    package var responses: [Response]
+    package var handler: Handler
+
+    /// - Parameter auditAction: by default the operation with its verb moved to the end, so that `purge_dead_letter`
+    ///   becomes `dead_letter.purge`.
+    package init(
+        method: HTTPRequest.Method, path: String, access: Access, traits: RouteTraits = RouteTraits(),
+        deprecation: Deprecation? = nil, takesOtherQuery: Bool = false, operation: String, auditAction: String? = nil,
+        summary: String, query: [QueryParameter] = [], headers: [String] = [], body: Body = .none,
+        responses: [Response], handler: @escaping Handler
+    ) {
+        self.method = method
+        self.path = path
+        self.access = access
+        self.traits = traits
+        self.deprecation = deprecation
+        self.takesOtherQuery = takesOtherQuery
+        self.operation = operation
+        self.auditAction = auditAction ?? operation.split(separator: "_", maxSplits: 1).reversed().joined(separator: ".")
+        self.summary = summary
+        self.query = query
+        self.headers = headers
+        self.body = body
+        self.responses = responses
+        self.handler = handler
+    }
 }
 
 extension Route {
+    var isProbe: Bool { traits.requestClass == .probe }
+
     /// Answered only where administration is, if that has a listener of its own.
     var isAdministrative: Bool {
         !access.permissions.isEmpty && access.permissions.allSatisfy(\.isAdministrative)
@@ -96,9 +117,24 @@ extension Permission {
 }
 
 /// One name that a query may have.
-struct QueryParameter: Sendable {
-    var name: String
-    var description: String
-    var schema: JSONValue
-    var isRequired = false
+package struct QueryParameter: Sendable {
+    package var name: String
+    package var description: String
+    package var schema: JSONValue
+    package var isRequired = false
+}
+
+extension QueryParameter {
+    package init(_ name: String, _ description: String, _ schema: JSONValue) {
+        self.init(name: name, description: description, schema: schema)
+    }
+
+    package static let consistency = QueryParameter(
+        "consistency",
+        """
+        Read consistency. `strong`: includes all acknowledged writes. `session`: at least as recent as `X-Amas-Index`; \
+        without that header, this node's state, except that a task's completion is confirmed with the cluster. \
+        `stale`: this node's state, even without a quorum.
+        """,
+        ["type": "string", "enum": ["strong", "session", "stale"], "default": "session"])
 }

@@ -1,16 +1,17 @@
 import Egress
-import HTTPTypes
+package import HTTPTypes
 
 /// Finds the route of a request. The same lines make the OpenAPI document.
-struct RouteTable: Sendable {
-    enum Match: Sendable {
+package struct RouteTable: Sendable {
+    package enum Match: Sendable {
         case route(Route, parameters: [String])
         /// The path exists, for these methods only.
         case otherMethods([HTTPRequest.Method])
         case nothing
     }
 
-    private enum Segment: Equatable {
+    /// The more specific one sorts first.
+    private enum Segment: Comparable {
         case literal(Substring)
         case parameter
         /// At the end: everything that is left.
@@ -23,14 +24,16 @@ struct RouteTable: Sendable {
         var routes: [Route]
     }
 
-    let routes: [Route]
+    package let routes: [Route]
+    private let dialects: [ClientDialect]
     private let places: [Place]
-    /// The places without parameters that no earlier one matches.
+    /// The places without parameters.
     private let literals: [Substring: Int]
 
     /// - Precondition: no method of a path is declared twice.
-    init(_ routes: [Route]) {
+    package init(_ routes: [Route]) {
         self.routes = routes
+        dialects = routes.compactMap(\.traits.dialect)
         var places: [Place] = []
         for route in routes {
             let segments = Self.split(route.path[...]).map { part in
@@ -45,18 +48,21 @@ struct RouteTable: Sendable {
                 places.append(Place(segments: segments, routes: [route]))
             }
         }
+        // A literal segment wins over a parameter, in whichever order the groups are listed.
+        places.sort { $0.segments.lexicographicallyPrecedes($1.segments) }
         self.places = places
         literals = Dictionary(
             uniqueKeysWithValues: places.indices.compactMap { index in
                 let path = places[index].routes[0].path[...]
-                let parts = Self.split(path)
-                let first = places.firstIndex { Self.parameters(of: $0.segments, in: parts, of: path) != nil }
-                return first == index && !path.contains("{") ? (path, index) : nil
+                return path.contains("{") ? nil : (path, index)
             })
     }
 
+    /// The dialect for a path that matches no route.
+    package func dialect(of path: String) -> ClientDialect? { dialects.first { path.hasPrefix($0.pathPrefix) } }
+
     /// HEAD is answered like GET; the responder leaves the body away.
-    func match(_ method: HTTPRequest.Method, _ path: Substring) -> Match {
+    package func match(_ method: HTTPRequest.Method, _ path: Substring) -> Match {
         if let index = literals[path] { return Self.match(method, at: places[index], parameters: []) }
         let parts = Self.split(path)
         for place in places {

@@ -5,6 +5,9 @@ public struct ConfigurationSources {
     private(set) var problems: [ConfigurationError.Problem] = []
     /// Whether the file is no mapping at all: what it says of any setting is unknown then.
     private(set) var isUnreadable = false
+    let features: [any NodeFeature.Type]
+    /// All settings of a node with these features.
+    let settings: [Setting]
     private var values: [String: (node: Node, origin: SettingOrigin)] = [:]
 
     /// - Parameters:
@@ -12,6 +15,12 @@ public struct ConfigurationSources {
     ///   - environment: only names that begin with `AMAS_` are looked at.
     ///   - overrides: `key=value` pairs of `--set`.
     public init(yaml: String?, environment: [String: String], overrides: [String]) {
+        self.init(yaml: yaml, environment: environment, overrides: overrides, features: NodeFeatures.all)
+    }
+
+    init(yaml: String?, environment: [String: String], overrides: [String], features: [any NodeFeature.Type]) {
+        self.features = features
+        settings = Setting.table(for: features)
         if let yaml { read(yaml) }
         read(environment)
         for override in overrides {
@@ -20,8 +29,8 @@ public struct ConfigurationSources {
                 continue
             }
             let key = String(override[..<equals])
-            guard let setting = Setting.all.first(where: { $0.key == key }) else {
-                report(key, "unknown setting\(Self.suggestion(for: key, among: Setting.all.map(\.key)))", at: .flag)
+            guard let setting = settings.first(where: { $0.key == key }) else {
+                report(key, "unknown setting\(Self.suggestion(for: key, among: settings.map(\.key)))", at: .flag)
                 continue
             }
             set(setting, String(override[override.index(after: equals)...]), .flag)
@@ -46,8 +55,8 @@ public struct ConfigurationSources {
 
     /// Variables of other programs are nobody's mistake; one that is almost the name of a setting is.
     private mutating func read(_ environment: [String: String]) {
-        let names = Setting.all.map(\.environmentName)
-        for setting in Setting.all {
+        let names = settings.map(\.environmentName)
+        for setting in settings {
             let name = setting.environmentName
             if let text = environment[name] { set(setting, text, .environment(name)) }
         }
@@ -76,16 +85,16 @@ public struct ConfigurationSources {
         for (name, value) in mapping {
             let key = prefix + (name.string ?? "?")
             let origin = name.mark.map { SettingOrigin.line($0.line) } ?? .line(1)
-            if Setting.all.contains(where: { $0.key == key }) {
+            if settings.contains(where: { $0.key == key }) {
                 values[key] = (value, origin)
-            } else if Setting.all.contains(where: { $0.key.hasPrefix(key + ".") }) {
+            } else if settings.contains(where: { $0.key.hasPrefix(key + ".") }) {
                 if value.mapping != nil {
                     flatten(value, prefix: key + ".")
                 } else if value.null == nil {
                     report(key, "must be a mapping of settings, not a single value", at: origin)
                 }
             } else {
-                report(key, "unknown setting\(Self.suggestion(for: key, among: Setting.all.map(\.key)))", at: origin)
+                report(key, "unknown setting\(Self.suggestion(for: key, among: settings.map(\.key)))", at: origin)
             }
         }
     }

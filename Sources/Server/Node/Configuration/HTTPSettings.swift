@@ -1,4 +1,4 @@
-public import API
+public import APICore
 import Egress
 public import RaftServer
 import TextEncoding

@@ -30,11 +30,10 @@ extension NodeConfiguration: CustomStringConvertible {
             "postgres:", "  url: \(postgres == nil ? "\"\"" : "\"***\"")",
             "  owner_url: \(postgresOwner == nil ? "\"\"" : "\"***\"")", "  connections: \(postgresConnections)",
         ]
-        lines += cache.description
         lines += ["workspace:", "  roots: [\(workspaceRoots.joined(separator: ", "))]"]
         lines += ["executor:", "  slots: \(executorSlots)", "  tool_threads: \(toolThreads)"]
-        lines += mcp.description
-        lines += inputs.description + integrations.description + access.description + accessServers.description
+        lines += featureSettings.flatMap { $0.description }
+        lines += access.description + accessServers.description
         lines += ["admin:", "  password_file: \"\(adminPasswordFile ?? "")\""]
         lines += ["egress:", "  allow_private: [\(allowPrivateRanges.joined(separator: ", "))]"]
         // A star that nothing quotes is an alias to YAML.
@@ -45,7 +44,7 @@ extension NodeConfiguration: CustomStringConvertible {
         lines += ["  name_servers: [\(domainSources.nameServers.map { "\"\($0)\"" }.joined(separator: ", "))]"]
         lines += ["registries:", "  rdap: \"\(domainSources.registries)\"", "  whois: \"\(domainSources.whois)\""]
         lines += router.description
-        lines += privacyLines + graph.description
+        lines += privacyLines
         lines += ["log:", "  level: \(logLevel)", "  format: \(logFormat)"]
         lines += ["traces:", "  per_second: \(tracesPerSecond)", "  collector: \"\(traceCollector)\""]
         lines += ["  protocol: \(collector.encoding.rawValue)", "  headers_file: \"\(collector.headersFile)\""]

@@ -15,8 +15,8 @@ extension NodeConfiguration {
     ///   - read: the text of a file, nil where it cannot be read.
     /// - Throws: all problems at once.
     public init(
-        _ sources: ConfigurationSources, secret: (SecretReference) -> Secret?, canRead: (String) -> Bool,
-        read: (String) -> String? = { try? String(contentsOfFile: $0, encoding: .utf8) }
+        _ sources: ConfigurationSources, secret: (SecretReference) -> Secret?, canRead: @escaping (String) -> Bool,
+        read: @escaping (String) -> String? = { try? String(contentsOfFile: $0, encoding: .utf8) }
     ) throws(ConfigurationError) {
         guard !sources.isUnreadable else { throw ConfigurationError(problems: sources.problems) }
         var reader = SettingReader(sources)
@@ -50,11 +50,7 @@ extension NodeConfiguration {
         postgres = reader.connectionString("postgres.url")
         postgresOwner = reader.connectionString("postgres.owner_url")
         postgresConnections = reader.integer("postgres.connections")
-        cache = CacheSettings(&reader, read: read)
         workspaceRoots = reader.list("workspace.roots")
-        inputs = InputSettings(&reader, apiKeyFile: apiKeyFile, canRead: canRead)
-        integrations = IntegrationSettings(&reader)
-        mcp = MCPSettings(&reader, read: read)
         executorSlots = reader.integer("executor.slots")
         toolThreads = reader.integer("executor.tool_threads")
         access = reader.access()
@@ -75,7 +71,9 @@ extension NodeConfiguration {
         tracesPerSecond = reader.integer("traces.per_second")
         traceCollector = reader.text("traces.collector")
         collector = CollectorSettings(&reader, read: read)
-        graph = GraphSettings(&reader, read: read)
+        features = sources.features
+        let settingFiles = SettingFiles(canRead: canRead, read: read)
+        featureSettings = sources.features.map { $0.settingGroup.init(&reader, files: settingFiles) }
         providersCatalogue = reader.text("providers_catalogue")
         let catalogue = reader.catalogue("providers_catalogue", read: read)
         var keyFiles: Set<String> = []

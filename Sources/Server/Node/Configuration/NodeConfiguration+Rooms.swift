@@ -1,4 +1,5 @@
 import API
+import APICore
 import Egress
 import Orchestration
 import Providers
@@ -61,9 +62,10 @@ extension NodeConfiguration {
         return policy
     }
 
-    /// Those that judge users, the collector and Neo4j: they are the same until a restart.
+    /// Those that judge users, the collector and those of features: they are the same until a restart.
     var serviceEndpoints: Set<Endpoint> {
-        accessServers.endpoints.union([tracesURL?.endpoint, graph.endpoint].compactMap(\.self))
+        accessServers.endpoints.union([tracesURL?.endpoint].compactMap(\.self))
+            .union(featureSettings.flatMap { $0.endpoints })
     }
 
     /// Where spans are posted; nil without a collector.
@@ -82,7 +84,6 @@ extension NodeConfiguration {
         api.allowedOrigins = http.allowedOrigins
         api.rates = http.rates
         api.requiresLoopbackHost = isLocal
-        api.dashboard = BundledDashboard.files
         return api
     }
 

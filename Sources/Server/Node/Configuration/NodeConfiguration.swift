@@ -48,11 +48,7 @@ public struct NodeConfiguration: Sendable {
     /// The same for the role that owns the tables; nil if that is the one of `postgres`.
     public var postgresOwner: String?
     public var postgresConnections: Int
-    var cache: CacheSettings
     public var workspaceRoots: [String]
-    var inputs: InputSettings
-    public internal(set) var integrations: IntegrationSettings
-    var mcp: MCPSettings
     public var executorSlots: Int
     public var toolThreads: Int
     public var access: AccessConfiguration
@@ -77,7 +73,9 @@ public struct NodeConfiguration: Sendable {
     /// The base URL of an OTLP/HTTP receiver; empty for none.
     public var traceCollector: String
     var collector: CollectorSettings
-    var graph: GraphSettings
+    var features: [any NodeFeature.Type]
+    /// One group for each feature.
+    var featureSettings: [any SettingGroup]
     /// The YAML file that it was read from, which may hold passwords.
     public var file: String?
     public var providers: [ProviderConfiguration]

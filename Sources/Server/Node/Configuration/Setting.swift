@@ -1,4 +1,4 @@
-import API
+import APICore
 import Raft
 import RaftServer
 import SecurityAgents
@@ -33,8 +33,11 @@ public struct Setting: Sendable {
     /// `cluster.data_folder` is `AMAS_CLUSTER_DATA_FOLDER` in the environment.
     public var environmentName: String { "AMAS_" + key.uppercased().replacing(".", with: "_") }
 
-    public static let all: [Setting] =
-        general + InputSettings.all + IntegrationSettings.all + CacheSettings.all + GraphSettings.all + MCPSettings.all
+    public static let all = table(for: NodeFeatures.all)
+
+    static func table(for features: [any NodeFeature.Type]) -> [Setting] {
+        general + features.flatMap { $0.settingGroup.all }
+    }
 
     private static let general: [Setting] = [
         Setting(

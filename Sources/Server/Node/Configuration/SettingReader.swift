@@ -25,7 +25,7 @@ struct SettingReader {
     }
 
     private func setting(_ key: String) -> Setting {
-        guard let setting = Setting.all.first(where: { $0.key == key }) else {
+        guard let setting = sources.settings.first(where: { $0.key == key }) else {
             preconditionFailure("every setting that is read is in the table: \(key)")
         }
         return setting

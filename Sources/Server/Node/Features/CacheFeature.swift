@@ -1,23 +1,20 @@
 import API
 import Cache
-import Logging
 import Redis
-import Telemetry
 
 /// The node's cache, with the connection to Redis if one is configured.
-struct NodeCache: Sendable {
-    let cache: TieredCache
-    let connection: BackgroundService?
+struct CacheFeature: NodeFeature {
+    let services: [BackgroundService]
+    private let cache: TieredCache
 
-    init(_ settings: CacheSettings, registry: MetricsRegistry, logger: Logger) throws(CommandFailure) {
-        let redis = try CommandFailure.reporting {
-            try settings.endpoint.map { try RedisClient($0, settings: settings.redis, logger: logger) }
-        }
-        cache = TieredCache(settings.cache, redis: redis, registry: registry, logger: logger)
-        connection = redis.map { BackgroundService($0.run) }
+    init(_ settings: CacheSettings, on node: NodeParts, api: BaseAPI) {
+        cache = node.cache
+        services = node.redis.map { [BackgroundService(from: .beforeListening, until: .closeStores, $0.run)] } ?? []
     }
 
-    var health: ComponentHealth {
+    var health: [ComponentHealth] { [component] }
+
+    private var component: ComponentHealth {
         let status = cache.status
         let (hits, reads) = (status.memoryHits + status.redisHits, status.memoryHits + status.redisHits + status.misses)
         let rate = reads == 0 ? "" : "; \(hits * 100 / reads) % of \(reads) lookups were hits"

@@ -3,7 +3,7 @@ import Redis
 import TextEncoding
 
 /// The settings under `cache` and `redis`.
-struct CacheSettings: Sendable {
+struct CacheSettings: SettingGroup {
     static let all: [Setting] = [
         Setting(
             key: "cache.memory_megabytes", kind: .integer(0...100_000), standard: "32",
@@ -30,14 +30,14 @@ struct CacheSettings: Sendable {
     private(set) var endpoint: RedisEndpoint?
     let urlFile: String
 
-    init(_ reader: inout SettingReader, read: (String) -> String?) {
+    init(_ reader: inout SettingReader, files: SettingFiles) {
         cache.memoryBytes = reader.integer("cache.memory_megabytes") << 20
         redis.timeout = .milliseconds(reader.integer("redis.timeout_milliseconds"))
         urlFile = reader.text("redis.url_file")
         var (key, url) = ("redis.url", reader.text("redis.url"))
         if !urlFile.isEmpty {
             if !url.isEmpty { reader.report("redis.url_file", "conflicts with redis.url") }
-            let content = read(urlFile)
+            let content = files.read(urlFile)
             if content == nil { reader.report("redis.url_file", "cannot be read: \(urlFile)") }
             (key, url) = ("redis.url_file", (content ?? "").trimmed)
         }
@@ -49,9 +49,11 @@ struct CacheSettings: Sendable {
         let authorities = reader.text("redis.ca_file")
         guard !authorities.isEmpty else { return }
         redis.caFile = authorities
-        if read(authorities) == nil { reader.report("redis.ca_file", "cannot be read: \(authorities)") }
+        if files.read(authorities) == nil { reader.report("redis.ca_file", "cannot be read: \(authorities)") }
         if endpoint?.usesTLS == false { reader.report("redis.ca_file", "needs a rediss:// URL") }
     }
+
+    var secretFiles: [String] { urlFile.isEmpty ? [] : [urlFile] }
 
     /// As lines of YAML.
     var description: [String] {

@@ -1,4 +1,5 @@
 import API
+import APICore
 import AgentRuntime
 import Bolt
 import ClusterState
@@ -13,33 +14,35 @@ import Storage
 import Telemetry
 
 /// Connects graph analytics to the node.
-struct NodeGraph: Sendable {
+struct GraphFeature: NodeFeature {
     /// A graph that is further behind counts as degraded.
     private static let toleratedLagSeconds = 60.0
 
+    let routeGroups: [any RouteGroup]
     /// Nil without PostgreSQL.
-    let service: GraphService?
+    private let service: GraphService?
     private let cluster: Cluster
+    private let logger: Logger
 
-    init(
-        _ configuration: NodeConfiguration, cluster: Cluster, postgres: PostgresPool?, catalog: AgentCatalog,
-        egress: EgressClient, registry: MetricsRegistry, logger: Logger
-    ) throws(CommandFailure) {
-        let metrics = GraphMetrics(registry: registry)
-        let client = try Self.client(configuration.graph, egress: egress)
+    init(_ settings: GraphSettings, on node: NodeParts, api: BaseAPI) throws(CommandFailure) {
+        cluster = node.cluster
+        logger = node.logger
+        let postgres = node.stores?.pools.first
+        let metrics = GraphMetrics(registry: node.registry)
+        let client = try Self.client(settings, egress: node.egress)
         if client != nil, postgres == nil { logger.warning("neo4j.url is ignored: the graph needs postgres.url") }
         var directory = GraphDirectory()
         directory.agent = { tenant, id in
-            catalog.agent(AgentID(rawValue: id)).map { ($0.name, true) }
-                ?? cluster.state.agent(tenant: tenant, id: id).map { ($0.record.spec.name, false) }
+            node.agents.catalog.agent(AgentID(rawValue: id)).map { ($0.name, true) }
+                ?? node.cluster.state.agent(tenant: tenant, id: id).map { ($0.record.spec.name, false) }
         }
-        directory.providerTier = { [providers = configuration.providers] id in
+        directory.providerTier = { [providers = node.configuration.providers] id in
             providers.first { $0.id.text == id }?.tier.number
         }
-        self.cluster = cluster
         service = postgres.map {
-            GraphService(postgres: $0, neo4j: client, directory: directory, metrics: metrics, logger: logger)
+            GraphService(postgres: $0, neo4j: client, directory: directory, metrics: metrics, logger: node.logger)
         }
+        routeGroups = [GraphRoutes(api.context, service: service, tasks: api.tasks, cache: api.queryCache)]
     }
 
     private static func client(_ settings: GraphSettings, egress: EgressClient) throws(CommandFailure) -> BoltClient? {
@@ -58,12 +61,21 @@ struct NodeGraph: Sendable {
         }
     }
 
-    func run() async {
-        await service?.run {
-            ClusterIdentity(cluster.state).map {
-                GraphService.Role(cluster: $0, isLeader: cluster.status?.isLeader == true && cluster.hasRecovered)
-            }
+    var services: [BackgroundService] {
+        guard let service, service.status.state != .disabled else { return [] }
+        let duty = LeaderDuty(
+            onEveryNode: "update the graph", wakesOn: { $0.clusterID != nil }, progress: GraphService.Progress()
+        ) { leadership, progress in
+            guard let identity = ClusterIdentity(cluster.state) else { return .idle }
+            let role = GraphService.Role(cluster: identity, isLeader: leadership != nil)
+            return .sleep(await service.synchronize(as: role, &progress))
         }
+        return [
+            BackgroundService {
+                await duty.run(on: cluster, logger: logger)
+                service.closeIdleConnections()
+            }
+        ]
     }
 
     /// Empty without Neo4j. Never down, because PostgreSQL responds instead.

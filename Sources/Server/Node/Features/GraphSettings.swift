@@ -3,7 +3,7 @@ import Egress
 import TextEncoding
 
 /// The settings under `neo4j`.
-struct GraphSettings: Sendable {
+struct GraphSettings: SettingGroup {
     static let all: [Setting] = [
         Setting(
             key: "neo4j.url", kind: .text, standard: "",
@@ -34,7 +34,7 @@ struct GraphSettings: Sendable {
     private let database: String
     private let authoritiesFile: String
 
-    init(_ reader: inout SettingReader, read: (String) -> String?) {
+    init(_ reader: inout SettingReader, files: SettingFiles) {
         let url = reader.text("neo4j.url")
         (user, database) = (reader.text("neo4j.user"), reader.text("neo4j.database"))
         (passwordFile, authoritiesFile) = (reader.text("neo4j.password_file"), reader.text("neo4j.ca_file"))
@@ -46,12 +46,12 @@ struct GraphSettings: Sendable {
         }
         if !passwordFile.isEmpty {
             if !password.isEmpty { reader.report("neo4j.password", "conflicts with neo4j.password_file") }
-            password = Secret(read(passwordFile)?.trimmed ?? "")
+            password = Secret(files.read(passwordFile)?.trimmed ?? "")
             if password.isEmpty { reader.report("neo4j.password_file", "is empty or cannot be read: \(passwordFile)") }
         }
         guard !authoritiesFile.isEmpty else { return }
         if endpoint?.scheme == .http { reader.report("neo4j.ca_file", "needs a bolt+s:// URL") }
-        if read(authoritiesFile) == nil { reader.report("neo4j.ca_file", "cannot be read: \(authoritiesFile)") }
+        if files.read(authoritiesFile) == nil { reader.report("neo4j.ca_file", "cannot be read: \(authoritiesFile)") }
     }
 
     private static func endpoint(_ url: String) -> Endpoint? {
@@ -73,6 +73,9 @@ struct GraphSettings: Sendable {
         bolt.database = database.isEmpty ? nil : database
         return bolt
     }
+
+    var secretFiles: [String] { passwordFile.isEmpty ? [] : [passwordFile] }
+    var endpoints: [Endpoint] { endpoint.map { [$0] } ?? [] }
 
     /// As lines of YAML.
     var description: [String] {

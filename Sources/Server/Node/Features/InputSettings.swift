@@ -4,7 +4,7 @@ import Inputs
 import Storage
 
 /// The settings under `inputs`, `agents` and `secrets`.
-struct InputSettings: Sendable {
+struct InputSettings: SettingGroup {
     private static let numbers: [(key: String, range: ClosedRange<Int>, standard: Int, meaning: String)] = [
         (
             "inputs.upload_megabytes", 1...1 << 20, FileLimits().uploadBytes >> 20,
@@ -65,19 +65,21 @@ struct InputSettings: Sendable {
 
     private let values: [String: Int]
     let scratchDirectory: String
-    let keyringFile: String
-    private let isKeyringSet: Bool
+    private let keyring: String
 
-    init(_ reader: inout SettingReader, apiKeyFile: String, canRead: (String) -> Bool) {
+    init(_ reader: inout SettingReader, files: SettingFiles) {
         values = Dictionary(uniqueKeysWithValues: Self.numbers.map { ($0.key, reader.integer($0.key)) })
         let (scratch, keyring) = (reader.text("inputs.scratch_directory"), reader.text("secrets.keyring_file"))
         for (key, path) in [("inputs.scratch_directory", scratch), ("secrets.keyring_file", keyring)]
-        where !path.isEmpty && !canRead(path) {
+        where !path.isEmpty && !files.canRead(path) {
             reader.report(key, "cannot be read: \(path)")
         }
-        (scratchDirectory, isKeyringSet) = (scratch, !keyring.isEmpty)
-        keyringFile =
-            keyring.isEmpty ? (apiKeyFile.lastIndex(of: "/").map { apiKeyFile[...$0] } ?? "") + "keyring" : keyring
+        scratchDirectory = scratch
+        self.keyring = keyring
+    }
+
+    func keyringFile(beside apiKeyFile: String) -> String {
+        keyring.isEmpty ? (apiKeyFile.lastIndex(of: "/").map { apiKeyFile[...$0] } ?? "") + "keyring" : keyring
     }
 
     private subscript(key: String) -> Int { values[key] ?? 0 }
@@ -122,7 +124,7 @@ struct InputSettings: Sendable {
                 }
         }
         return lines("inputs") + ["  scratch_directory: \"\(scratchDirectory)\""] + lines("agents")
-            + ["secrets:", "  keyring_file: \"\(isKeyringSet ? keyringFile : "")\""]
+            + ["secrets:", "  keyring_file: \"\(keyring)\""]
     }
 }
 
@@ -141,4 +143,8 @@ struct ReadingLimits: Codable, Sendable {
         limits.entries = max(limits.entries, 5 * files)
         return limits
     }
+}
+
+extension NodeConfiguration {
+    var inputs: InputSettings { self[InputSettings.self] }
 }

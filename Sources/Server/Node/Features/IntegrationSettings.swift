@@ -1,7 +1,7 @@
 import Egress
 
 /// The settings under `integrations`.
-public struct IntegrationSettings: Sendable {
+public struct IntegrationSettings: SettingGroup, Sendable {
     static let all: [Setting] = [
         Setting(
             key: "integrations.public_url", kind: .text, standard: "",
@@ -15,7 +15,7 @@ public struct IntegrationSettings: Sendable {
     let publicURL: String
     public let allowsSecretFiles: Bool
 
-    init(_ reader: inout SettingReader) {
+    init(_ reader: inout SettingReader, files: SettingFiles) {
         let url = reader.text("integrations.public_url")
         if !url.isEmpty, (try? EgressURL(url)) == nil || url.contains(where: { "?#()".contains($0) }) {
             reader.report("integrations.public_url", "must be an http or https URL without a query")
@@ -28,4 +28,8 @@ public struct IntegrationSettings: Sendable {
     var description: [String] {
         ["integrations:", "  public_url: \"\(publicURL)\"", "  allow_secret_files: \(allowsSecretFiles)"]
     }
+}
+
+extension NodeConfiguration {
+    public var integrations: IntegrationSettings { self[IntegrationSettings.self] }
 }

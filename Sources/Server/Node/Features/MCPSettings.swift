@@ -5,7 +5,7 @@ import TextEncoding
 import Yams
 
 /// The settings under `mcp`.
-struct MCPSettings: Sendable {
+struct MCPSettings: SettingGroup {
     private static let key: String = "mcp.servers"
     private static let fields: [String] = ["name", "command", "args", "env", "env_files"]
 
@@ -33,7 +33,7 @@ struct MCPSettings: Sendable {
     private var entries: [Entry] = []
     private(set) var servers: [StdioServer] = []
 
-    init(_ reader: inout SettingReader, read: (String) -> String?) {
+    init(_ reader: inout SettingReader, files: SettingFiles) {
         for (place, item) in reader.objects(Self.key).enumerated() {
             let path = "\(Self.key)[\(place)]"
             for name in item.mapping?.keys.compactMap(\.string) ?? [] where !Self.fields.contains(name) {
@@ -49,7 +49,7 @@ struct MCPSettings: Sendable {
             }
             var secrets: [String: Secret] = [:]
             for (variable, file) in entry.envFiles ?? [:] {
-                secrets[variable] = read(file).map { Secret($0.trimmed) }
+                secrets[variable] = files.read(file).map { Secret($0.trimmed) }
                 if secrets[variable] == nil { reader.report("\(path).env_files", "cannot be read: \(file)") }
             }
             entries.append(entry)

@@ -26,6 +26,7 @@ public struct LocalNode: Sendable {
     public var overrides: [String] = []
     /// A temporary node stops without waiting for running tasks.
     public var isTemporary: Bool = false
+    var features: [any NodeFeature.Type] = NodeFeatures.all
 
     public var keyFile: String { "\(directory)/api-key" }
     public var passwordFile: String { "\(directory)/admin-password" }
@@ -66,7 +67,7 @@ public struct LocalNode: Sendable {
         let sources = ConfigurationSources(
             yaml: String(decoding: settings.written(), as: UTF8.self),
             environment: ProcessInfo.processInfo.environment.filter { !fixedVariables.contains($0.key) },
-            overrides: overrides)
+            overrides: overrides, features: features)
         var configuration = try NodeConfiguration.load(sources)
         configuration.isLocal = true
         configuration.awaitsTasksOnStop = !isTemporary

@@ -3,15 +3,11 @@ import ClusterState
 import FoundationEssentials
 import Logging
 import Orchestration
-import Raft
-import RaftServer
-import Synchronization
 import TextEncoding
 
 /// Sees to it that somebody can log in to a new cluster: whoever leads it makes the user `admin`.
 public final class FirstAdministrator: Sendable {
     private static let pause = Duration.milliseconds(500)
-    private static let pollInterval = Duration.milliseconds(50)
     public static let fileName = "admin-password"
 
     private let cluster: Cluster
@@ -19,7 +15,6 @@ public final class FirstAdministrator: Sendable {
     private let passwordFile: String?
     private let dataFolder: String
     private let logger: Logger
-    private let task = Mutex<Task<Void, Never>?>(nil)
 
     /// - Parameter passwordFile: nil to have the password made up, and written into the data folder.
     init(cluster: Cluster, access: AccessControl, passwordFile: String?, dataFolder: String, logger: Logger) {
@@ -30,25 +25,13 @@ public final class FirstAdministrator: Sendable {
         self.logger = logger
     }
 
-    func start() {
-        task.withLock { task in
-            if task == nil { task = Task { await run() } }
-        }
-    }
-
-    func stop() { task.withLock { $0?.cancel() } }
-
-    /// Returns when the cluster has a user, whoever has made it.
-    private func run() async {
-        repeat {
+    var duty: LeaderDuty {
+        LeaderDuty(name: "create the first user", wakesOn: LeaderDuty.timeOnly) { [self] _ in
             let state = cluster.state
-            guard cluster.hasRecovered, state.machineVersion >= ClusterState.accessSince else { continue }
-            if state.hasUsers { return }
-            if cluster.status?.standing.role == .leader {
-                await make()
-                try? await Task.sleep(for: Self.pause)
-            }
-        } while (try? await Task.sleep(for: Self.pollInterval)) != nil
+            guard state.machineVersion >= ClusterState.accessSince, !state.hasUsers else { return .idle }
+            await make()
+            return .sleep(Self.pause)
+        }
     }
 
     private func make() async {

@@ -11,8 +11,7 @@ import TextEncoding
 struct NodeAccounts {
     let access: AccessControl
     let trail: AuditTrail
-    let checkpoints: AuditCheckpoints
-    let administrator: FirstAdministrator
+    let services: [BackgroundService]
     /// Nil: the roles alone decide.
     let policy: PolicyAgent?
 
@@ -37,12 +36,18 @@ struct NodeAccounts {
             failed: { trail.note($0, tenant: $1) })
         self.access = access
         self.trail = trail
-        checkpoints = AuditCheckpoints(
-            log: log, node: configuration.node, leads: { cluster.status?.isLeader == true },
+        let checkpoints = AuditCheckpoints(
+            log: log, node: configuration.node, leads: { cluster.leads },
             sign: { access.sign(checkpoint: $0) }, clock: clock, logger: logger)
-        administrator = FirstAdministrator(
+        let administrator = FirstAdministrator(
             cluster: cluster, access: access, passwordFile: configuration.adminPasswordFile,
             dataFolder: configuration.dataFolder, logger: logger)
+        let signing = LeaderDuty(name: "sign an audit checkpoint", wakesOn: LeaderDuty.timeOnly, progress: UInt64?.none) {
+            _, period in .sleep(await checkpoints.signIfDue(lastPeriod: &period))
+        }
+        services = [signing, administrator.duty].map { duty in
+            BackgroundService(until: .closeClients) { await duty.run(on: cluster, logger: logger) }
+        }
         policy = configuration.accessServers.policy.map { PolicyAgent($0, client: client, logger: logger) }
     }
 }

@@ -1,4 +1,4 @@
-import API
+import APICore
 import AgentRuntime
 import Egress
 import Logging
@@ -72,9 +72,9 @@ extension RunningNode {
             // Endpoints first: a provider that is asked must be known to the policy.
             var policy = new.egressPolicy
             policy.operatorEndpoints.formUnion(self.configuration.serviceEndpoints)
-            egress.policy = policy
-            agents.tools.change(settings: ToolSettings(new).json)
-            providers.router.reload(new.providers, settings: new.router)
+            parts.egress.policy = policy
+            parts.agents.tools.change(settings: ToolSettings(new).json)
+            parts.providers.router.reload(new.providers, settings: new.router)
             ModelDeprecation.warn(of: new.providers, logger: logger)
             output.level = Logger.Level(rawValue: new.logLevel) ?? output.level
             server.change(new.http.rates)

@@ -1,4 +1,4 @@
-import API
+import APICore
 import Access
 import AgentRuntime
 import Egress
@@ -16,44 +16,28 @@ import Telemetry
 /// `make` joins the parts (`RunningNode+Making.swift`); `run` does what the process is asked for until it ends
 /// (`RunningNode+Requests.swift`). Why they end in this order, `Departure` says.
 public struct RunningNode: Sendable {
-    let configuration: NodeConfiguration
+    let parts: NodeParts
     let output: LogOutput
-    let logger: Logger
-    /// The replicated log, and the state that every node makes of it.
-    let cluster: Cluster
-    /// How everything gets out that asks other servers.
-    let egress: EgressClient
-    let traces: NodeTraces
-    /// The AI providers, and what the cluster agrees on about them.
-    let providers: ProviderAgreement
-    let agents: NodeAgents
-    /// Nil without PostgreSQL.
-    let stores: NodeStores?
-    let cache: NodeCache
     /// Runs the tasks that the cluster gives this node.
     let executor: Executor
-    let learning: BackgroundService
-    let fileExpiry: BackgroundService
-    /// Runs deliveries, rules and schedules.
-    let dispatcher: BackgroundService
-    /// The projections and the maintenance that need PostgreSQL, besides the task projection.
-    let databaseServices: [BackgroundService]
-    let accounts: NodeAccounts
+    /// The services and duties of all features.
+    let services: [BackgroundService]
     /// HTTP and WebSocket.
     let server: APIServer
+
+    var configuration: NodeConfiguration { parts.configuration }
+    var cluster: Cluster { parts.cluster }
+    var logger: Logger { parts.logger }
 
     // MARK: Beginning
 
     func start() async throws(CommandFailure) {
         do {
             try await cluster.start()
-            cache.connection?.start()
-            providers.start()
-            learning.start()
-            fileExpiry.start()
-            accounts.access.start()
-            accounts.trail.start()
-            accounts.checkpoints.start()
+            services.start(.beforeListening)
+            parts.providers.start()
+            parts.accounts.access.start()
+            parts.accounts.trail.start()
             try await server.start()
         } catch let error as ListenError {
             let reason = (error.cause as? IOError).map { String(cString: strerror($0.errnoCode)) } ?? "\(error.cause)"
@@ -64,10 +48,8 @@ public struct RunningNode: Sendable {
         }
         // Last: a node that does not serve should not have begun anybody's task.
         executor.start()
-        dispatcher.start()
-        for service in databaseServices { service.start() }
-        stores?.projector.start()
-        accounts.administrator.start()
+        services.start(.afterListening)
+        parts.stores?.projector.start()
         logger.notice(
             "serving",
             metadata: [
@@ -105,6 +87,12 @@ public struct RunningNode: Sendable {
     }
 
     private func perform(_ step: Departure.Step) async {
+        async let stopped: Void = services.stop(at: step)
+        await stopParts(at: step)
+        await stopped
+    }
+
+    private func stopParts(at step: Departure.Step) async {
         switch step {
         case .awaitBalancer:
             server.leave()
@@ -115,29 +103,21 @@ public struct RunningNode: Sendable {
             logger.info("leadership transfer failed")
         case .finishTasks:
             let timeout = configuration.awaitsTasksOnStop ? departure.patience(of: step) - .seconds(1) : .zero
-            async let deliveries: Void = dispatcher.stop()
             await executor.stop(patience: timeout)
-            await deliveries
         case .closeClients:
             await server.stop(freesThreads: false)
-            accounts.administrator.stop()
             // What the last clients did is written through the log, which is still there.
-            await accounts.checkpoints.stop()
-            await accounts.trail.stop()
-            await accounts.access.stop()
+            await parts.accounts.trail.stop()
+            await parts.accounts.access.stop()
         case .stopProjector:
-            await providers.stop()
-            await learning.stop()
-            await fileExpiry.stop()
-            for service in databaseServices { await service.stop() }
-            await stores?.projector.stop()
+            await parts.providers.stop()
+            await parts.stores?.projector.stop()
         case .leaveCluster: await cluster.stop()
         case .closeStores:
-            for pool in stores?.pools ?? [] { await pool.close() }
-            await cache.connection?.stop()
-            await traces.stop()
-            await egress.shutdown()
-            agents.tools.shutDown()
+            for pool in parts.stores?.pools ?? [] { await pool.close() }
+            await parts.traces.stop()
+            await parts.egress.shutdown()
+            parts.agents.tools.shutDown()
             configuration.scratch.clear()
         }
     }

@@ -1,4 +1,4 @@
-import API
+import APICore
 public import AgentRuntime
 import AnalysisKit
 import BuiltinAgents
@@ -12,9 +12,11 @@ import SecurityAgents
 
 extension NodeConfiguration {
     public var secretFiles: [String] {
-        [apiKeyFile, keyringFile] + [peerTLS?.privateKey, http.tls?.privateKey, adminPasswordFile].compactMap(\.self)
-            + accessServers.secretFiles + providerKeyFiles + mcp.secretFiles
-            + [privacySaltFile, collector.headersFile, cache.urlFile, graph.passwordFile].filter { !$0.isEmpty }
+        var files = [apiKeyFile, keyringFile]
+        files += [peerTLS?.privateKey, http.tls?.privateKey, adminPasswordFile].compactMap(\.self)
+        files += accessServers.secretFiles + providerKeyFiles
+        files += [privacySaltFile, collector.headersFile].filter { !$0.isEmpty }
+        return files + featureSettings.flatMap { $0.secretFiles }
     }
 
     /// What no agent reads: the node's secrets, and the folders where they lie, since others lie beside them.
@@ -23,7 +25,7 @@ extension NodeConfiguration {
         return secretFiles + folders.filter { !$0.isEmpty } + [dataFolder, file, scratch.parent].compactMap(\.self)
     }
 
-    public var keyringFile: String { inputs.keyringFile }
+    public var keyringFile: String { inputs.keyringFile(beside: apiKeyFile) }
 
     var scratch: ScratchDirectory {
         let base = inputs.scratchDirectory.isEmpty ? FileManager.default.temporaryDirectory.path : inputs.scratchDirectory

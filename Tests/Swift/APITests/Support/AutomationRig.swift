@@ -51,7 +51,10 @@ struct AutomationRig: Sendable {
         try await TestNode.runWithUsers(others: others) { node in
             try String(repeating: "ab", count: 32).write(
                 to: node.folder.appendingPathComponent("keyring"), atomically: true, encoding: .utf8)
-            let dispatcher = Task { await Dispatcher(node.automation, intake: node.server.intake).run() }
+            let dispatcher = Task {
+                await Dispatcher(node.automation, intake: node.api.submission, clockCheckInterval: .milliseconds(50))
+                    .run(on: node.cluster)
+            }
             defer { dispatcher.cancel() }
             try await body(AutomationRig(node: node, platform: platform, received: received))
             dispatcher.cancel()

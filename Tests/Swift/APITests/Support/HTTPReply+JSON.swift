@@ -4,6 +4,7 @@ import LoopbackClient
 import Testing
 
 @testable import API
+@testable import APICore
 
 extension HTTPReply {
     var problem: String? { json["type"]?.stringValue?.split(separator: "/").last.map(String.init) }

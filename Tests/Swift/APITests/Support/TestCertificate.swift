@@ -3,6 +3,7 @@ import Glibc
 import NIOSSL
 
 @testable import API
+@testable import APICore
 
 /// A certificate for `localhost` that is its own authority, made by the `openssl` command.
 struct TestCertificate {

@@ -92,6 +92,8 @@ final class TestCluster: ClusterService {
     var state: ClusterState { behaviour.withLock { $0.seen } ?? machine.state }
     var isFenced: Bool { !hasRecovered }
     var hasRecovered: Bool { behaviour.withLock { $0.hasRecovered } }
+    var standing: Standing { watch.standing }
+    var confirmedIndex: LogIndex { state.index }
     var standings: AsyncStream<Standing> { watch.changes() }
 
     var status: ClusterStatus? {

@@ -6,6 +6,7 @@ import SwiftProtobuf
 import Testing
 
 @testable import API
+@testable import APICore
 
 extension TestNode {
     static let password = "correct horse battery"

@@ -1,4 +1,5 @@
 import API
+import APICore
 import Access
 import AgentRuntime
 import Automation
@@ -7,12 +8,14 @@ import Cache
 import Egress
 import Foundation
 import Logging
+import Orchestration
 import Providers
 import RaftServer
 import Secrets
 import Storage
 import Synchronization
 import Telemetry
+import Workers
 
 /// A real server on a free port over a `TestCluster`, with a workspace folder of its own.
 final class TestNode: Sendable {
@@ -22,7 +25,9 @@ final class TestNode: Sendable {
     /// Runs only where a test starts it: it writes to the log by itself.
     let accounts: AccessControl
     let trail: AuditTrail
+    let api: BaseAPI
     let server: APIServer
+    private let workers: WorkerService
     let router: ProviderRouter
     let registry = MetricsRegistry()
     let folder: URL
@@ -33,7 +38,7 @@ final class TestNode: Sendable {
     private init(
         cluster: TestCluster, store: (any TaskStore)?, history: StoredHistory?, access: (any AccessPolicy)?,
         router: ProviderRouter, others: OtherServers, logins: (inout AccessConfiguration) -> Void,
-        _ change: (inout APIConfiguration) -> Void
+        dashboard: [EmbeddedFile], _ change: (inout APIConfiguration) -> Void
     ) throws {
         self.cluster = cluster
         self.router = router
@@ -51,48 +56,69 @@ final class TestNode: Sendable {
         var settings = AccessConfiguration()
         settings.passwordCost.iterationsLog2 = 4
         logins(&settings)
-        accounts = AccessControl(
+        let accounts = AccessControl(
             log: log, node: cluster.identity.node, operatorKey: OperatorKey(Self.key),
             identityProvider: others.identityProvider, configuration: settings,
             clock: { UInt64(WallTime.system().microsecondsSince1970) }, logger: logger,
             failed: { trail.note($0, tenant: $1) })
+        self.accounts = accounts
         self.trail = trail
-        var services = APIServices(
-            cluster: cluster, store: store, access: access, accounts: accounts, trail: trail, catalog: .builtIn(),
-            workspace: try Workspace(roots: [folder.path]), router: router,
-            catalogue: [CatalogueProvider(id: "far", tier: 3, dialect: "cohere_chat", model: "m")], registry: registry)
-        services.history = history
-        services.cache = TieredCache(TieredCache.Settings(), redis: nil, registry: registry, logger: logger)
-        var fileLimits = FileLimits()
-        fileLimits.uploadBytes = 2 << 20
-        services.files = FileStore(DiskFiles(directory: folder.path + "/.amas") { true }, limits: fileLimits)
-        services.vault = SecretVault(keyringFile: folder.path + "/keyring")
+        let vault = SecretVault(keyringFile: folder.path + "/keyring")
         var policy = EgressPolicy()
         (policy.userSchemes, policy.allowPrivate) = ([.http, .https], ["127.0.0.1/32"].compactMap { IPRange($0) })
         // No test reaches a server by name.
         let client = EgressClient(policy: policy, logger: logger) { _ in .failure(.notFound) }
         automation = Automation(
-            log: ClusterAutomationLog(cluster), vault: SecretVault(keyringFile: folder.path + "/keyring"), client: client,
+            log: ClusterAutomationLog(cluster), vault: vault, client: client,
             owners: Owners(accounts: accounts, policy: others.policy), publicURL: "https://amas.example", registry: registry,
             logger: logger, clock: clock.now)
-        services.automation = automation
+        workers = WorkerService(cluster: cluster, registry: registry, logger: logger)
+        var services = APIServices(
+            accounts: accounts, catalog: .builtIn(), workspace: try Workspace(roots: [folder.path]), router: router,
+            automation: automation, workers: workers.presence)
+        services.catalogue = [CatalogueProvider(id: "far", tier: 3, dialect: "cohere_chat", model: "m")]
+        services.store = store
+        services.history = history
+        services.cache = TieredCache(TieredCache.Settings(), redis: nil, registry: registry, logger: logger)
+        var fileLimits = FileLimits()
+        fileLimits.uploadBytes = 2 << 20
+        services.files = FileStore(DiskFiles(directory: folder.path + "/.amas") { true }, limits: fileLimits)
         if others.allowsLoopback { services.egress = { client.policy } }
-        services.policy = others.policy
-        services.graph = others.graph
         services.paths = others.paths
-        server = APIServer(configuration, services, logger: logger)
+        services.dashboard = dashboard
+        let context = APIContext(
+            configuration, cluster: cluster, access: access ?? accounts, trail: trail, policy: others.policy,
+            registry: registry, tracer: nil, logger: logger)
+        api = BaseAPI(context, services)
+        server = api.makeServer(
+            adding: [
+                UploadRoutes(context, files: services.files), SecretRoutes(context, vault: vault),
+                AutomationRoutes(context, automation: automation, intake: api.submission),
+                GraphRoutes(context, service: others.graph, tasks: api.tasks, cache: api.queryCache),
+                MCPServerRoutes(context, mcp: nil),
+                MCPEndpoint(routes: api.routes, authorizer: api.authorizer, workers: workers.presence),
+                FeedbackRoutes(context, submission: api.submission, history: history),
+                ModelRoutes(context, learner: services.learner, store: history?.learning, sizes: api.sizes),
+                WorkRoutes(context, workers: workers, tasks: api.tasks, redact: { $0 }),
+                QueueRoutes(context, presence: workers.presence),
+            ], health: { [] })
     }
 
     /// Runs a node for the time of `body`.
     static func run(
         cluster: TestCluster = TestCluster(), store: (any TaskStore)? = nil, history: StoredHistory? = nil,
         access: (any AccessPolicy)? = nil, router: ProviderRouter = .testing([]), others: OtherServers = OtherServers(),
-        logins: (inout AccessConfiguration) -> Void = { _ in },
+        logins: (inout AccessConfiguration) -> Void = { _ in }, dashboard: [EmbeddedFile] = [],
         configure: (inout APIConfiguration) -> Void = { _ in }, _ body: (TestNode) async throws -> Void
     ) async throws {
         let node = try TestNode(
             cluster: cluster, store: store, history: history, access: access, router: router, others: others,
-            logins: logins, configure)
+            logins: logins, dashboard: dashboard, configure)
+        let background = [
+            Task { await node.workers.run() },
+            Task { await node.workers.leases.duty.run(on: cluster, logger: node.api.context.logger) },
+        ]
+        defer { for task in background { task.cancel() } }
         let result: Result<Void, any Error>
         do {
             try await node.server.start()

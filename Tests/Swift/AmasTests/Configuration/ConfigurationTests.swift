@@ -29,7 +29,7 @@ struct ConfigurationTests {
     /// The problems of a good file after changes to its lines, counted from one.
     private func problems(
         _ changes: [Int: String] = [:], adding more: [String] = [], environment: [String: String] = [:],
-        overrides: [String] = [], canRead: (String) -> Bool = { _ in true }
+        overrides: [String] = [], canRead: @escaping (String) -> Bool = { _ in true }
     ) -> [String] {
         var lines = Self.lines + more
         for (number, line) in changes { lines[number - 1] = line }

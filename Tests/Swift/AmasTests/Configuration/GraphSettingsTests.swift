@@ -8,7 +8,8 @@ struct GraphSettingsTests {
     private func read(_ overrides: String...) -> (settings: GraphSettings, problems: [String]) {
         var reader = SettingReader(
             ConfigurationSources(yaml: "log: {level: info}", environment: [:], overrides: overrides))
-        let settings = GraphSettings(&reader) { $0 == "/password" ? "hunter2\n" : nil }
+        let files = SettingFiles(canRead: { _ in true }, read: { $0 == "/password" ? "hunter2\n" : nil })
+        let settings = GraphSettings(&reader, files: files)
         return (settings, reader.problems.map(\.setting))
     }
 

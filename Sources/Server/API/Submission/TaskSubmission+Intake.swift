@@ -1,0 +1,30 @@
+import APICore
+package import Access
+package import Automation
+import ClusterState
+package import JSON
+package import Orchestration
+package import Storage
+
+// The tasks of rules and schedules pass the same checks as those of clients.
+extension TaskSubmission: TaskIntake {
+    package func prepare(_ body: JSONValue, for principal: Principal) async throws(AutomationError) -> PreparedTask {
+        do throws(Problem) {
+            let checked = try await submission(Call(posting: body.written(), to: "/api/v1/tasks", as: principal))
+            return PreparedTask(checked.command, downloads: checked.downloads)
+        } catch {
+            throw AutomationError(error)
+        }
+    }
+
+    package func task(_ id: String) async throws(AutomationError) -> (task: StoredTask, findings: TaskFindings) {
+        do throws(Problem) {
+            guard let key = TaskKey(tenant: Cluster.defaultTenant, id: id) else { throw notFound }
+            let task = try await tasks.document(key, cluster.state, isStrong: false)
+            let findings = try await Problem.offLoop { [files] in try await TaskFindings(of: task, in: files) }
+            return (task, findings)
+        } catch {
+            throw AutomationError(error)
+        }
+    }
+}

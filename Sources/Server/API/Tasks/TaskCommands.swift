@@ -1,0 +1,97 @@
+import APICore
+import Access
+import ClusterState
+import HTTPTypes
+import Orchestration
+import RaftServer
+import Telemetry
+
+/// Proposes the commands that create and control tasks.
+struct TaskCommands: RequestHandler {
+    let context: APIContext
+    let tasks: TaskReader
+    let submissions: SubmissionGate
+
+    func execute(_ call: Call, onlyDeadLetter: Bool) async throws(Problem) -> Answer {
+        let key = try key(call)
+        if !call.body.isEmpty { _ = try object(call.body, fields: []) }
+        var command = ExecuteTask()
+        command.taskID = key.id
+        command.onlyDeadLetter = onlyDeadLetter
+        command.requestedBy = call.caller.name
+        if let idempotency = try idempotency(call) { command.idempotency = idempotency }
+        return try await triggered(try await propose(Provable(.execute(command)), call))
+    }
+
+    func triggered(_ accepted: Accepted) async throws(Problem) -> Answer {
+        let state = cluster.state
+        var answer = tasks.answer(try await tasks.document(accepted.key, state, isStrong: true), state, status: 202)
+        answer.headers[.location] = "/api/v1/tasks/\(accepted.key.id)"
+        if accepted.isReplayed { answer.headers[.idempotencyReplayed] = "true" }
+        return answer
+    }
+
+    /// If the outcome is unknown because this node was paused or declared dead, a command with an idempotency key is
+    /// proposed once more. The second outcome is then that of the first proposal.
+    func propose(_ body: Command.OneOf_Body, _ call: Call) async throws(Problem) -> Decision {
+        var outcome = await attempt(body, call)
+        // A failure of the second proposal does not reveal the outcome of the first.
+        if outcome.isUnknown, try idempotency(call) != nil, case .outcome(let second) = await attempt(body, call) {
+            outcome = .outcome(second)
+        }
+        switch try outcome.known() {
+        case .task(let key, let revision): return .accepted(Accepted(key: key, revision: revision, isReplayed: false))
+        case .replayed(let key, let revision):
+            metrics.idempotencyReplays.increment()
+            return .accepted(Accepted(key: key, revision: revision, isReplayed: true))
+        case .rejected(let rejection): return .rejected(rejection)
+        case .done: throw Problem(.internal)
+        }
+    }
+
+    private func attempt(_ body: Command.OneOf_Body, _ call: Call) async -> Attempt {
+        do throws(RequestError) {
+            return .outcome(try await propose(body, for: call))
+        } catch {
+            if case .overloaded = error {
+                metrics.refusals.with(SubmissionGate.Refusal.backlog.rawValue).increment()
+                submissions.noteCongestion()
+            }
+            return .error(error)
+        }
+    }
+
+    private enum Attempt {
+        case outcome(Outcome)
+        case error(RequestError)
+
+        /// The command may have taken effect, and a second proposal can show whether it has.
+        var isUnknown: Bool {
+            switch self {
+            case .error(.timedOut), .outcome(.rejected(.sessionEnded)), .outcome(.rejected(.outcomeForgotten)): true
+            case .outcome, .error(.noQuorum), .error(.cutOff), .error(.overloaded), .error(.diskFull),
+                .error(.tooLarge), .error(.stopped), .error(.cancelled):
+                false
+            }
+        }
+
+        func known() throws(Problem) -> Outcome {
+            switch self {
+            case .outcome(let outcome): return outcome
+            case .error(let error): throw Problem(write: error)
+            }
+        }
+    }
+
+    enum Decision {
+        case accepted(Accepted)
+        case rejected(Rejection)
+    }
+
+    /// What a write did: the task, and the revision that the first request gave it.
+    struct Accepted {
+        var key: TaskKey
+        var revision: Revision
+        var isReplayed: Bool
+    }
+}

@@ -1,0 +1,14 @@
+import API
+import APICore
+import Orchestration
+
+/// Uploads and named secrets.
+struct InputsFeature: NodeFeature {
+    let routeGroups: [any RouteGroup]
+    let duties: [LeaderDuty]
+
+    init(_ settings: InputSettings, on node: NodeParts, api: BaseAPI) {
+        routeGroups = [UploadRoutes(api.context, files: node.files), SecretRoutes(api.context, vault: node.vault)]
+        duties = [FileExpiry(node.files, cluster: node.cluster).duty]
+    }
+}

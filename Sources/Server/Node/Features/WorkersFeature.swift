@@ -1,0 +1,20 @@
+import API
+import APICore
+import Orchestration
+import Workers
+
+/// The queues and leases of workers that run users' own code.
+struct WorkersFeature: NodeFeature {
+    let routeGroups: [any RouteGroup]
+    let duties: [LeaderDuty]
+    let services: [BackgroundService]
+
+    init(_ settings: NoSettings, on node: NodeParts, api: BaseAPI) {
+        routeGroups = [
+            WorkRoutes(api.context, workers: node.workers, tasks: api.tasks, redact: node.redactResult),
+            QueueRoutes(api.context, presence: node.workers.presence),
+        ]
+        duties = [node.workers.leases.duty]
+        services = [BackgroundService(from: .beforeListening, node.workers.run)]
+    }
+}
