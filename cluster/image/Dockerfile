@@ -10,16 +10,16 @@ RUN . ./cluster/lib/packages.sh && apt-get update && \
 COPY Package.swift ./
 COPY Tests Tests
 COPY Sources Sources
-COPY cluster/dashboard cluster/
+COPY cluster/dashboard cluster/swift cluster/
 COPY cluster/lib/common.sh cluster/lib/
-RUN cluster/dashboard && swift build -c release --product amas
+RUN cluster/dashboard && cluster/swift build -c release --product amas
 COPY cluster/image/make-root cluster/image/
 # For git targets and the history of a workspace. Set it to "" for a smaller image without them.
 ARG DEBIAN_PROGRAMS="/usr/bin/git /usr/lib/git-core/git-remote-http /usr/lib/git-core/git-remote-https"
 RUN cluster/image/make-root /rootfs .build/release/amas $DEBIAN_PROGRAMS
 
 FROM build AS build-tools
-RUN swift build -c release --product amas-drill && swift build -c release --product provider-sim && rm -r /rootfs && \
+RUN cluster/swift build -c release --product amas-drill && cluster/swift build -c release --product provider-sim && rm -r /rootfs && \
     cluster/image/make-root /rootfs .build/release/amas .build/release/amas-drill .build/release/provider-sim
 
 FROM scratch AS base

@@ -191,6 +191,12 @@ eventually() {
   done
 }
 
+# Runs `swift build` in the current directory. usage: swift_build debug|release ARGUMENT...
+swift_build() {
+  "$project/cluster/swift" build -c "$@" 2>&1 | "$project/cluster/lib/progress" >&2 ||
+    fail "the build failed; run: cd $PWD && $project/cluster/swift build -c $*"
+}
+
 # Prints where the program is. Needs packages.sh. usage: build_amas TREE debug|release [PRODUCT]
 build_amas() {
   local product=${3:-amas}
@@ -198,9 +204,7 @@ build_amas() {
   # shellcheck disable=SC2086
   require_packages $swift_packages
   [ "$product" != amas ] || [ ! -x "$1/cluster/dashboard" ] || "$1/cluster/dashboard" || exit
-  # Without the cached build plan, which would keep the commit of an earlier build.
   step "building $product in $1 ($2); the first build takes several minutes"
-  (cd "$1" && swift build -c "$2" --product "$product" --disable-build-manifest-caching 2>&1) | "$project/cluster/lib/progress" >&2 ||
-    fail "the build failed; run: cd $1 && swift build -c $2 --product $product"
+  (cd "$1" && swift_build "$2" --product "$product") || exit
   realpath "$1/.build/$2/$product"
 }
