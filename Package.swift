@@ -47,7 +47,7 @@ let staticRuntime: [LinkerSetting] = [
 
 // Configured in CPlatform/allocator.c. It must be the shared library: the symbols of an archive are hidden, so the C libraries
 // would keep glibc's malloc.
-let allocator: LinkerSetting = .linkedLibrary("jemalloc")
+let allocator: LinkerSetting = .linkedLibrary("jemalloc", .when(configuration: .release))
 
 func room(
     _ name: String, imports dependencies: [Target.Dependency] = [], exclude: [String] = [], resources: [Resource] = [],
@@ -289,7 +289,7 @@ let tools: [Target] = [
 let testSupport: [Target] = [
     .target(
         name: "TestSupport", dependencies: ["LoopbackServer"], exclude: ["Python"],
-        swiftSettings: settings, linkerSettings: [allocator]),
+        swiftSettings: settings),
     .target(
         name: "DiskFaults", dependencies: ["WriteAheadLog"], swiftSettings: settings),
     .target(name: "ThreadStop"),
