@@ -15,7 +15,9 @@ def test_dependencies_are_drawn_and_listed(page, cluster):
     cluster.wait_for(last)
 
     def is_projected():
-        rows = cluster.api("GET", f"/analytics/graph/dependencies?task_id={first}")["rows"]
+        reply = cluster.send("GET", f"/api/v1/analytics/graph/dependencies?task_id={first}")
+        # All three tasks can finish within one batching interval of the projector.
+        rows = [] if reply.status == 404 else reply.require_success("the graph query").json["rows"]
         return [row["status"] for row in rows] == ["completed"] * 3 or None
 
     eventually(is_projected, "the tasks are in PostgreSQL")

@@ -11,7 +11,7 @@ import httpx2
 import pytest
 from anyio.from_thread import start_blocking_portal
 from client import Amas
-from harness import eventually, unique
+from harness import NODES, eventually, unique
 from mcp import Client, MCPError
 from mcp.client.streamable_http import streamable_http_client
 from provider import Script
@@ -129,6 +129,9 @@ def test_a_task_that_awaits_approval_says_so(amas, assistant, server):
     name = amas.register(server)
     run = amas.run(name, [(f"{name}__write", {})])
     run.approval()
+    # get_task reads an unfinished task from the node that receives the call. A strong read brings a node up to date.
+    for url in map(amas.cluster.node_url, NODES):
+        amas.cluster.send("GET", f"/api/v1/tasks/{run.task_id}?consistency=strong", url=url).require_success("a read")
     task = assistant.call("get_task", task_id=run.task_id)
     assert task["status"] == "waiting_approval" and "approval" in task["waiting"]
 
