@@ -20,7 +20,7 @@ def exists(command):
             return (PROJECT / f"chaos/drills/{name}.yaml").is_file()
         case ["./cluster/rehearse", name]:
             return (PROJECT / f"cluster/rehearsals/{name}.sh").is_file()
-        case ["swift", "test", "--filter", name]:
+        case ["./cluster/swift", "test", "--filter", name]:
             return is_test(name)
     return False
 

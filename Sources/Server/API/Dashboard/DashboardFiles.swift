@@ -90,7 +90,7 @@ struct DashboardFiles: RouteGroup {
         <p>The packages and the container image include it. In a source checkout, build the bundle, build the binary
         again and restart the node:</p>
         <pre>./cluster/dashboard
-        swift build -c release --product amas</pre>
+        ./cluster/swift build -c release --product amas</pre>
         <p><code>./cluster/up</code> runs both commands. The API does not need the dashboard.</p>
         </main></body></html>
         """

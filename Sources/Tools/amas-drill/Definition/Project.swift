@@ -49,7 +49,7 @@ struct Project: Sendable {
         let candidates = given.map { [$0] } ?? ["release", "debug"].map { "\(root)/.build/\($0)/\(product)" }
         guard let path = candidates.first(where: FileManager.default.isExecutableFile) else {
             throw DrillError.refused(
-                "\(given ?? product) was not found; run: swift build -c release --product \(product)")
+                "\(given ?? product) was not found; run: ./cluster/swift build -c release --product \(product)")
         }
         return URL(fileURLWithPath: path).path
     }

@@ -67,7 +67,7 @@ private final class CensusFeature: NodeFeature, RouteGroup {
 @Suite("Node features")
 struct FeatureTests {
     private static func node(in directory: TemporaryFolder, seats: Int) throws -> LocalNode {
-        var node = LocalNode(directory: directory.path, workspaceRoots: [])
+        var node = LocalNode(directory: directory.path, workspaceRoots: [Checkout.root + "/docs"])
         try node.initialize()
         node.features.append(CensusFeature.self)
         node.overrides = ["census.seats=\(seats)"]

@@ -44,7 +44,7 @@ struct ConformanceTests {
         for (title, lines) in requests {
             let known = file.sections.first { $0.title == title }?.given
             #expect(
-                known == lines, "\(name), \(title); if it is right: AMAS_REWRITE=1 swift test --filter ConformanceTests"
+                known == lines, "\(name), \(title); if it is right: AMAS_REWRITE=1 ./cluster/swift test --filter ConformanceTests"
             )
         }
     }

@@ -18,7 +18,7 @@ struct ScenarioTests {
             try Data(played.text.utf8).write(to: url)
         } else if let line = Self.firstDifference(text, played.text) {
             Issue.record(
-                "\(name): \(line)\nif the new output is right: AMAS_REWRITE=1 swift test --filter ScenarioTests")
+                "\(name): \(line)\nif the new output is right: AMAS_REWRITE=1 ./cluster/swift test --filter ScenarioTests")
         }
     }
 

@@ -11,6 +11,6 @@ enum Seeds {
 
     /// The line that a failing test prints.
     static func replay(_ seed: UInt64, _ test: String) -> String {
-        "replay: AMAS_SEED=\(seed) swift test --filter \(test)"
+        "replay: AMAS_SEED=\(seed) ./cluster/swift test --filter \(test)"
     }
 }
