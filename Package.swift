@@ -140,7 +140,10 @@ let services: [Target] = [
     room("Secrets", imports: ["COpenSSL", "ClusterState", "Digests", "Egress", "TextEncoding", "Threads", protobuf]),
     room(
         "Storage",
-        imports: ["Postgres", "ClusterState", "JSON", "Raft", "Telemetry", "TextEncoding", "Threads", logging, protobuf]),
+        imports: [
+            "Postgres", "ClusterState", "Digests", "JSON", "Raft", "Telemetry", "TextEncoding", "Threads", logging,
+            protobuf,
+        ]),
     room("Learning"),
     room("Graph", imports: ["Bolt", "ClusterState", "JSON", "Postgres", "Storage", "Telemetry", logging]),
     room(
@@ -185,8 +188,8 @@ let engine: [Target] = [
     room(
         "Workers",
         imports: [
-            "AgentRuntime", "AnalysisKit", "ClusterState", "Orchestration", "Raft", "RaftServer", "Telemetry",
-            "TextEncoding", logging, protobuf,
+            "AgentRuntime", "AnalysisKit", "ClusterState", "Digests", "Orchestration", "Raft", "RaftServer", "Secrets",
+            "Storage", "Telemetry", "TextEncoding", logging, protobuf,
         ]),
 ]
 

@@ -1,6 +1,7 @@
 package import APICore
 import ClusterState
 package import Orchestration
+import Storage
 
 /// The route groups for tasks, agents, providers, accounts and the cluster, and the parts of them that features use.
 package struct BaseAPI: Sendable {
@@ -36,6 +37,7 @@ package struct BaseAPI: Sendable {
                 context, tasks: tasks, history: services.history, accounts: services.accounts, progress: progress),
             FindingRoutes(context: context, tasks: tasks, files: services.files),
             DeadLetterRoutes(context: context, commands: commands),
+            ErrorGroupRoutes(context: context, store: services.history?.tasks),
             GatewayRoutes(context: context, router: services.router),
             ProviderRoutes(context: context, router: services.router, catalogue: services.catalogue),
             ProviderChecks(router: services.router, limits: limits),

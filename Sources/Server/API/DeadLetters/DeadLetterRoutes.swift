@@ -21,7 +21,9 @@ struct DeadLetterRoutes: RouteGroup, RequestHandler {
                 responses: [.init(200, "One page of results.", schema: "DeadLetterList")], handler: listDeadLetters),
             Route(
                 method: .post, path: "\(list)/{task_id}/replay", access: .needsForTask(.executeTasks),
-                operation: "replay_dead_letter", summary: "Retry a dead letter with its attempt count reset.",
+                operation: "replay_dead_letter",
+                summary:
+                    "Run a dead letter again from the start, which repeats its effects. To continue it, use resume.",
                 headers: ["Idempotency-Key"], body: .json(schema: "Nothing", isOptional: true),
                 responses: [.init(202, "The task will run.", schema: "Task")], handler: replayDeadLetter),
             Route(

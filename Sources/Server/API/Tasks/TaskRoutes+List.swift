@@ -9,19 +9,14 @@ import Storage
 import Telemetry
 
 extension TaskRoutes {
-    static let listParameters = filters + PageRequest.parameters + [.consistency]
+    static let listParameters = filters + formatParameters + PageRequest.parameters + [.consistency]
 
-    private static let filters: [QueryParameter] = [
-        .init(
-            "status", "The task's status.",
-            ["type": "string", "enum": .array(TaskStatus.allCases.map { .string($0.name) })]),
-        .init("task_type", "The task's type.", ["type": "string"]),
-        .init("created_by", "User who created the task.", ["type": "string"]),
-        .init("agent", "An agent in the task's plan.", ["type": "string"]),
-        .init("priority", "The task's priority.", ["type": "integer", "minimum": 1, "maximum": 10]),
-        .init("created_after", "Created at this time or later.", ["type": "string", "format": "date-time"]),
-        .init("created_before", "Created before this time.", ["type": "string", "format": "date-time"]),
-        .init("q", "Words in title or description.", ["type": "string"]),
+    private static let filters: [QueryParameter] = [statusParameter] + TaskFilter.queryParameters
+
+    private static let statusParameter = QueryParameter(
+        "status", "The task's status.", Schemas.word(TaskStatus.allCases.map(\.name)))
+
+    private static let formatParameters: [QueryParameter] = [
         .init("sort", "Sort order. Only one is supported.", ["type": "string", "enum": ["-created_at"]]),
         .init(
             "detail", "`summary` leaves `parameters`, `agent_results`, `result` and `output` empty.",
@@ -121,24 +116,13 @@ extension TaskRoutes {
 extension TaskListQuery {
     fileprivate init(_ call: Call, _ limits: APILimits) throws(Problem) {
         self.init(TaskFilter(tenant: call.caller.tenant), limit: limits.pageDefault)
-        var reader = Reader(query: call.query)
+        var reader = QueryParameterReader(query: call.query)
         filter.status = reader.read(
             "status", "must be one of \(TaskStatus.allCases.map(\.name).joined(separator: ", "))"
         ) { text in
             TaskStatus.allCases.first { $0.name == text }
         }
-        filter.priority = reader.read("priority", "must be a whole number from 1 to 10") { text in
-            UInt32(digits: text).flatMap { 1...10 ~= $0 ? $0 : nil }
-        }
-        let isTime = "must be an RFC 3339 time"
-        filter.createdAfter = reader.read("created_after", isTime) { WallTime(rfc3339: $0) }
-        filter.createdBefore = reader.read("created_before", isTime) { WallTime(rfc3339: $0) }
-        filter.text = reader.read("q", "must have 1 to 32 words") {
-            SearchText($0).flatMap { $0.isEmpty ? nil : $0 }
-        }
-        (filter.taskType, filter.createdBy, filter.agent) = (
-            call.query["task_type"], call.query["created_by"], call.query["agent"]
-        )
+        filter.readParameters(from: &reader)
         let range = 1...limits.pageMaximum
         limit =
             reader.read("limit", "must be a whole number from 1 to \(limits.pageMaximum)") { text in
@@ -160,18 +144,5 @@ extension TaskListQuery {
             start = .after(cursor)
         }
         guard reader.problems.isEmpty else { throw Problem(.badRequest, fields: reader.problems) }
-    }
-
-    /// Collects what is wrong, so that all of it is answered at once.
-    private struct Reader {
-        let query: QueryItems
-        var problems: [FieldProblem] = []
-
-        mutating func read<Value>(_ name: String, _ message: String, _ parse: (String) -> Value?) -> Value? {
-            guard let text = query[name] else { return nil }
-            if let value = parse(text) { return value }
-            problems.append(FieldProblem(name, message))
-            return nil
-        }
     }
 }

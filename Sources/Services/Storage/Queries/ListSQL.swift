@@ -72,7 +72,7 @@ enum ListSQL {
             sql.values)
     }
 
-    private static func exclusion(of covered: [String], _ sql: inout BoundSQL) -> String {
+    static func exclusion(of covered: [String], _ sql: inout BoundSQL) -> String {
         if covered.isEmpty { return "" }
         let ids = sql.bind(.textArray(covered))
         return " AND NOT EXISTS (SELECT FROM unnest(\(ids)) AS live (task_id) WHERE live.task_id = t.task_id)"

@@ -23,6 +23,7 @@ public struct TaskFilter: Sendable, Equatable {
     public var createdBefore: WallTime?
     /// Words of title or description.
     public var text: SearchText?
+    public var failure = FailureFilter()
 
     /// All tasks of a tenant.
     public init(tenant: String) {
@@ -37,6 +38,7 @@ public struct TaskFilter: Sendable, Equatable {
         if let createdAfter, created < createdAfter { return false }
         if let createdBefore, created >= createdBefore { return false }
         if !Self.equal(tenant, task.key.tenant) { return false }
+        if !failure.matches(task) { return false }
         if taskType == nil, createdBy == nil, hidden.isEmpty, agent == nil, text == nil { return true }
         // Of a task that ended a while ago each look decodes it.
         let spec = task.spec
@@ -70,6 +72,7 @@ public struct TaskFilter: Sendable, Equatable {
             let words = "\(sql.bind(.text(text.query)))::tsquery"
             conditions.append(usesWordIndex ? "t.search @@ \(words)" : "ts_match_vq(t.search, \(words))")
         }
+        conditions += failure.conditions(&sql)
         return conditions.joined(separator: " AND ")
     }
 }

@@ -3,8 +3,8 @@ public import Postgres
 
 /// Reads tasks from PostgreSQL. Each call is one snapshot of the database, on any thread or task; nothing blocks.
 public struct TaskQueries: Sendable {
-    private let pool: PostgresPool
-    private let limits: StorageLimits
+    let pool: PostgresPool
+    let limits: StorageLimits
 
     public init(pool: PostgresPool, limits: StorageLimits = StorageLimits()) {
         self.pool = pool
@@ -113,7 +113,7 @@ public struct TaskQueries: Sendable {
     ) async throws(StorageError) -> [String: UInt64] {
         var wide = filter
         wide.status = nil
-        guard connection.hasRollups, let rolledUp = CountSQL.byStatus(wide) else {
+        guard connection.hasRollups, filter.failure.isEmpty, let rolledUp = CountSQL.byStatus(wide) else {
             let statement = allStatuses ? ListSQL.statusCounts(wide, without: covered) : ListSQL.count(filter, without: covered)
             return try await connection.counts(statement, "tasks_count")
         }
@@ -136,7 +136,7 @@ public struct TaskQueries: Sendable {
         }
     }
 
-    private func leaveNewer(
+    func leaveNewer(
         _ overlay: inout LiveOverlay, tenant: String, _ connection: Snapshot
     ) async throws(StorageError) {
         if overlay.isEmpty { return }

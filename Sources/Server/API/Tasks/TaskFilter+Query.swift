@@ -1,0 +1,60 @@
+import APICore
+import JSON
+import Storage
+import Telemetry
+
+/// Parses query parameters and collects their problems, so that one response reports all of them.
+struct QueryParameterReader {
+    let query: QueryItems
+    var problems: [FieldProblem] = []
+
+    mutating func read<Value>(_ name: String, _ message: String, _ parse: (String) -> Value?) -> Value? {
+        guard let text = query[name] else { return nil }
+        if let value = parse(text) { return value }
+        problems.append(FieldProblem(name, message))
+        return nil
+    }
+}
+
+extension TaskFilter {
+    /// The parameters that the task list and the error groups share.
+    static let queryParameters: [QueryParameter] = [
+        .init("task_type", "The task's type.", Schemas.string),
+        .init("created_by", "User who created the task.", Schemas.string),
+        .init("agent", "An agent in the task's plan.", Schemas.string),
+        .init("priority", "The task's priority.", ["type": "integer", "minimum": 1, "maximum": 10]),
+        .init("created_after", "Created at this time or later.", Schemas.time),
+        .init("created_before", "Created before this time.", Schemas.time),
+        .init("q", "Words in title or description.", Schemas.string),
+        .init(
+            "error", "Only failed tasks whose error message contains this text, in upper or lower case.",
+            Schemas.text(1...ErrorSearch.maximumBytes)),
+        .init(
+            "error_group", "Only the failed tasks of this error group.",
+            Schemas.text(matching: "^[0-9a-f]{16}$", example: "0123456789abcdef")),
+        .init("failed_after", "Only tasks that failed at this time or later.", Schemas.time),
+        .init("failed_before", "Only tasks that failed before this time.", Schemas.time),
+    ]
+
+    /// Sets the properties that `queryParameters` describes.
+    mutating func readParameters(from reader: inout QueryParameterReader) {
+        let isTime = "must be an RFC 3339 time"
+        taskType = reader.query["task_type"]
+        createdBy = reader.query["created_by"]
+        agent = reader.query["agent"]
+        priority = reader.read("priority", "must be a whole number from 1 to 10") { text in
+            UInt32(digits: text).flatMap { 1...10 ~= $0 ? $0 : nil }
+        }
+        createdAfter = reader.read("created_after", isTime) { WallTime(rfc3339: $0) }
+        createdBefore = reader.read("created_before", isTime) { WallTime(rfc3339: $0) }
+        text = reader.read("q", "must have 1 to 32 words") {
+            SearchText($0).flatMap { $0.isEmpty ? nil : $0 }
+        }
+        failure.text = reader.read("error", "must have 1 to \(ErrorSearch.maximumBytes) bytes") { ErrorSearch($0) }
+        failure.groupID = reader.read("error_group", "must be the ID of an error group: 16 hexadecimal digits") {
+            ErrorGroupKey.isID($0) ? $0 : nil
+        }
+        failure.after = reader.read("failed_after", isTime) { WallTime(rfc3339: $0) }
+        failure.before = reader.read("failed_before", isTime) { WallTime(rfc3339: $0) }
+    }
+}
