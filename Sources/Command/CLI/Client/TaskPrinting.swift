@@ -4,6 +4,8 @@ import Node
 
 /// Tasks as a person or a script wants to read them.
 enum TaskPrinting {
+    private static let listedErrorCharacters = 120
+
     static func print(_ task: JSONValue, _ format: OutputFormat) {
         switch format {
         case .json: printJSON(task)
@@ -32,13 +34,17 @@ enum TaskPrinting {
         }
     }
 
-    static func printList(_ page: JSONValue, _ format: OutputFormat) {
+    static func printList(_ page: JSONValue, _ format: OutputFormat, showsErrors: Bool = false) {
         guard format == .table else { return printJSON(page) }
         let tasks = page["tasks"]?.arrayValue ?? []
-        let rows = tasks.map { task in
-            ["task_id", "status", "task_type", "priority", "created_at", "title"].map { plain(task[$0]) }
+        var header = ["TASK", "STATUS", "TYPE", "PRIORITY", "CREATED", "TITLE"]
+        if showsErrors { header.append("ERROR") }
+        let rows = tasks.map { task -> [String] in
+            let cells = ["task_id", "status", "task_type", "priority", "created_at", "title"].map { plain(task[$0]) }
+            let error = words(ofFailure: task["error_details"]).prefix(listedErrorCharacters)
+            return showsErrors ? cells + [String(error)] : cells
         }
-        Terminal.output(Terminal.table([["TASK", "STATUS", "TYPE", "PRIORITY", "CREATED", "TITLE"]] + rows))
+        Terminal.output(Terminal.table([header] + rows))
         guard let total = page["total"]?.integerValue, total > tasks.count else { return }
         let next = page["next_cursor"]?.stringValue.map { "; next page: --cursor '\($0)'" } ?? ""
         Terminal.error("\(tasks.count) of \(total)\(next)")
@@ -85,6 +91,16 @@ enum TaskPrinting {
         }
     }
 
+    /// One row for each worker's value that is in the file store instead of the task.
+    private static func largeResults(_ task: JSONValue) -> [[String]] {
+        let results = (task["agent_results"]?.objectValue ?? [:]).sorted { $0.key < $1.key }
+        return results.compactMap { step, result -> [String]? in
+            guard let bytes = result["data_file"]?["bytes"]?.integerValue else { return nil }
+            let command = "amas task data \(plain(task["task_id"])) --step \(step)"
+            return ["data", "\(Terminal.size(Int(clamping: bytes))) (\(command) prints it)"]
+        }
+    }
+
     private static func text(_ task: JSONValue) -> String {
         let names = [
             ("task", "task_id"), ("title", "title"), ("type", "task_type"), ("target", "target"), ("status", "status"),
@@ -100,6 +116,7 @@ enum TaskPrinting {
                 "artifacts", "\(artifacts) (amas task get \(plain(task["task_id"])) --artifacts DIR writes them)",
             ])
         }
+        rows += largeResults(task)
         var text = Terminal.table(rows)
         if let output = task["output"]?.stringValue, !output.isEmpty {
             text += "\n\n" + PlainReport.text(output)

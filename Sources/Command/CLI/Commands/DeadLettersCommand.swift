@@ -32,7 +32,12 @@ struct DeadLettersCommand: ParsableCommand {
     }
 
     struct Replay: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Retry a task.")
+        static let configuration = CommandConfiguration(
+            abstract: "Run a task again from the start, which repeats its effects.",
+            discussion: """
+                The task starts without checkpoints and with new idempotency keys. To continue it without repeating \
+                effects, use amas task resume ID, or amas task resume --dead-letters for all.
+                """)
         @OptionGroup var options: ClientOptions
         @Argument(help: "Task ID.") var id: String
 

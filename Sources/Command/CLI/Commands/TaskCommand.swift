@@ -7,13 +7,18 @@ struct TaskCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "task", abstract: "Submit tasks and follow them.",
         subcommands: [
-            Submit.self, Batch.self, Execute.self, Get.self, Watch.self, Explain.self, List.self, Approve.self, Reject.self,
-            Cancel.self, Delete.self, Feedback.self, Findings.self,
+            Submit.self, Batch.self, Get.self, WorkerData.self, Watch.self, Explain.self, Logs.self, List.self,
+            Errors.self, Resume.self, Execute.self, Approve.self, Reject.self, Cancel.self, Delete.self, Feedback.self,
+            Findings.self,
         ])
 
     struct Execute: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Start a task that was submitted with --hold, or rerun a finished task.")
+            abstract: "Start a task that was submitted with --hold, or rerun a finished task from the start.",
+            discussion: """
+                A rerun has no checkpoints and new idempotency keys, so it repeats the task's effects. To continue a \
+                failed task without repeating them, use amas task resume.
+                """)
         @OptionGroup var options: ClientOptions
         @Argument(help: "Task ID.") var id: String
 
@@ -69,32 +74,6 @@ struct TaskCommand: ParsableCommand {
         }
     }
 
-    struct Explain: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(
-            abstract:
-                "Print a task's timeline: agent selection, nodes, tool runs, provider calls and approval decisions."
-        )
-        @OptionGroup var options: ClientOptions
-        @Argument(help: "Task ID.") var id: String
-
-        func run() async throws {
-            let client = try options.client()
-            let path = "/api/v1/tasks/\(id.percentEncoded)"
-            let task = try await client.request(.get, path).body
-            let runs = try await client.list("\(path)/executions", "executions")
-            guard options.output == .table else { return TaskPrinting.printJSON(runs) }
-            // Without them the rest is worth telling all the same.
-            let events = try? await client.list("\(path)/events", "events")
-            Terminal.output(
-                TaskTimeline(
-                    task: task, executions: runs["executions"]?.arrayValue ?? [],
-                    events: events?["events"]?.arrayValue ?? []
-                ).text)
-            guard events?["partial"] != .bool(false) else { return }
-            Terminal.error("approval decisions may be missing: some of the task's events are unavailable")
-        }
-    }
-
     struct Approve: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Approve a step that is awaiting approval, so that it can start.")
@@ -133,6 +112,7 @@ struct TaskCommand: ParsableCommand {
         @OptionGroup var options: ClientOptions
         @Option(name: .long, help: "Only tasks with this status.") var status: String?
         @Option(name: .long, help: "Only tasks of this type.") var type: String?
+        @OptionGroup var failures: FailureOptions
         @Option(name: .long, help: "Maximum number of tasks (1 to 1000).") var limit: Int = 20
         @Option(name: .long, help: "Continue from the next_cursor of an earlier page.") var cursor: String?
 
@@ -141,12 +121,12 @@ struct TaskCommand: ParsableCommand {
         }
 
         func run() async throws {
-            var query = "?limit=\(limit)"
+            var query = "?limit=\(limit)\(failures.query)"
             if let status { query += "&status=\(status.percentEncoded)" }
             if let type { query += "&task_type=\(type.percentEncoded)" }
             if let cursor { query += "&cursor=\(cursor.percentEncoded)" }
             let answer = try await options.client().request(.get, "/api/v1/tasks" + query)
-            TaskPrinting.printList(answer.body, options.output)
+            TaskPrinting.printList(answer.body, options.output, showsErrors: status == "failed" || !failures.isEmpty)
         }
     }
 

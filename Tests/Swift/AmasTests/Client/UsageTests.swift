@@ -9,7 +9,7 @@ struct UsageTests {
     private static let commands: [[String]] = [
         [], ["init"], ["serve"], ["task"], ["task", "submit"], ["task", "execute"], ["task", "get"],
         ["task", "watch"], ["task", "list"], ["task", "cancel"], ["task", "explain"], ["task", "approve"],
-        ["task", "reject"],
+        ["task", "reject"], ["task", "logs"], ["task", "resume"], ["task", "errors"], ["task", "data"],
         ["agents"], ["agents", "list"], ["agents", "show"], ["agents", "create"], ["agents", "delete"],
         ["dead-letters"], ["dead-letters", "list"], ["dead-letters", "replay"], ["dead-letters", "purge"],
         ["cluster"], ["cluster", "settings"], ["cluster", "status"], ["cluster", "add"], ["cluster", "promote"],
@@ -33,7 +33,9 @@ struct UsageTests {
         "wrong usage is exit code 2, said on the standard error",
         arguments: [
             ["nonsense"], ["task", "submit"], ["task", "get"], ["task", "list", "--timeout", "0"],
-            ["task", "get", "t", "-o", "xml"],
+            ["task", "get", "t", "-o", "xml"], ["task", "resume", "--url", "http://127.0.0.1:1"],
+            ["task", "resume", "t", "--dead-letters", "--url", "http://127.0.0.1:1"],
+            ["task", "errors", "--since", "yesterday", "--url", "http://127.0.0.1:1"],
             ["task", "submit", "--type", "x", "--url", "http://127.0.0.1:1", "--parameter", "novalue"],
             ["task", "submit", "--url", "http://127.0.0.1:1", "--file", "/no/such"],
             ["task", "submit", "--type", "x", "--hold", "--wait", "--url", "http://127.0.0.1:1"],

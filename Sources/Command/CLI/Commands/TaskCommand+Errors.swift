@@ -1,0 +1,49 @@
+import ArgumentParser
+import Egress
+import JSON
+
+extension TaskCommand {
+    struct Errors: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Group failed tasks by their error, largest group first.",
+            discussion: """
+                The tasks of a group have the same type, the same reason, and the same message apart from numbers and \
+                IDs, which are shown as #. amas task list and amas task resume take a group's ID as --group.
+                """)
+        @OptionGroup var options: ClientOptions
+        @OptionGroup var failures: FailureOptions
+        @Option(help: "Only tasks of this type.") var type: String?
+        @Option(help: "Maximum number of groups (1 to 1000).") var limit = 20
+
+        private static let patternCharacters = 120
+
+        func validate() throws {
+            guard (1...1000).contains(limit) else { throw ValidationError("--limit must be from 1 to 1000") }
+        }
+
+        func run() async throws {
+            var query = "?limit=\(limit)\(failures.query)"
+            if let type { query += "&task_type=\(type.percentEncoded)" }
+            let body = try await options.client().request(.get, "/api/v1/error-groups" + query).body
+            guard options.output == .table else { return TaskPrinting.printJSON(body) }
+            let rows = (body["groups"]?.arrayValue ?? []).map { Self.row($0) }
+            Terminal.output(Terminal.table([["GROUP", "TASKS", "LAST FAILURE", "TYPE", "REASON", "ERROR"]] + rows))
+            if let total = body["total"]?.integerValue, total > rows.count {
+                Terminal.error("\(rows.count) of \(total) groups; raise --limit to see more")
+            }
+            if body["truncated"]?.boolValue == true {
+                Terminal.error("too many tasks have failed to count them all; narrow the search with --since or --type")
+            }
+            if body["partial"]?.boolValue == true {
+                Terminal.error("PostgreSQL is unavailable: only recent tasks are counted")
+            }
+        }
+
+        private static func row(_ group: JSONValue) -> [String] {
+            let pattern = TaskPrinting.plain(group["pattern"])
+            let start = pattern.count > patternCharacters ? "\(pattern.prefix(patternCharacters))…" : pattern
+            let fields = ["id", "count", "last_failed_at", "task_type", "reason"]
+            return fields.map { TaskPrinting.plain(group[$0]) } + [start]
+        }
+    }
+}

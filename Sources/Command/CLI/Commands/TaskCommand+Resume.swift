@@ -1,0 +1,107 @@
+import ArgumentParser
+import Egress
+import FoundationEssentials
+import JSON
+import Node
+
+extension TaskCommand {
+    struct Resume: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Continue failed tasks from their checkpoints, without repeating finished work.",
+            discussion: """
+                Name the tasks by ID, or select them with --dead-letters, --error, --group or --since. A task that \
+                cannot be resumed is reported, the others are still resumed, and the exit code is 1. With -o json, the \
+                outcome of each task is one line.
+                """)
+        @OptionGroup var options: ClientOptions
+        @Argument(help: ArgumentHelp("Task IDs.", valueName: "id")) var ids: [String] = []
+        @Option(
+            help: ArgumentHelp(
+                "Discard this checkpoint and the later ones, so that their functions run again.", valueName: "name"))
+        var from: String?
+        @Option(help: "The step of --from, if the plan has several.") var step: String?
+        @Flag(help: "Only dead letters.") var deadLetters = false
+        @OptionGroup var failures: FailureOptions
+        @Option(help: "Only selected tasks of this type.") var type: String?
+        @Flag(help: "Print the IDs of the selected tasks, and resume none.") var dryRun = false
+
+        func validate() throws {
+            let selects = deadLetters || !failures.isEmpty
+            if ids.isEmpty, !selects {
+                throw ValidationError("give task IDs, or select tasks with --dead-letters, --error, --group or --since")
+            }
+            if !ids.isEmpty, selects || type != nil {
+                throw ValidationError("give either task IDs or options that select tasks, not both")
+            }
+            if step != nil, from == nil { throw ValidationError("--step needs --from") }
+        }
+
+        func run() async throws {
+            let client = try options.client()
+            let selected = try await selectedIDs(client)
+            if dryRun {
+                for id in selected { Terminal.output(id) }
+                return
+            }
+            var resumed = 0
+            for id in selected {
+                do throws(CommandFailure) {
+                    try await resume(id, client)
+                    resumed += 1
+                    report(id, problem: nil)
+                } catch {
+                    if ids.count == 1 { throw error }
+                    report(id, problem: error.message)
+                    // Each further task would wait for the same unavailable cluster.
+                    if error.code == .noQuorum || error.code == .timeout { break }
+                }
+            }
+            let summary = "resumed \(resumed) of \(selected.count) tasks"
+            guard resumed == selected.count else { throw CommandFailure(code: .failed, message: summary) }
+            if selected.count != 1 { Terminal.error(summary) }
+        }
+
+        /// The whole selection is read first, because resuming a task removes it from the lists.
+        private func selectedIDs(_ client: ClusterClient) async throws(CommandFailure) -> [String] {
+            guard ids.isEmpty else { return ids }
+            var path = "/api/v1/tasks?status=failed&detail=summary&limit=500\(failures.query)"
+            if let type { path += "&task_type=\(type.percentEncoded)" }
+            guard deadLetters else { return try await Self.oldestFirst(path, "tasks", client) }
+            let letters = try await Self.oldestFirst("\(DeadLettersCommand.path)?limit=500", "dead_letters", client)
+            if failures.isEmpty, type == nil { return letters }
+            let matching = Set(try await Self.oldestFirst(path, "tasks", client))
+            return letters.filter { matching.contains($0) }
+        }
+
+        private static func oldestFirst(
+            _ path: String, _ name: String, _ client: ClusterClient
+        ) async throws(CommandFailure) -> [String] {
+            let list = try await client.list(path, name)
+            if list["partial"]?.boolValue == true {
+                Terminal.error("PostgreSQL is unavailable: only recent tasks are selected")
+            }
+            return (list[name]?.arrayValue ?? []).reversed().map { TaskPrinting.plain($0["task_id"]) }
+        }
+
+        private func resume(_ id: String, _ client: ClusterClient) async throws(CommandFailure) {
+            var body: [String: JSONValue] = [:]
+            if let from { body["from"] = .string(from) }
+            if let step { body["step"] = .string(step) }
+            _ = try await client.request(
+                .post, "/api/v1/tasks/\(id.percentEncoded)/resume", body: JSONValue(members: body),
+                headers: [HTTPHeader("idempotency-key", UUID().uuidString)])
+        }
+
+        private func report(_ id: String, problem: String?) {
+            if options.output == .json {
+                var outcome: [String: JSONValue] = ["task_id": .string(id), "resumed": .bool(problem == nil)]
+                if let problem { outcome["error"] = .string(problem) }
+                TaskPrinting.printJSON(JSONValue(members: outcome))
+            } else if let problem {
+                Terminal.error("cannot resume \(id): \(problem)")
+            } else {
+                Terminal.output("resumed \(id)")
+            }
+        }
+    }
+}

@@ -1,0 +1,61 @@
+import Egress
+import JSON
+import Node
+
+/// The entries of a task's journal, read from as many pages as they take.
+struct TaskJournal {
+    static let kindsWithoutLog = ["attempt", "checkpoint", "approval", "model_call", "tool_call", "resume", "gap"]
+    private static let pageEntries = 1_000
+
+    var entries: [JSONValue] = []
+    /// The messages that model calls name in their prompts, by ID.
+    var messages: [String: JSONValue] = [:]
+    var showsContent = true
+    var isComplete = true
+    /// The node's time when it served the first page.
+    var now: String?
+
+    /// - Parameters:
+    ///   - kinds: nil for all kinds.
+    ///   - since: leaves out the entries that ended before this time.
+    static func read(
+        _ taskID: String, from client: ClusterClient, kinds: [String]? = nil, since: String? = nil
+    ) async throws(CommandFailure) -> TaskJournal {
+        var path = "/api/v1/tasks/\(taskID.percentEncoded)/journal?limit=\(pageEntries)"
+        if let kinds { path += "&kind=\(kinds.joined(separator: ",").percentEncoded)" }
+        if let since { path += "&since=\(since.percentEncoded)" }
+        var journal = TaskJournal()
+        var page = try await client.request(.get, path).body
+        journal.add(page)
+        while let cursor = page["next_cursor"]?.stringValue {
+            page = try await client.request(.get, "\(path)&cursor=\(cursor.percentEncoded)").body
+            journal.add(page)
+        }
+        return journal
+    }
+
+    mutating func add(_ page: JSONValue) {
+        entries += page["entries"]?.arrayValue ?? []
+        messages.merge(page["messages"]?.objectValue ?? [:]) { known, _ in known }
+        if page["shows_content"]?.boolValue == false { showsContent = false }
+        if page["complete"]?.boolValue == false { isComplete = false }
+        if now == nil { now = page["now"]?.stringValue }
+    }
+
+    /// What a reader must know about the parts that are missing.
+    var notes: [String] {
+        var notes: [String] = []
+        if !showsContent {
+            notes.append("values, prompts and log messages are hidden: they need the right to control the task")
+        }
+        if !isComplete { notes.append("entries may be missing: PostgreSQL is unavailable or not configured") }
+        return notes
+    }
+
+    var json: JSONValue {
+        JSONValue(members: [
+            "entries": .array(entries), "messages": JSONValue(members: messages),
+            "shows_content": .bool(showsContent), "complete": .bool(isComplete),
+        ])
+    }
+}
