@@ -1,5 +1,6 @@
 """Client and worker for AMAS. The manual is docs/workers.md in the repository."""
 
+from .checkpoint import Checkpoint, RetryPolicy
 from .client import Client, Task, TaskFailed
 from .context import Approval, Context
 from .errors import AccessDenied, APIError, Error, Interrupted, NonRetryableError, RetryLater, Unavailable
@@ -10,6 +11,7 @@ __all__ = [
     "APIError",
     "AccessDenied",
     "Approval",
+    "Checkpoint",
     "Client",
     "Context",
     "Error",
@@ -17,6 +19,7 @@ __all__ = [
     "NonRetryableError",
     "Result",
     "RetryLater",
+    "RetryPolicy",
     "Task",
     "TaskFailed",
     "Unavailable",

@@ -88,10 +88,10 @@ class Endpoint:
             return self._exchange(self._idle.pop(), method, path, headers, body, timeout)
         return self._exchange(self._connect(timeout), method, path, headers, body, timeout)
 
-    def stream(self, path: str, headers: str, timeout: float) -> http.client.HTTPResponse:
+    def stream(self, path: str, headers: str, body: bytes, timeout: float) -> http.client.HTTPResponse:
         # The response keeps the connection open until it is closed itself.
         with self._connect(timeout) as connection:
-            response = self._send(connection, "GET", path, headers, b"", timeout)
+            response = self._send(connection, "POST" if body else "GET", path, headers, body, timeout)
         if response.status >= 300:
             with response:
                 raise _Refusal(response, response.read())
@@ -158,6 +158,7 @@ class Transport:
             raise ValueError("no endpoint: set AMAS_URL or pass url")
         if not token:
             raise ValueError("no API key: set AMAS_TOKEN or pass token")
+        self.token: str = token
         self._endpoints: list[Endpoint] = [Endpoint(url, token, tls) for url in urls]
         self._current: int = 0
 
@@ -185,10 +186,11 @@ class Transport:
         return json.loads(content) if content else None
 
     def stream(
-        self, path: str, headers: Mapping[str, str], *, timeout: float, retry: Callable[[], bool]
+        self, path: str, headers: Mapping[str, str], body: bytes = b"", *, timeout: float, retry: Callable[[], bool]
     ) -> http.client.HTTPResponse:
+        """A request with a body is a POST. The caller reads and closes the response."""
         lines = _header_lines(headers)
-        return self._fail_over(lambda endpoint: endpoint.stream(path, lines, timeout), retry)
+        return self._fail_over(lambda endpoint: endpoint.stream(path, lines, body, timeout), retry)
 
     def _fail_over(self, attempt: Callable[[Endpoint], Value], retry: Callable[[], bool]) -> Value:
         backoff, count = FIRST_BACKOFF_SECONDS, len(self._endpoints)

@@ -1,16 +1,17 @@
 """Submits and follows tasks."""
 
 import contextlib
+import functools
 import json
 import math
 import os
 import ssl
 import time
 import uuid
-from collections.abc import Iterable, Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from pathlib import Path
 from typing import Any
-from urllib.parse import quote
+from urllib.parse import quote, urlencode
 
 from ._json import encode
 from ._transport import CONNECTION_ERRORS, Transport, within
@@ -30,6 +31,15 @@ UPLOAD_SECONDS: float = 70
 class Task(dict[str, Any]):
     """A task as the API returns it, with its most used fields as properties."""
 
+    # Set by the client if the value is in the file store.
+    _fetch_data: Callable[[], Any] | None = None
+    _data: Any = None
+
+    def __reduce__(self) -> tuple[Any, ...]:
+        """A copy has no connection, so it takes a large value with it."""
+        state = {"_data": self.data} if self._has_file else {}
+        return Task, (dict(self),), state
+
     @property
     def id(self) -> str:
         return str(self["task_id"])
@@ -44,8 +54,20 @@ class Task(dict[str, Any]):
 
     @property
     def data(self) -> Any:
-        """What the agent returned. The results of a plan's steps are in `agent_results`."""
-        return (self["result"] or {}).get("data")
+        """What the agent returned. The results of a plan's steps are in `agent_results`.
+
+        A large value is downloaded when it is first read.
+        """
+        if not self._has_file:
+            return (self["result"] or {}).get("data")
+        if self._fetch_data:
+            self._data = self._fetch_data()
+            self._fetch_data = None
+        return self._data
+
+    @property
+    def _has_file(self) -> bool:
+        return bool((self.get("result") or {}).get("data_file"))
 
     @property
     def error(self) -> str | None:
@@ -149,6 +171,32 @@ class Client:
     ) -> Task:
         return self._control(task_id, "reject", request=request, step=step, reason=reason)
 
+    def resume(self, task_id: str, *, from_checkpoint: str | None = None, step: str | None = None) -> Task:
+        """Continues a failed task or a dead letter from its checkpoints, with the same idempotency keys.
+
+        `from_checkpoint` discards that checkpoint and the later ones. In a plan, `step` says whose it is.
+        """
+        return self._control(task_id, "resume", step=step, **{"from": from_checkpoint})
+
+    def data(self, task_id: str, *, step: str | None = None) -> Any:
+        """What a worker's agent returned, whatever its size. A plan of several steps needs `step`."""
+        query = urlencode({"consistency": "strong"} | ({"step": step} if step else {}))
+        return self._read(f"{_path(task_id)}/data?{query}")
+
+    def journal(self, task_id: str, *, kinds: Iterable[str] = ()) -> list[dict[str, Any]]:
+        """The entries of the task's journal, oldest first. The `prompt` of a model call has its messages in place."""
+        query = {"kind": ",".join([kinds] if isinstance(kinds, str) else kinds)} if kinds else {}
+        entries = []
+        while True:
+            page = self._read(f"{_path(task_id)}/journal?{urlencode({'consistency': 'strong', **query})}")
+            for entry in page["entries"]:
+                if entry.get("prompt"):
+                    entry["prompt"] = [page["messages"].get(message) for message in entry["prompt"]]
+                entries.append(entry)
+            if not page["next_cursor"]:
+                return entries
+            query["cursor"] = page["next_cursor"]
+
     def events(self, task_id: str) -> Iterator[dict[str, Any]]:
         """Yields the task's events from its first to its last. A broken stream resumes where it stopped."""
         headers, name = {"Accept": "text/event-stream"}, ""
@@ -206,7 +254,13 @@ class Client:
         if wait:
             headers["Prefer"] = f"wait={wait}"
         retry = within(self._retry_seconds + wait)
-        return Task(self._transport.call(method, path, body, headers, timeout=REQUEST_SECONDS + wait, retry=retry))
+        task = Task(self._transport.call(method, path, body, headers, timeout=REQUEST_SECONDS + wait, retry=retry))
+        if task._has_file:
+            task._fetch_data = functools.partial(self.data, task.id)
+        return task
+
+    def _read(self, path: str) -> Any:
+        return self._transport.call("GET", path, timeout=UPLOAD_SECONDS, retry=within(self._retry_seconds))
 
 
 def _path(task_id: str) -> str:

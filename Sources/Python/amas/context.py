@@ -1,27 +1,30 @@
 """What an agent's function receives."""
 
-import asyncio
-import contextlib
-import inspect
-import json
-import threading
+import functools
+import io
+import os
+import sys
 import uuid
-from collections import Counter
-from collections.abc import Awaitable, Callable, Coroutine, Iterator, Mapping
-from contextvars import ContextVar
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from concurrent.futures import Executor
 from dataclasses import dataclass
+from pathlib import Path
 from typing import Any, ParamSpec, TypeVar, cast
 
+from . import _approvals, _uploads
+from ._attempt import Attempt
+from ._branches import Branch, current_branch
+from ._call import Call
+from ._fingerprint import Opaque
 from ._json import clean
-from ._lease import Lease, checked_json
+from ._lease import Lease
+from ._steps import Steps
+from .checkpoint import Checkpoint
 from .errors import NonRetryableError
 
 Arguments = ParamSpec("Arguments")
 Value = TypeVar("Value")
-NAME_BYTES: int = 256
 PROGRESS_BYTES: int = 500
-# The full name of the checkpoint whose function is running.
-_running: ContextVar[str] = ContextVar("amas_checkpoint", default="")
 
 
 @dataclass(frozen=True)
@@ -30,35 +33,14 @@ class Approval:
     reason: str
 
 
-class _Names:
-    """Numbers repeated names, and puts nested ones under their checkpoint, whose replay skips them."""
+class Context(Opaque):
+    """One claim of one step of a task. The worker creates it."""
 
-    def __init__(self, separator: str) -> None:
-        self._separator: str = separator
-        self._uses: Counter[str] = Counter()
-        self._lock: threading.Lock = threading.Lock()
-
-    def take(self, name: str) -> str:
-        base = full = f"{outer}/{name}" if (outer := _running.get()) else name
-        with self._lock:
-            while self._uses[full]:
-                self._uses[base] += 1
-                full = f"{base}{self._separator}{self._uses[base]}"
-            self._uses[full] = 1
-        if not name or full != clean(full, NAME_BYTES):
-            raise NonRetryableError(f"the name {full[:40]!r} must be 1 to {NAME_BYTES} bytes of text")
-        return full
-
-
-class Context:
-    """One claim of one step of a task."""
-
-    def __init__(self, lease: Lease) -> None:
+    def __init__(self, lease: Lease, attempt: Attempt, executor: Executor) -> None:
         job = lease.job
         self._lease: Lease = lease
-        self._steps: _Names = _Names("#")
-        # The cluster itself appends "#2" to a request that is made again with other details.
-        self._requests: _Names = _Names(".")
+        self._attempt: Attempt = attempt
+        self._steps: Steps = Steps(attempt, executor)
         self.task_id: str = job["task_id"]
         self.step_id: str = job["step"]
         self.agent: str = job["agent"]
@@ -89,7 +71,22 @@ class Context:
     @property
     def idempotency_key(self) -> str:
         """A UUID that is the same in every attempt. Inside the function of a checkpoint, it is that checkpoint's."""
-        return str(uuid.uuid5(uuid.NAMESPACE_URL, f"amas:{self._lease.job['idempotency_key']}/{_running.get()}"))
+        branch = current_branch()
+        if branch and branch.level.attempt is not self._attempt:
+            branch = None
+        if self._attempt.running and not _has_own_key(branch):
+            problem = NonRetryableError(
+                "ctx.idempotency_key was read in a thread or task that is not known to belong to one checkpoint. "
+                "Read it in the checkpoint's function, and pass it on as an argument."
+            )
+            self._attempt.suspend(problem)
+        name = ""
+        if branch and (call := branch.level.call):
+            name = call.name
+            self._steps.store.reserve(call)
+            for each in branch.enclosing_calls():
+                each.has_read_key = True
+        return str(uuid.uuid5(uuid.NAMESPACE_URL, f"amas:{self._lease.job['idempotency_key']}/{name}"))
 
     @property
     def cancelled(self) -> bool:
@@ -99,7 +96,7 @@ class Context:
     def sleep(self, seconds: float) -> None:
         """Like `time.sleep`, but raises `Interrupted` as soon as the lease ends."""
         self._lease.ended.wait(seconds)
-        self._lease.check()
+        self._attempt.check()
 
     def progress(self, percent: float, message: str = "") -> None:
         """Does not block: the next heartbeat carries the latest report."""
@@ -107,43 +104,35 @@ class Context:
         self._lease.progress = {"percent": int(max(0, min(100, percent))), **text}
 
     def step(
-        self, name: str, function: Callable[Arguments, Value], /, *args: Arguments.args, **kwargs: Arguments.kwargs
+        self,
+        name: str | Checkpoint,
+        function: Callable[Arguments, Value],
+        /,
+        *args: Arguments.args,
+        **kwargs: Arguments.kwargs,
     ) -> Value:
-        """Calls the function and stores its value, or returns the value that an earlier attempt has stored.
+        """Calls the function and stores its value or error, or replays what an earlier attempt has stored.
 
-        Either way the value has been through JSON, so a tuple comes back as a list.
+        Either way the value has been through JSON: a tuple of JSON values comes back as a list, and a value that JSON
+        cannot represent comes back as the type that the function's return annotation names.
         """
-        name = self._steps.take(name)
-        if name in self._lease.job["checkpoints"]:
-            return cast(Value, self._lease.job["checkpoints"].pop(name))
-        with self._computing(name):
-            value = function(*args, **kwargs)
-        if inspect.iscoroutine(value):
-            value.close()
-            raise NonRetryableError(f"the function of checkpoint {name!r} is async; use await ctx.astep(...)")
-        return cast(Value, self._store(name, value))
+        call = self._begin(name, function, args, kwargs)
+        return cast(Value, self._steps.run(call, functools.partial(function, *args, **kwargs)))
 
     def astep(
         self,
-        name: str,
+        name: str | Checkpoint,
         function: Callable[Arguments, Awaitable[Value]],
         /,
         *args: Arguments.args,
         **kwargs: Arguments.kwargs,
     ) -> Coroutine[Any, Any, Value]:
         """`step` for an async function."""
-        # Numbered in the order of the calls, not in that of the event loop.
-        name = self._steps.take(name)
-
-        async def run() -> Value:
-            if name in self._lease.job["checkpoints"]:
-                return cast(Value, self._lease.job["checkpoints"].pop(name))
-            with self._computing(name):
-                pending = function(*args, **kwargs)
-                value = await pending if inspect.isawaitable(pending) else pending
-            return cast(Value, await asyncio.to_thread(self._store, name, value))
-
-        return run()
+        # Counted in the order of the calls, not in that of the event loop.
+        call = self._begin(name, function, args, kwargs)
+        return cast(
+            Coroutine[Any, Any, Value], self._steps.run_async(call, functools.partial(function, *args, **kwargs))
+        )
 
     def request_approval(
         self, name: str, subject: str | None = None, details: Mapping[str, object] | None = None
@@ -152,27 +141,50 @@ class Context:
 
         Otherwise it raises `Interrupted` and frees the slot. After the approval, the agent runs again from its start.
         """
-        name = self._requests.take(name)
-        details = json.loads(checked_json(dict(details or {}), f"the approval request {name!r}"))
-        granted = self._lease.job["approvals"].get(name, {})
-        # Compared as text, because True == 1 in Python. The subject is not compared: the cluster may have redacted it.
-        if json.dumps(granted.get("details"), sort_keys=True) != json.dumps(details, sort_keys=True):
-            self._lease.suspend({"approval": {"name": name, "subject": subject or name, "details": details}})
-        self._lease.check()
+        granted = _approvals.request(self._attempt, self._steps.store, name, subject, details or {}, _caller(1))
         return Approval(granted["approved_by"], granted["reason"])
 
-    @contextlib.contextmanager
-    def _computing(self, name: str) -> Iterator[None]:
-        if self._lease.should_release:
-            self._lease.suspend({"release": True})
-        self._lease.check()
-        token = _running.set(name)
-        try:
-            yield
-        finally:
-            _running.reset(token)
+    def read_upload(self, upload: str | None = None) -> bytes:
+        """The bytes of an `upload:ID` in the task's target or parameters. The default is the target."""
+        buffer = io.BytesIO()
+        _uploads.download(self._lease, self._upload_or_target(upload), buffer)
+        return buffer.getvalue()
 
-    def _store(self, name: str, value: object) -> Any:
-        # A function that has caught the interruption has not computed its real value.
-        self._lease.check()
-        return self._lease.post("checkpoint", {"name": name, "value": value}, f"checkpoint {name!r}")["value"]
+    def download_upload(self, path: str | os.PathLike[str], upload: str | None = None) -> Path:
+        """Like `read_upload`, but streams to a file, which appears only when its digest has been checked."""
+        path = Path(path)
+        partial = path.with_name(f".amas-{uuid.uuid4().hex}")
+        try:
+            with partial.open("xb") as file:
+                _uploads.download(self._lease, self._upload_or_target(upload), file)
+            return partial.replace(path)
+        finally:
+            partial.unlink(missing_ok=True)
+
+    def _upload_or_target(self, upload: str | None) -> str:
+        if upload:
+            return upload
+        if not (self.target or "").startswith("upload:"):
+            raise NonRetryableError("the task's target is not an upload; pass the upload:ID from its parameters")
+        return str(self.target)
+
+    def _begin(
+        self, name: str | Checkpoint, function: Callable[..., object], args: tuple[object, ...], kwargs: dict[str, Any]
+    ) -> Call:
+        options = name if isinstance(name, Checkpoint) else Checkpoint(name)
+        call = Call(options, self._attempt.branch(), function, args, kwargs, _caller(2))
+        self._steps.begin(call)
+        return call
+
+
+def _has_own_key(branch: Branch | None) -> bool:
+    """False where the code may be working for any of the running checkpoints."""
+    if branch is None or branch.is_shared:
+        return False
+    return branch is branch.level.root or (branch.level.call is not None and branch.level.is_open)
+
+
+def _caller(depth: int) -> tuple[str, int]:
+    """The file and line that called into the package, `depth` calls above the caller of this function."""
+    frame = sys._getframe(depth + 1)
+    return frame.f_code.co_filename, frame.f_lineno

@@ -37,7 +37,10 @@ class NonRetryableError(Exception):
 
 
 class RetryLater(Exception):
-    """Raise it in an agent to set the delay before the next attempt. It counts as a failure."""
+    """Raise it in an agent to set the delay before the next attempt. It counts as a failure.
+
+    `seconds` may also be text or a `timedelta`. If it is no duration, the default backoff applies.
+    """
 
     def __init__(self, message: str, seconds: float) -> None:
         super().__init__(message)

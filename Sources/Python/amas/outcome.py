@@ -1,14 +1,24 @@
 """Reports how an agent's function has ended."""
 
+import datetime
+import math
+import traceback
 from dataclasses import dataclass
+from typing import Any
 
-from ._json import clean
-from ._lease import Lease
+from ._attempt import Attempt
+from ._exceptions import members_of, message_of
+from ._json import clean, encode
+from ._lease import check_size
 from ._transport import log
+from ._values import to_plain_json
 from .errors import NonRetryableError, RetryLater
 
 ERROR_BYTES: int = 4_000
+TRACEBACK_CHARACTERS: int = 16_000
 LONGEST_DELAY_SECONDS: int = 86_400
+# How long the completion waits for log lines that do not fit in it.
+LOG_SECONDS: float = 5
 
 
 @dataclass(frozen=True)
@@ -21,34 +31,103 @@ class Result:
     quality: float | None = None
 
 
-def report(lease: Lease, value: object, error: BaseException | None) -> None:
-    """Ends the lease. Raises `Interrupted` if it has ended already."""
+def report(attempt: Attempt, value: object, error: BaseException | None) -> bool:
+    """Ends the lease, after the running checkpoints of an unfinished step. Raises `Interrupted` if it has ended.
+
+    Returns false if another thread has already reported the outcome.
+    """
+    if error is not None:
+        attempt.stop_admitting(error)
+    attempt.settle()
+    with attempt.lease.lock:
+        if attempt.is_reported:
+            return False
+        attempt.is_reported = True
+    attempt.lease.check()
+    suspension = attempt.suspension
     try:
-        if lease.suspension:
-            lease.post("complete", lease.suspension, "the approval request")
-        elif error is None:
-            lease.post("complete", _result(value), "the result")
+        if suspension is None:
+            _succeed(attempt, value)
+        elif isinstance(suspension, BaseException):
+            _fail(attempt, suspension)
         else:
-            _fail(lease, error)
+            if attempt.before_completion:
+                attempt.before_completion()
+            _complete(attempt, suspension, "the approval request")
     except NonRetryableError as rejection:
-        _fail(lease, rejection)
+        _fail(attempt, rejection)
+    return True
 
 
-def _result(value: object) -> dict[str, object]:
-    if not isinstance(value, Result):
-        return {"result": value}
-    fields = {"summary": value.summary, "output": value.output, "quality": value.quality}
-    return {"result": value.data, **{name: field for name, field in fields.items() if field is not None}}
+def _complete(
+    attempt: Attempt, fields: dict[str, object], subject: str, encoded: tuple[str, bytes] | None = None
+) -> None:
+    if not attempt.lines.is_empty and (lines := attempt.lines.send(LOG_SECONDS, keeps_last=True)):
+        fields = {**fields, "lines": lines}
+    attempt.lease.post("complete", fields, subject, encoded)
 
 
-def _fail(lease: Lease, error: BaseException) -> None:
+def _succeed(attempt: Attempt, value: object) -> None:
+    fields: dict[str, object] = {}
+    if isinstance(value, Result):
+        given = {"summary": value.summary, "output": value.output, "quality": value.quality}
+        fields = {name: field for name, field in given.items() if field is not None}
+        value = value.data
+    _complete(attempt, fields, "the result", ("result", _encode_result(value)))
+
+
+def _encode_result(value: object) -> bytes:
+    try:
+        try:
+            encoded = encode(value)
+        except TypeError:
+            encoded = encode(to_plain_json(value))
+    except Exception as error:
+        raise NonRetryableError(f"the result cannot be stored as JSON: {message_of(error)}") from None
+    check_size(encoded, "the result")
+    return encoded
+
+
+def _fail(attempt: Attempt, error: BaseException) -> None:
+    lease = attempt.lease
     log.warning("agent %s failed on %s", lease.job["agent"], lease.job["task_id"], exc_info=error)
-    is_ours = isinstance(error, NonRetryableError | RetryLater) and str(error)
-    message = str(error) if is_ours else f"{type(error).__name__}: {error}"
+    leaves = _leaves(error)
+    decisive = min(leaves, key=_precedence)
+    message = message_of(decisive)
+    if not (message and isinstance(decisive, NonRetryableError | RetryLater)):
+        message = f"{type(decisive).__name__}: {message}"
+    if len(leaves) > 1:
+        message += f" (and {len(leaves) - 1} more in the exception group)"
+    trace = lease.redact("".join(traceback.format_exception(error)))
     failure: dict[str, object] = {
-        "message": clean(message.replace(lease.token, "[lease]"), ERROR_BYTES),
-        "retry": not isinstance(error, NonRetryableError),
+        "message": clean(lease.redact(message), ERROR_BYTES),
+        "retry": not isinstance(decisive, NonRetryableError),
+        "traceback": clean(trace[-TRACEBACK_CHARACTERS:], 4 * TRACEBACK_CHARACTERS),
     }
-    if isinstance(error, RetryLater):
-        failure["retry_after_seconds"] = max(0, min(LONGEST_DELAY_SECONDS, error.seconds))
-    lease.post("complete", {"error": failure}, "the error")
+    if (delay := _delay(decisive)) is not None:
+        failure["retry_after_seconds"] = delay
+    with lease.lock:
+        if names := attempt.caught.to_forget(error, attempt.history.last_sequence):
+            failure["forget"] = names
+    _complete(attempt, {"error": failure}, "the error")
+
+
+def _leaves(error: BaseException) -> list[BaseException]:
+    return [leaf for member in members_of(error) for leaf in _leaves(member)] or [error]
+
+
+def _precedence(error: BaseException) -> tuple[bool, bool, float]:
+    """In a group, an error that forbids a retry comes first, and then the one that asks for the longest delay."""
+    return not isinstance(error, NonRetryableError), not isinstance(error, RetryLater), -(_delay(error) or 0)
+
+
+def _delay(error: BaseException) -> float | None:
+    """Accepts the text of a Retry-After header. With anything that is no duration, the default backoff applies."""
+    if not isinstance(error, RetryLater):
+        return None
+    try:
+        given: Any = error.seconds
+        seconds = given.total_seconds() if isinstance(given, datetime.timedelta) else float(given)
+    except Exception:
+        return None
+    return None if math.isnan(seconds) else max(0, min(LONGEST_DELAY_SECONDS, seconds))

@@ -1,27 +1,27 @@
 """Claims steps from a queue and runs them."""
 
 import contextlib
-import inspect
 import math
 import os
 import queue as queues
 import re
-import signal
 import socket
 import ssl
 import threading
 import time
 import uuid
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Callable, Sequence
 from typing import Any, TypeVar, overload
 
 from ._json import encode
 from ._lease import CALL_SECONDS, Lease, renew
-from ._loop import EventLoop
+from ._logs import capture_logging
+from ._runner import Runner
+from ._signals import stopping_on_signals
+from ._tracking import track_branches
 from ._transport import Transport, log, within
 from .context import Context
 from .errors import AccessDenied, APIError, Error, Interrupted, Unavailable
-from .outcome import report
 
 Agent = TypeVar("Agent", bound=Callable[[Context], object])
 MOST_SLOTS: int = 1_024
@@ -36,6 +36,12 @@ HEARTBEAT_SECONDS: float = 0.5
 HEARTBEAT_RETRY_SECONDS: float = 0.1
 # How long a step may take to reach its next checkpoint once the grace period is over.
 RELEASE_SECONDS: float = 5
+# How long an agent keeps its slot after its lease has ended.
+ABANDON_SECONDS: float = 3
+# Python cannot stop a thread. With more hung ones than this and its slots, the worker exits so that it is restarted.
+MOST_HUNG_THREADS: int = 256
+LOG_SECONDS: float = 0.25
+CLAIM_AGENTS: int = 500
 
 
 class Worker:
@@ -48,6 +54,7 @@ class Worker:
         slots: int = 16,
         lease_seconds: int = 3,
         grace_seconds: float = 20,
+        settle_seconds: float = 30,
         name: str | None = None,
         url: str | Sequence[str] | None = None,
         token: str | None = None,
@@ -57,6 +64,8 @@ class Worker:
             raise ValueError(f"slots is {slots}; it must be 1 to {MOST_SLOTS}")
         if lease_seconds < SHORTEST_LEASE_SECONDS:
             raise ValueError(f"lease_seconds is {lease_seconds}; it must be at least {SHORTEST_LEASE_SECONDS}")
+        if not settle_seconds >= 0:
+            raise ValueError(f"settle_seconds is {settle_seconds}; it must be at least 0")
         self.queue: str = queue
         self.name: str = name or f"{socket.gethostname()[:64]}-{os.getpid()}-{uuid.uuid4().hex[:4]}"
         self._slots: int = slots
@@ -65,6 +74,7 @@ class Worker:
         # Connected by `run`, so that a module with agents can be imported without credentials.
         self._connect: Callable[[], Transport] = lambda: Transport(url, token, tls)
         self._agents: dict[str, Callable[[Context], object]] = {}
+        self._runner: Runner = Runner(self._agents, slots, min(settle_seconds, threading.TIMEOUT_MAX))
         self._definitions: list[dict[str, object]] = []
         # Requests to stop, each with the error that caused it. `put` is safe in a signal handler.
         self._stops: queues.SimpleQueue[BaseException | None] = queues.SimpleQueue()
@@ -74,8 +84,9 @@ class Worker:
         # Guards the three below.
         self._changed: threading.Condition = threading.Condition()
         self._leases: set[Lease] = set()
+        # Leases that have ended, and whose threads have not returned. They count neither as slots nor as threads.
+        self._hung: set[Lease] = set()
         self._threads: int = 0
-        self._loop: EventLoop | None = None
 
     @overload
     def agent(self, function: Agent, /) -> Agent: ...
@@ -108,9 +119,13 @@ class Worker:
         if self._stopping.is_set():
             raise RuntimeError("a worker runs only once; create another")
         transport = self._connect()
-        with self._handling_signals(), contextlib.closing(transport):
+        track_branches()
+        capture_logging()
+        with stopping_on_signals(self.stop), contextlib.closing(transport):
             claims = self._start("claims", lambda: self._claim_steps(transport))
             self._start("heartbeats", lambda: self._send_heartbeats(transport))
+            self._start("logs", self._send_logs)
+            self._start("watchdog", self._watch_for_hangs)
             try:
                 self._await_stop(lambda: True, math.inf)
                 self._stopping.set()
@@ -121,14 +136,6 @@ class Worker:
     def stop(self) -> None:
         """Starts a graceful shutdown, from any thread. A second call ends the grace period."""
         self._stops.put(None)
-
-    @contextlib.contextmanager
-    def _handling_signals(self) -> Iterator[None]:
-        with contextlib.ExitStack() as stack:
-            if threading.current_thread() is threading.main_thread():
-                for number in signal.SIGTERM, signal.SIGINT:
-                    stack.callback(signal.signal, number, signal.signal(number, lambda *_: self.stop()))
-            yield
 
     def _start(self, role: str, body: Callable[[], None]) -> threading.Thread:
         def guarded() -> None:
@@ -166,7 +173,8 @@ class Worker:
                 log.warning("the agent %s has %s, so a worker of %s gets none of its steps", agent_id, has, self.queue)
 
     def _claim_steps(self, transport: Transport) -> None:
-        has_agents, is_connected = False, True
+        has_agents = False
+        last_problem = ""
         while free := self._await_slots():
             start = time.monotonic()
             try:
@@ -175,13 +183,13 @@ class Worker:
                     has_agents = True
                     log.info("worker %s serves the queue %s", self.name, self.queue)
                 jobs = self._claim(transport, min(free, JOBS_PER_CLAIM))
-                is_connected = True
+                last_problem = ""
             except (Unavailable, APIError) as error:
-                if isinstance(error, APIError) and error.status < 500:
-                    raise
-                if is_connected:
-                    log.warning("cannot claim steps, and will keep trying: %s", error)
-                jobs, is_connected = [], False
+                problem = _claim_problem(error)
+                if problem != last_problem:
+                    log.warning("%s, and will keep trying: %s", problem, error)
+                last_problem = problem
+                jobs = []
             for job in jobs:
                 self._accept(Lease(transport, job))
             if not jobs:
@@ -194,7 +202,11 @@ class Worker:
             return 0 if self._stopping.is_set() else self._slots - len(self._leases)
 
     def _claim(self, transport: Transport, count: int) -> list[dict[str, Any]]:
-        body = encode({"queues": [self.queue], "worker": self.name, "max": count, "lease_seconds": self._lease_seconds})
+        fields = {"queues": [self.queue], "worker": self.name, "max": count, "lease_seconds": self._lease_seconds}
+        # With more agents than a claim can name, the worker takes any step, and releases those that it cannot run.
+        if len(self._agents) <= CLAIM_AGENTS:
+            fields["agents"] = list(self._agents)
+        body = encode({**fields, "protocol": 2})
         headers = {"Prefer": f"wait={CLAIM_WAIT_SECONDS}"}
         response = transport.call("POST", "/work/claim", body, headers, timeout=CLAIM_TIMEOUT_SECONDS, retry=within(0))
         return list(response["jobs"]) if response else []
@@ -212,36 +224,40 @@ class Worker:
 
     def _run_steps(self) -> None:
         while lease := self._ready.get():
-            try:
-                self._run_step(lease)
-            except (Interrupted, Error) as error:
-                log.warning("gave up the step of %s: %s", lease.job["task_id"], error)
-            finally:
-                # Stops what the agent has left running in other threads or tasks.
-                lease.end("the step has ended")
-                with self._changed:
-                    self._leases.discard(lease)
-                    self._changed.notify()
+            self._runner.run(lease)
+            with self._changed:
+                if lease in self._hung:
+                    # Another thread has taken this one's place.
+                    self._hung.remove(lease)
+                    return
+                self._leases.discard(lease)
+                self._changed.notify()
 
-    def _run_step(self, lease: Lease) -> None:
-        value, error = None, None
-        try:
-            function = self._agents.get(lease.job["agent"])
-            if function is None:
-                raise LookupError(
-                    f"worker {self.name} has no agent {lease.job['agent']}, only {', '.join(self._agents)}; "
-                    f"every worker of the queue {self.queue} must register all of its agents"
-                )
-            value = function(Context(lease))
-            if inspect.isawaitable(value):
-                with self._changed:
-                    loop = self._loop = self._loop or EventLoop(self._slots)
-                value = loop.run(value, lease)
-        except BaseException as raised:
-            error = raised
-        if lease.ended.is_set():
-            raise Interrupted(lease.end_reason)
-        report(lease, value, error)
+    def _watch_for_hangs(self) -> None:
+        while not self._stopped.wait(HEARTBEAT_SECONDS):
+            self._release(self._runner.replace_blocked_loop(ABANDON_SECONDS))
+            for attempt in self._runner.attempts():
+                if attempt.lease.ended.is_set() and time.monotonic() > attempt.lease.ended_at + ABANDON_SECONDS:
+                    self._abandon(attempt.lease)
+
+    def _abandon(self, lease: Lease) -> None:
+        with self._changed:
+            if lease not in self._leases:
+                return
+            self._leases.remove(lease)
+            self._hung.add(lease)
+            self._threads -= 1
+            self._changed.notify()
+            count = len(self._hung)
+        log.warning("agent %s still runs after the end of its lease on %s", lease.job["agent"], lease.job["task_id"])
+        if count > MOST_HUNG_THREADS + self._slots:
+            raise RuntimeError(f"{count} agents hang after the end of their leases; restart the worker")
+
+    def _send_logs(self) -> None:
+        while not self._stopped.wait(LOG_SECONDS):
+            for attempt in self._runner.attempts():
+                if not attempt.lines.is_empty and not attempt.lease.ended.is_set():
+                    attempt.lines.send(LOG_SECONDS)
 
     def _send_heartbeats(self, transport: Transport) -> None:
         delay = HEARTBEAT_SECONDS
@@ -302,5 +318,13 @@ class Worker:
                 lease.end("the worker has stopped")
             for _ in range(self._threads):
                 self._ready.put(None)
-            if self._loop:
-                self._loop.close()
+        self._runner.close()
+
+
+def _claim_problem(error: Unavailable | APIError) -> str:
+    """Raises the error if repeating the claim cannot help."""
+    if isinstance(error, Unavailable) or error.status >= 500:
+        return "cannot claim steps"
+    if error.code == "wrong_state":
+        return "cannot claim steps until the cluster is upgraded to state machine version 12"
+    raise error

@@ -1,0 +1,57 @@
+"""Requests approvals, and recognises the granted ones in a replay."""
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from ._attempt import Attempt
+from ._call import Call
+from ._history import APPROVAL_PREFIX, NAME_BYTES, invalid_name
+from ._lease import checked_json
+from ._matching import AmbiguousCall, Matcher
+from ._store import Store
+from .checkpoint import Checkpoint
+from .errors import NonRetryableError
+
+
+def request(
+    attempt: Attempt, store: Store, name: str, subject: str | None, details: Mapping[str, object], site: tuple[str, int]
+) -> dict[str, Any]:
+    """Returns the granted request, or suspends the attempt."""
+    if not name:
+        raise invalid_name(name)
+    details = json.loads(checked_json(dict(details), f"the approval request {name!r}"))
+    call = Call(Checkpoint(name), attempt.branch(), request, (subject, details), {}, site)
+    _name(attempt, call)
+    granted = attempt.history.granted.get(call.name, {})
+    # Compared as text, because True == 1 in Python. The subject is not compared: the cluster may have redacted it.
+    if json.dumps(granted.get("details"), sort_keys=True) == json.dumps(details, sort_keys=True):
+        attempt.check()
+        with attempt.lease.lock:
+            attempt.caught.note_value(call)
+        return granted
+    with attempt.lease.lock:
+        if attempt.suspension is None:
+            attempt.before_completion = lambda: _record_owner(attempt, store, call)
+        attempt.suspend({"approval": {"name": call.name, "subject": subject or call.name, "details": details}})
+
+
+def _name(attempt: Attempt, call: Call) -> None:
+    level = call.branch.level
+    try:
+        with attempt.lease.lock:
+            level.approvals = level.approvals or Matcher(level, attempt.history.requests)
+            level.approvals.begin(call)
+            if not call.name:
+                level.approvals.resolve(call, may_wait=False)
+    except AmbiguousCall as error:
+        attempt.suspend(NonRetryableError(str(error)))
+
+
+def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
+    """Without this, the first branch to request that name in the replay would get the approval."""
+    store.prepare(call)
+    name = APPROVAL_PREFIX + call.name
+    if call.branch.level.is_parallel and not call.entry and len(name.encode()) <= NAME_BYTES:
+        fields: dict[str, object] = {"name": name, "call": call.identity.to_text(), "value": None}
+        attempt.lease.post("checkpoint", fields, f"the approval request {call.name!r}")

@@ -1,0 +1,120 @@
+"""One run of an agent under one lease: what is running in it, and how it stops."""
+
+import asyncio
+import threading
+import time
+from collections.abc import Callable
+from typing import NoReturn
+
+from ._branches import Branch, Inside, Level, current_branch
+from ._call import Call
+from ._caught import CaughtErrors
+from ._history import History
+from ._lease import Lease
+from ._logs import LogBuffer
+from .errors import Interrupted
+
+POLL_SECONDS: float = 0.01
+RELEASE: dict[str, object] = {"release": True}
+# The completion to send, or the error to fail with.
+Suspension = dict[str, object] | BaseException
+
+
+class Attempt:
+    def __init__(self, lease: Lease, settle_seconds: float, on_overdue: Callable[["Attempt"], None]) -> None:
+        self.lease: Lease = lease
+        self.history: History = History()
+        self.caught: CaughtErrors = CaughtErrors()
+        self.lines: LogBuffer = LogBuffer(lease)
+        self.top: Level = Level(self, None)
+        self.running: set[Call] = set()
+        # Once set, it decides the outcome, even if the agent catches `Interrupted`.
+        self.suspension: Suspension | None = None
+        # What must be stored before the completion is sent.
+        self.before_completion: Callable[[], object] | None = None
+        self.is_reported: bool = False
+        self.is_closed: bool = False
+        self.settle_seconds: float = settle_seconds
+        self._deadline: float = 0
+        self._on_overdue: Callable[[Attempt], None] = on_overdue
+        self._timer: threading.Timer | None = None
+
+    def branch(self) -> Branch:
+        """The caller's branch. A thread that outlives its checkpoint or serves several tasks has no known one."""
+        branch = current_branch()
+        if not branch or branch.level.attempt is not self or (branch.is_shared and not branch.level.is_open):
+            return self.top.unknown_branch()
+        return branch
+
+    def check(self) -> None:
+        """Raises `Interrupted` unless the caller may go on. During a suspension, only running checkpoints may."""
+        self.lease.check()
+        if self.suspension is not None:
+            calls = self.branch().enclosing_calls()
+            if not calls or calls[0].is_spoiled or calls[0] not in self.running:
+                self.interrupt()
+
+    def admit(self, call: Call) -> None:
+        """Registers a checkpoint whose function is about to run."""
+        if self.lease.should_release:
+            self.suspend(RELEASE)
+        with self.lease.lock:
+            self.check()
+            self.running.add(call)
+            self.caught.note_start(call)
+
+    def suspend(self, suspension: Suspension) -> NoReturn:
+        with self.lease.lock:
+            if self.stop_admitting(suspension) and not self.is_closed:
+                # The agent may never return, for example if it waits for a pool with a hung thread.
+                self._timer = threading.Timer(self.settle_seconds, self._on_overdue, [self])
+                self._timer.daemon = True
+                with Inside(None):
+                    self._timer.start()
+        self.interrupt()
+
+    def stop_admitting(self, suspension: Suspension) -> bool:
+        """Returns false if there is an earlier suspension, which takes precedence."""
+        with self.lease.lock:
+            if self.suspension is not None:
+                return False
+            self.suspension = suspension
+            self._deadline = time.monotonic() + self.settle_seconds
+            return True
+
+    def interrupt(self) -> NoReturn:
+        branch = current_branch()
+        with self.lease.lock:
+            # Any checkpoint may be waiting for a thread whose branch is not known.
+            for call in branch.enclosing_calls() if branch and branch.level.attempt is self else self.running:
+                call.is_spoiled = True
+        self.lease.check()
+        raise Interrupted("the step continues in a later claim")
+
+    def is_settled(self) -> bool:
+        """Whether a suspension need not wait any longer for running checkpoints."""
+        if self.suspension is None or self.lease.ended.is_set() or time.monotonic() > self._deadline:
+            return True
+        with self.lease.lock:
+            return all(call.is_spoiled for call in self.running)
+
+    def settle(self) -> None:
+        while not self.is_settled():
+            time.sleep(POLL_SECONDS)
+
+    async def settle_async(self) -> None:
+        while not self.is_settled():
+            await asyncio.sleep(POLL_SECONDS)
+
+    def close(self, cancels_checkpoints: bool) -> None:
+        """Frees the stored values, since a thread that the agent has started may refer to the attempt for ever."""
+        with self.lease.lock:
+            self.is_closed = True
+            self.history = History()
+            self.caught = CaughtErrors()
+            self.top.checkpoints = None
+            if self._timer:
+                self._timer.cancel()
+            for call in self.running if cancels_checkpoints else ():
+                if call.cancel:
+                    call.cancel()

@@ -1,0 +1,163 @@
+"""Where in an agent the running code is: inside which checkpoint, and in which parallel branch."""
+
+import asyncio
+import hashlib
+import itertools
+import threading
+import weakref
+from collections.abc import Hashable
+from contextvars import ContextVar
+from typing import TYPE_CHECKING, Any
+
+if TYPE_CHECKING:
+    from ._attempt import Attempt
+    from ._call import Call
+    from ._matching import Matcher
+    from ._order import Order
+
+# The path of the threads and tasks whose start was not observed.
+UNKNOWN: str = "?"
+PATH_CHARACTERS: int = 160
+# A logical clock that orders the events of this process.
+tick = itertools.count(1).__next__
+
+
+class Level:
+    """The top of an agent, or the inside of one checkpoint's function. Each level numbers its own calls."""
+
+    def __init__(self, attempt: "Attempt", call: "Call | None") -> None:
+        self.attempt: Attempt = attempt
+        self.call: Call | None = call
+        self.prefix: str = f"{call.name}/" if call else ""
+        self.is_open: bool = True
+        self.root: Branch = Branch(self, call.branch if call else None, "", "")
+        self.branches: dict[str, Branch] = {"": self.root}
+        # These are created by the first call, because most checkpoints have none inside.
+        self.checkpoints: Matcher | None = None
+        self.approvals: Matcher | None = None
+        self.order: Order | None = None
+
+    @property
+    def is_parallel(self) -> bool:
+        return len(self.branches) > 1
+
+    def unknown_branch(self) -> "Branch":
+        return self.branches.get(UNKNOWN) or self.branches.setdefault(
+            UNKNOWN, Branch(self, self.root, UNKNOWN, UNKNOWN)
+        )
+
+
+class Branch:
+    """An asyncio task, a thread or an executor's job. Its path is the same in every replay."""
+
+    def __init__(self, level: Level, parent: "Branch | None", path: str, shape: str) -> None:
+        self.level: Level = level
+        self.parent: Branch | None = parent
+        self.path: str = path
+        # Equal for branches that run the same functions.
+        self.shape: str = shape
+        self.started: int = tick()
+        # True in a plain thread, which may belong to a pool and do the work of other checkpoints or tasks.
+        self.is_shared: bool = False
+        self.is_finished: bool = False
+        self.has_failed: bool = False
+        self.is_interrupted: bool = False
+        # True once a call has run again that had no value. The later calls may differ from the stored ones.
+        self.has_diverged: bool = False
+        self.counts: dict[Hashable, int] = {}
+
+    def count(self, key: Hashable) -> int:
+        """Numbers the calls with this key from 1."""
+        number = self.counts[key] = self.counts.get(key, 0) + 1
+        return number
+
+    def spawn(self, function: str, arguments: tuple[object, ...]) -> "Branch":
+        """A child is identified by its function and simple arguments, so the order in which children start may vary."""
+        if self.path == UNKNOWN:
+            child = Branch(self.level, self, UNKNOWN, UNKNOWN)
+            child.counts = self.counts
+        else:
+            seed = repr((function, [value for value in arguments if type(value) in (str, int)]))
+            digest = _digest(seed)
+            parent = self.path if len(self.path) < PATH_CHARACTERS else f".{_digest(self.path)}"
+            path = f"{parent}.{digest}{self.count(digest)}"
+            child = Branch(self.level, self, path, _digest(self.shape + function))
+            self.level.branches[path] = child
+        child.is_shared = self.is_shared
+        return child
+
+    def lineage(self) -> list["Branch"]:
+        """This branch and its ancestors, also across levels."""
+        branches = [self]
+        while parent := branches[-1].parent:
+            branches.append(parent)
+        return branches
+
+    def enclosing_calls(self) -> list["Call"]:
+        """The checkpoints whose functions this branch is inside, from the innermost."""
+        calls = []
+        level = self.level
+        while level.call:
+            calls.append(level.call)
+            level = level.call.branch.level
+        return calls
+
+
+class _ThreadState(threading.local):
+    branch: Branch | None = None
+
+
+# Frameworks run their tasks and jobs in copies of another context, so the task or thread takes precedence.
+_of_context: ContextVar[Branch | None] = ContextVar("amas_branch", default=None)
+_of_task: "weakref.WeakKeyDictionary[asyncio.Task[Any], Branch | None]" = weakref.WeakKeyDictionary()
+_of_thread: _ThreadState = _ThreadState()
+
+
+def is_on_event_loop() -> bool:
+    return asyncio._get_running_loop() is not None
+
+
+def current_branch() -> Branch | None:
+    """None outside of agents."""
+    inherited = _of_context.get()
+    if is_on_event_loop():
+        task = asyncio.current_task()
+        branch = _of_task.get(task) if task else None
+    else:
+        branch = _of_thread.branch
+        if branch and branch.is_shared and inherited and inherited is not branch:
+            # A pool's thread is running a job in the context of its submitter.
+            branch = None
+    if branch or not inherited:
+        return branch
+    return inherited if inherited.is_shared else inherited.level.unknown_branch()
+
+
+class Inside:
+    """Runs a block of the current task or thread as a branch. With None, the block belongs to no agent."""
+
+    def __init__(self, branch: Branch | None) -> None:
+        self._branch: Branch | None = branch
+        self._task: asyncio.Task[Any] | None = asyncio.current_task() if is_on_event_loop() else None
+        self._outer: Branch | None = _of_task.get(self._task) if self._task else _of_thread.branch
+        self._outer_context: Branch | None = _of_context.get()
+
+    def __enter__(self) -> None:
+        self._set(self._branch)
+        _of_context.set(self._branch)
+
+    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
+        # The garbage collector closes an abandoned coroutine in whatever thread and context it runs in.
+        if kind is not GeneratorExit or not self._task:
+            self._set(self._outer)
+            _of_context.set(self._outer_context)
+
+    def _set(self, branch: Branch | None) -> None:
+        if self._task:
+            _of_task[self._task] = branch
+        else:
+            _of_thread.branch = branch
+
+
+def _digest(text: str) -> str:
+    return hashlib.blake2b(text.encode(errors="replace"), digest_size=5).hexdigest()

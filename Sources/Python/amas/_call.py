@@ -1,0 +1,106 @@
+"""One call of `ctx.step` or `ctx.astep`, and the identity with which a replay recognises it."""
+
+import json
+import os
+from collections.abc import Callable, Mapping
+from typing import TYPE_CHECKING, NamedTuple
+
+from ._branches import Branch, tick
+from ._fingerprint import MUTATED, Fingerprint, fingerprint
+from ._json import clean, encode
+from .checkpoint import Checkpoint
+
+if TYPE_CHECKING:
+    from ._history import Entry
+
+FORMAT: str = "python 1"
+SITE_BYTES: int = 80
+# The attempt, and a number that increases within it.
+Ticket = tuple[int, int]
+
+
+class Identity(NamedTuple):
+    """What the `call` field of a stored checkpoint holds."""
+
+    prefix: str
+    # The name that the agent gave, without the prefix and the number.
+    base: str
+    path: str
+    # Counts the calls of the branch with this name.
+    position: int
+    # Counts those that also have the same content digest.
+    occurrence: int
+    digests: Fingerprint
+    # For messages only, since it changes with the code.
+    site: str
+    # The place among the calls of its level in the order of finishing.
+    ticket: Ticket | None = None
+    is_typed: bool = False
+
+    def to_text(self) -> str:
+        """The prefix and the base are the start of the stored name, so their lengths are enough."""
+        return encode([FORMAT, len(self.prefix), len(self.base), *self[2:]]).decode()
+
+    @staticmethod
+    def from_text(name: str, text: str | None) -> "Identity | None":
+        """None for a checkpoint that an earlier release or another library has stored."""
+        if not text or not text.startswith(f'["{FORMAT}",'):
+            return None
+        _, start, length, path, position, occurrence, digests, site, ticket, is_typed = json.loads(text)
+        prefix = name[:start]
+        base = name[start : start + length]
+        order = (ticket[0], ticket[1]) if ticket else None
+        return Identity(prefix, base, path, position, occurrence, Fingerprint(*digests), site, order, is_typed)
+
+    def describe(self) -> str:
+        return f"call {self.position} of {self.base!r}{' in a parallel branch' if self.path else ''} at {self.site}"
+
+
+class Call:
+    def __init__(
+        self,
+        options: Checkpoint,
+        branch: Branch,
+        function: Callable[..., object],
+        args: tuple[object, ...],
+        kwargs: Mapping[str, object],
+        site: tuple[str, int],
+    ) -> None:
+        self.options: Checkpoint = options
+        self.branch: Branch = branch
+        self.function: Callable[..., object] = function
+        self.started: int = tick()
+        reading = fingerprint(function, args, kwargs)
+        digests = reading.digests
+        self.has_data: bool = reading.has_data
+        # Kept until the call returns, and only if they can change.
+        self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
+        if reading.is_mutable:
+            self.arguments = args, kwargs
+        place = clean(f"{os.path.basename(site[0])}:{site[1]}", SITE_BYTES)
+        # The matcher counts the call, and gives it its stored name.
+        self.identity: Identity = Identity(branch.level.prefix, options.name, branch.path, 0, 0, digests, place)
+        self.name: str = ""
+        self.entry: Entry | None = None
+        self.is_first_of_name: bool = False
+        # True while a replay could give the name, and so the idempotency key, to another call.
+        self.needs_reservation: bool = False
+        self.has_read_key: bool = False
+        # True once its function was interrupted. Whatever the function then returns is not its real value.
+        self.is_spoiled: bool = False
+        self.started_seconds: float = 0
+        # Set while an async function runs.
+        self.cancel: Callable[[], object] | None = None
+        self.is_cancelled: bool = False
+        self.has_returned: bool = False
+
+    def discount_mutations(self) -> None:
+        """A replay skips the function, so a list or a counter that the function changes will differ there."""
+        if arguments := self.arguments:
+            pairs = zip(self.identity.digests, fingerprint(self.function, *arguments).digests, strict=True)
+            digests = Fingerprint(*(before if before == after else MUTATED for before, after in pairs))
+            self.identity = self.identity._replace(digests=digests)
+
+    @property
+    def is_inside_retry(self) -> bool:
+        return bool(self.branch.level.call) and any(outer.options.retry for outer in self.branch.enclosing_calls())

@@ -1,0 +1,92 @@
+"""Decides which stored errors a failed attempt forgets, so that their functions are called again."""
+
+from dataclasses import dataclass
+
+from ._branches import Branch, tick
+from ._call import Call
+from ._exceptions import members_of
+
+MOST_FORGOTTEN: int = 1_000
+
+
+@dataclass(frozen=True)
+class _Raised:
+    call: Call
+    error: BaseException
+    at: int
+    # None unless an earlier attempt has stored the error.
+    sequence: int | None
+
+
+class CaughtErrors:
+    """An error is history if the agent went on from it. The caller holds the attempt's lock."""
+
+    def __init__(self) -> None:
+        self._raised: list[_Raised] = []
+        # When each branch started its latest call that has a value or an approval.
+        self._progress: dict[Branch, int] = {}
+        self._last_start: int = 0
+
+    def note_start(self, call: Call) -> None:
+        self._last_start = max(self._last_start, call.started)
+
+    def note_value(self, call: Call) -> None:
+        if self._raised:
+            self._progress[call.branch] = max(call.started, self._progress.get(call.branch, 0))
+
+    def note_error(self, call: Call, error: BaseException, sequence: int | None) -> None:
+        self._raised.append(_Raised(call, error, tick(), sequence))
+
+    def to_forget(self, final: BaseException, last_sequence: int) -> list[str]:
+        causes = _causes(final)
+        effects = [raised.call for raised in self._raised if raised.call.has_read_key]
+        fatal = [raised for raised in self._raised if id(raised.error) in causes]
+        others = [
+            raised
+            for raised in self._raised[: -MOST_FORGOTTEN - 1 : -1]
+            if id(raised.error) not in causes and not self._is_history(raised, effects, last_sequence)
+        ]
+        return [raised.call.name for raised in fatal + others][:MOST_FORGOTTEN]
+
+    def _is_history(self, raised: _Raised, effects: list[Call], last_sequence: int) -> bool:
+        if raised.sequence is not None:
+            # This attempt may have failed before it reached what an earlier one did after the error.
+            return raised.sequence < last_sequence or self._last_start > raised.at
+        if any(_follows(raised, branch, started) for branch, started in self._progress.items()):
+            return True
+        # A fallback that has failed may still have had its effect. Another try of the same call is no fallback.
+        return any(
+            _follows(raised, call.branch, call.started) and not _is_same_work(call, raised.call) for call in effects
+        )
+
+
+def _follows(raised: _Raised, branch: Branch, started: int) -> bool:
+    """Whether a call can be a reaction to the error. A sibling that merely continues beside a failed branch is not."""
+    if started < raised.at:
+        return False
+    origin = raised.call.branch
+    was_handled = origin.is_finished and not origin.has_failed
+    return was_handled or branch in origin.lineage() or any(outer.started > raised.at for outer in _spawned(branch))
+
+
+def _spawned(branch: Branch) -> list[Branch]:
+    """The branch and its ancestors, without those that are only the inside of a checkpoint."""
+    return [outer for outer in branch.lineage() if outer.path]
+
+
+def _is_same_work(first: Call, second: Call) -> bool:
+    is_same_name = first.identity.base == second.identity.base
+    return is_same_name and first.identity.digests.content == second.identity.digests.content
+
+
+def _causes(final: BaseException) -> set[int]:
+    """The IDs of the error, its explicit causes and its members. Its implicit context may have been handled."""
+    found: set[int] = set()
+    remaining = [final]
+    while remaining:
+        error = remaining.pop()
+        if id(error) not in found:
+            found.add(id(error))
+            remaining += members_of(error)
+            remaining += [error.__cause__] if error.__cause__ else []
+    return found

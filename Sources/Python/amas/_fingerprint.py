@@ -1,0 +1,164 @@
+"""Digests of a call's function and arguments that are the same in every process. No `repr` of user code is used."""
+
+import dataclasses
+import datetime
+import decimal
+import enum
+import functools
+import hashlib
+import pathlib
+import types
+import uuid
+from collections.abc import Mapping
+from typing import Any, NamedTuple
+
+# The parts of a call, from the one that a replay is most likely to repeat exactly.
+PLAIN, CONTENT, CAPTURED = range(3)
+# How much of each argument or variable is read for each part.
+MOST_VALUES: int = 2_000
+MOST_CAPTURED_VALUES: int = 200
+MOST_DEPTH: int = 12
+MOST_CHARACTERS: int = 65_536
+# Takes the place of a stored digest that says nothing, because the function has changed its own input.
+MUTATED: str = ""
+_NUMBERS: frozenset[type] = frozenset({int, float, bool, type(None)})
+_PRINTABLE: tuple[type, ...] = (
+    datetime.date,
+    datetime.time,
+    datetime.timedelta,
+    decimal.Decimal,
+    uuid.UUID,
+    pathlib.PurePath,
+)
+
+
+class Fingerprint(NamedTuple):
+    """Each digest includes the ones before it."""
+
+    # Arguments that are plain data, and the strings and integers that a lambda captures.
+    plain: str
+    # The function's name, and the fields of dataclasses and pydantic models, where frameworks put times and random IDs.
+    content: str
+    # Captured variables and the attributes of other objects, which may be state that changes between attempts.
+    captured: str
+
+
+class Opaque:
+    """The attributes of a subclass are left out of fingerprints."""
+
+
+class Reading(NamedTuple):
+    digests: Fingerprint
+    # Whether the call has any data that could distinguish it from another call of its function.
+    has_data: bool
+    is_mutable: bool
+
+
+def fingerprint(function: object, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Reading:
+    reader = _Reader()
+    reader.read_call(function, args, kwargs)
+    state = hashlib.blake2b(digest_size=8)
+    digests = []
+    for tokens in reader.tokens:
+        state.update("\0".join(tokens).encode(errors="replace"))
+        digests.append(state.hexdigest())
+    return Reading(Fingerprint(*digests), reader.has_data, reader.is_mutable or bool(reader.tokens[CAPTURED]))
+
+
+class _Reader:
+    def __init__(self) -> None:
+        self.tokens: tuple[list[str], list[str], list[str]] = ([], [], [])
+        self.has_data: bool = False
+        self.is_mutable: bool = False
+        self._budgets: list[int] = []
+
+    def read_call(self, function: object, args: tuple[object, ...], kwargs: Mapping[str, object]) -> None:
+        while isinstance(function, functools.partial):
+            args = function.args + args
+            kwargs = {**function.keywords, **kwargs}
+            function = function.func
+        self.tokens[CONTENT].append(str(getattr(function, "__qualname__", None) or type(function).__qualname__))
+        for value in args:
+            self._read_variable(value, PLAIN)
+        for name in sorted(kwargs):
+            self.tokens[PLAIN].append(name)
+            self._read_variable(kwargs[name], PLAIN)
+        if isinstance(function, types.FunctionType):
+            self._read_closure(function)
+        elif not isinstance(owner := getattr(function, "__self__", function), types.ModuleType | None):
+            self._read_variable(owner, CAPTURED)
+
+    def _read_closure(self, function: types.FunctionType) -> None:
+        values = list(function.__defaults__ or ())
+        for cell in function.__closure__ or ():
+            try:
+                values.append(cell.cell_contents)
+            except ValueError:
+                values.append(None)
+        # A lambda only passes arguments on, whereas a nested function may keep counters in its variables.
+        is_lambda = function.__name__ == "<lambda>"
+        for value in values:
+            self._read_variable(value, PLAIN if is_lambda and type(value) in (str, int) else CAPTURED)
+
+    def _read_variable(self, value: object, part: int) -> None:
+        self._budgets = [MOST_VALUES, MOST_VALUES, MOST_CAPTURED_VALUES]
+        try:
+            self._read(value, part, 0)
+        except Exception:
+            # Another thread has changed a container, or an object has a faulty attribute.
+            self.tokens[CAPTURED].append("unreadable")
+
+    def _read(self, value: Any, part: int, depth: int) -> None:
+        self._budgets[part] -= 1
+        tokens = self.tokens[part]
+        if (text := _scalar(value)) is not None:
+            self.has_data = True
+            tokens.append(text)
+            return
+        self.is_mutable = True
+        if depth >= MOST_DEPTH:
+            tokens.append("deep")
+        elif isinstance(value, list | tuple):
+            tokens.append(f"list {len(value)}")
+            self._read_each(value, part, depth)
+        elif isinstance(value, dict):
+            tokens.append(f"dict {len(value)}")
+            is_sortable = len(value) <= MOST_VALUES and all(type(key) is str for key in value)
+            self._read_each(sorted(value.items()) if is_sortable else value.items(), part, depth)
+        elif isinstance(value, set | frozenset):
+            tokens.append(f"set {len(value)}")
+            if len(value) <= self._budgets[part]:
+                self._read_each(sorted(_scalar(item) or "" for item in value), part, depth)
+        else:
+            tokens.append("object")
+            self._read_object(value, part, depth)
+
+    def _read_each(self, values: Any, part: int, depth: int) -> None:
+        for value in values:
+            if self._budgets[part] <= 0:
+                return
+            self._read(value, part, depth + 1)
+
+    def _read_object(self, value: Any, part: int, depth: int) -> None:
+        if isinstance(value, Opaque | type | types.ModuleType | types.FunctionType):
+            return
+        if dataclasses.is_dataclass(value):
+            fields = (getattr(value, field.name, None) for field in dataclasses.fields(value))
+            self._read_each(fields, max(part, CONTENT), depth)
+        elif hasattr(type(value), "__pydantic_fields__"):
+            self._read_each(vars(value).values(), max(part, CONTENT), depth)
+        elif isinstance(attributes := getattr(value, "__dict__", None), dict):
+            public = (item for name, item in attributes.items() if name[:1] != "_" and type(item) in (str, int))
+            self._read_each(public, CAPTURED, depth)
+
+
+def _scalar(value: Any) -> str | None:
+    if type(value) in _NUMBERS:
+        return hex(value) if type(value) is int else repr(value)
+    if isinstance(value, enum.Enum):
+        return f"enum {value.name}"
+    if isinstance(value, str | bytes):
+        half = MOST_CHARACTERS // 2
+        sample = value if len(value) <= MOST_CHARACTERS else value[:half] + value[-half:]  # type: ignore[operator]
+        return f"text {len(value)} {sample if isinstance(sample, str) else sample.hex()}"
+    return f"value {value}" if isinstance(value, _PRINTABLE) else None

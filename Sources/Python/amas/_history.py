@@ -1,0 +1,108 @@
+"""The checkpoints and approvals that earlier attempts have stored, and the names that this attempt has given out."""
+
+from collections import defaultdict
+from dataclasses import dataclass
+from typing import Any
+
+from ._call import Call, Identity
+from ._json import clean
+from ._lease import Lease
+from .errors import NonRetryableError
+
+NAME_BYTES: int = 256
+# A request from a parallel branch stores a checkpoint with this prefix, which says whose request it is.
+APPROVAL_PREFIX: str = "(approval) "
+
+
+@dataclass(eq=False)
+class Entry:
+    name: str
+    identity: Identity | None
+    sequence: int
+    # Exactly one of `value`, `value_bytes`, `error` and `pending`, as in the protocol.
+    content: dict[str, Any]
+    taken_by: Call | None = None
+
+    @property
+    def is_pending(self) -> bool:
+        return bool(self.content.get("pending"))
+
+    @property
+    def error(self) -> dict[str, Any] | None:
+        return self.content.get("error")
+
+
+class Names:
+    """Numbers repeated names: `page`, `page#2`. A stored identity keeps its name for its own call."""
+
+    def __init__(self, separator: str) -> None:
+        self.entries: dict[str, Entry] = {}
+        self._separator: str = separator
+        self._by_prefix: defaultdict[str, dict[str, Entry]] = defaultdict(dict)
+        self._used: set[str] = set()
+        self._numbers: dict[str, int] = {}
+
+    def add(self, entry: Entry) -> None:
+        self.entries[entry.name] = entry
+        if entry.identity:
+            self._by_prefix[entry.identity.prefix][entry.name] = entry
+
+    def identified(self, prefix: str) -> list[Entry]:
+        """The entries of one level that have an identity."""
+        return list(self._by_prefix.get(prefix, {}).values())
+
+    def allocate(self, base: str) -> str:
+        """Returns the first free name. It may be that of an entry without identity, which replays by position."""
+        name = base
+        while name in self._used or (name in self.entries and self.entries[name].identity):
+            number = self._numbers[base] = self._numbers.get(base, 1) + 1
+            name = f"{base}{self._separator}{number}"
+        if name != clean(name, NAME_BYTES):
+            raise invalid_name(name)
+        self._used.add(name)
+        return name
+
+    def rewind(self, prefix: str) -> None:
+        """Prepares the replay of the calls inside a checkpoint whose function is retried."""
+        self._used = {name for name in self._used if not name.startswith(prefix)}
+        self._numbers = {base: number for base, number in self._numbers.items() if not base.startswith(prefix)}
+        for name, entry in self.entries.items():
+            if name.startswith(prefix):
+                entry.taken_by = None
+
+
+class History:
+    def __init__(self) -> None:
+        self.checkpoints: Names = Names("#")
+        # The cluster itself appends "#2" to a request that is made again with other details.
+        self.requests: Names = Names(".")
+        self.granted: dict[str, dict[str, Any]] = {}
+        self.last_sequence: int = 0
+
+    def load(self, lease: Lease) -> None:
+        fields: dict[str, object] = {}
+        while True:
+            page = lease.post("checkpoints", fields, "the request for the checkpoints")
+            for stored in page["checkpoints"]:
+                self._add(stored)
+            for name, approval in page["approvals"].items():
+                self.granted[name] = approval
+                self.last_sequence = max(self.last_sequence, approval["sequence"])
+            if not page["next_cursor"]:
+                return
+            fields = {"cursor": page["next_cursor"]}
+
+    def _add(self, stored: dict[str, Any]) -> None:
+        name = stored.pop("name")
+        call = stored.pop("call", None)
+        sequence = stored.pop("sequence")
+        self.last_sequence = max(self.last_sequence, sequence)
+        if name.startswith(APPROVAL_PREFIX) and call:
+            request = name.removeprefix(APPROVAL_PREFIX)
+            self.requests.add(Entry(request, Identity.from_text(request, call), sequence, {"pending": True}))
+        else:
+            self.checkpoints.add(Entry(name, Identity.from_text(name, call), sequence, stored))
+
+
+def invalid_name(name: str) -> NonRetryableError:
+    return NonRetryableError(f"the name {name[:40]!r} must be 1 to {NAME_BYTES} bytes of text")

@@ -1,0 +1,166 @@
+"""Writes the outcome of a checkpoint to the cluster, and turns a stored one back into a value or an exception."""
+
+import copy
+import json
+from typing import Any, NoReturn
+
+from . import _exceptions, _values
+from ._annotations import return_annotation
+from ._attempt import Attempt
+from ._call import Call
+from ._history import Entry
+from ._json import encode
+from ._lease import DOWNLOAD_SECONDS, check_size
+from .errors import Error, NonRetryableError
+
+
+class Store:
+    """Its methods block, except where noted."""
+
+    def __init__(self, attempt: Attempt) -> None:
+        self._attempt: Attempt = attempt
+        # Errors inside a checkpoint with a retry policy. Its next try calls their functions again, so they are
+        # stored only when the function goes on to another checkpoint.
+        self._deferred: dict[Call, BaseException] = {}
+
+    def is_prepared(self, call: Call) -> bool:
+        """Whether `prepare` and `reserve` have nothing to do. Does not block."""
+        calls = [call, *call.branch.enclosing_calls()]
+        return not self._deferred and not any(each.needs_reservation for each in calls)
+
+    def prepare(self, call: Call) -> None:
+        """Stores what must be known in a replay before the function has any effect."""
+        if outer := call.branch.level.call:
+            self.reserve(outer)
+            for failed, error in self._take_deferred(call.branch.enclosing_calls()[-1]):
+                self._write_error(failed, error)
+
+    def reserve(self, call: Call) -> None:
+        """Binds the name, and so the idempotency key, to this call."""
+        if call.needs_reservation:
+            self._write(call, {"pending": True})
+            call.needs_reservation = False
+
+    def discard_deferred(self, outer: Call) -> None:
+        """Does not block."""
+        self._take_deferred(outer)
+
+    def save_value(self, call: Call, value: object) -> object:
+        """Returns the value as a replay will return it."""
+        encoded, restored = self._encode(call, value)
+        self._write(call, {}, encoded)
+        return restored
+
+    def save_error(self, call: Call, error: BaseException) -> None:
+        if call.is_inside_retry:
+            with self._attempt.lease.lock:
+                self._deferred[call] = error
+        else:
+            self._write_error(call, error)
+
+    def replay(self, call: Call, entry: Entry) -> object:
+        """Blocks only for an entry with `value_bytes`."""
+        if entry.error is not None:
+            self._raise_again(call, entry, entry.error)
+        if "value_bytes" in entry.content:
+            stored = self._fetch(call)
+        elif call.is_inside_retry:
+            stored = copy.deepcopy(entry.content["value"])
+        else:
+            stored = entry.content.pop("value")
+        with self._attempt.lease.lock:
+            self._attempt.caught.note_value(call)
+        if not (entry.identity and entry.identity.is_typed):
+            return stored
+        try:
+            return _values.from_typed_json(stored, _annotation(call))
+        except Exception as error:
+            problem = f"the stored value of checkpoint {call.name!r} does not fit its function's annotation: {error}"
+            self._attempt.suspend(NonRetryableError(problem))
+
+    def _raise_again(self, call: Call, entry: Entry, stored: dict[str, Any]) -> NoReturn:
+        try:
+            error = _exceptions.rebuild(stored)
+        except _exceptions.UnknownError as problem:
+            self._attempt.suspend(
+                NonRetryableError(
+                    f"checkpoint {call.name!r} raised {stored.get('type')} in an earlier attempt, and the replay "
+                    f"cannot raise it again: {problem}. Catch it inside the function, and resume the task from "
+                    "this checkpoint."
+                )
+            )
+        with self._attempt.lease.lock:
+            self._attempt.caught.note_error(call, error, entry.sequence)
+        raise error
+
+    def _fetch(self, call: Call) -> object:
+        subject = f"the request for the value of checkpoint {call.name!r}"
+        try:
+            return self._attempt.lease.post("value", {"name": call.name}, subject, timeout=DOWNLOAD_SECONDS)
+        except (NonRetryableError, Error) as error:
+            # An agent that caught this would take a branch that its first run did not take.
+            self._attempt.suspend(error)
+
+    def _encode(self, call: Call, value: object) -> tuple[bytes, object]:
+        subject = f"checkpoint {call.name!r}"
+        encoded = _plain(value) if call.options.returns is None else None
+        if encoded is not None:
+            check_size(encoded, subject)
+            return encoded, json.loads(encoded)
+        try:
+            annotation = _annotation(call)
+            encoded = encode(_values.to_typed_json(value, annotation))
+            restored = _values.from_typed_json(json.loads(encoded), annotation)
+        except Exception as error:
+            raise NonRetryableError(f"{subject} cannot be stored as JSON: {error}") from None
+        check_size(encoded, subject)
+        call.identity = call.identity._replace(is_typed=True)
+        return encoded, restored
+
+    def _take_deferred(self, outer: Call) -> list[tuple[Call, BaseException]]:
+        with self._attempt.lease.lock:
+            inside = [failed for failed in self._deferred if outer in failed.branch.enclosing_calls()]
+            return [(failed, self._deferred.pop(failed)) for failed in inside]
+
+    def _write_error(self, call: Call, error: BaseException) -> None:
+        lease = self._attempt.lease
+        try:
+            description = json.loads(lease.redact(encode(_exceptions.describe(error)).decode()))
+        except Exception:
+            description = {"type": type(error).__name__, "message": "(the exception cannot be described)"}
+        self._write(call, {"error": description})
+        with lease.lock:
+            self._attempt.caught.note_error(call, error, None)
+
+    def _write(self, call: Call, content: dict[str, Any], value: bytes | None = None) -> None:
+        """Raises `NonRetryableError` if the cluster rejects the value. Any other failure ends the attempt."""
+        lease = self._attempt.lease
+        fields = {"name": call.name, "call": call.identity.to_text(), "started": call.started_seconds, **content}
+        if "pending" not in content:
+            fields["ended"] = lease.elapsed()
+        try:
+            encoded = ("value", value) if value else None
+            response = lease.post("checkpoint", fields, f"checkpoint {call.name!r}", encoded)
+        except (NonRetryableError, Error) as error:
+            if value and isinstance(error, NonRetryableError):
+                raise
+            self._attempt.suspend(error)
+        if not response["stored"] and "pending" not in content:
+            self._attempt.suspend(Error(f"checkpoint {call.name!r} already has other content; the step must replay it"))
+        with lease.lock:
+            if value:
+                self._attempt.caught.note_value(call)
+            if call.is_inside_retry:
+                stored = {"value": json.loads(value)} if value else content
+                self._attempt.history.checkpoints.add(Entry(call.name, call.identity, 0, stored, call))
+
+
+def _plain(value: object) -> bytes | None:
+    try:
+        return encode(value)
+    except (TypeError, ValueError, RecursionError):
+        return None
+
+
+def _annotation(call: Call) -> object:
+    return return_annotation(call.function) if call.options.returns is None else call.options.returns

@@ -1,0 +1,102 @@
+"""Observes the tasks, executor jobs and threads that agents start, and makes each a branch.
+
+Python has no hook for this, so the three methods are wrapped. Outside of agents the wrappers only call the originals.
+"""
+
+import asyncio
+import functools
+import inspect
+import threading
+from collections.abc import Callable, Coroutine
+from concurrent.futures import ThreadPoolExecutor
+from typing import Any
+
+from ._branches import Branch, Inside, current_branch
+from .errors import Interrupted
+
+
+@functools.cache
+def track_branches() -> None:
+    _wrap(asyncio.BaseEventLoop, "create_task", _create_task)
+    _wrap(ThreadPoolExecutor, "submit", _submit)
+    _wrap(threading.Thread, "start", _start)
+
+
+def _wrap(owner: type, name: str, replacement: Callable[..., object]) -> None:
+    original = getattr(owner, name)
+
+    @functools.wraps(original)
+    def method(*args: object, **kwargs: object) -> object:
+        branch = current_branch()
+        if branch is None or branch.level.attempt.is_closed:
+            return original(*args, **kwargs)
+        return replacement(original, branch, *args, **kwargs)
+
+    setattr(owner, name, method)
+
+
+def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, coro: Any, **options: object) -> Any:
+    frame = coro.cr_frame if inspect.iscoroutine(coro) else None
+    if frame is None:
+        return original(loop, coro, **options)
+    variables = frame.f_locals
+    arguments = tuple(variables.get(name) for name in frame.f_code.co_varnames[: frame.f_code.co_argcount])
+    branch = parent.spawn(coro.__qualname__, arguments)
+    wrapper: Any = _await_as(branch, coro)
+    wrapper.__qualname__ = coro.__qualname__
+    task = original(loop, wrapper, **options)
+
+    def finish(_: object) -> None:
+        branch.is_finished = True
+        # A task that is cancelled before it starts never awaits its coroutine.
+        coro.close()
+        if branch.is_interrupted and not task.cancelled():
+            # Otherwise asyncio logs that the exception was never retrieved.
+            task.exception()
+
+    task.add_done_callback(finish)
+    return task
+
+
+async def _await_as(branch: Branch, coroutine: Coroutine[Any, Any, object]) -> object:
+    try:
+        with Inside(branch):
+            return await coroutine
+    except BaseException as error:
+        branch.has_failed = True
+        branch.is_interrupted = isinstance(error, Interrupted)
+        if branch.is_interrupted:
+            # The parent would cancel the other branches, and close the clients that their checkpoints use.
+            await branch.level.attempt.settle_async()
+        raise
+
+
+def _submit(original: Callable[..., Any], parent: Branch, pool: object, job: Any, /, *args: Any, **kwargs: Any) -> Any:
+    bound = job.args if isinstance(job, functools.partial) else ()
+    branch = parent.spawn(_name_of(job), bound + args)
+    # The threads that the pool starts are not branches.
+    with Inside(None):
+        return original(pool, _call_as, branch, functools.partial(job, *args, **kwargs))
+
+
+def _start(original: Callable[..., Any], parent: Branch, thread: Any, /) -> Any:
+    target = getattr(thread, "_target", None) or thread
+    branch = parent.spawn(_name_of(target), tuple(getattr(thread, "_args", ())))
+    branch.is_shared = True
+    thread.run = functools.partial(_call_as, branch, thread.run)
+    return original(thread)
+
+
+def _call_as(branch: Branch, job: Callable[[], object]) -> object:
+    try:
+        with Inside(branch):
+            return job()
+    except BaseException:
+        branch.has_failed = True
+        raise
+    finally:
+        branch.is_finished = True
+
+
+def _name_of(function: object) -> str:
+    return str(getattr(function, "__qualname__", None) or type(function).__qualname__)

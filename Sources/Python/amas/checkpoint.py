@@ -1,0 +1,53 @@
+"""Options for one checkpoint."""
+
+import random
+from collections.abc import Callable
+from dataclasses import dataclass
+
+from .errors import NonRetryableError, RetryLater
+
+MOST_DOUBLINGS: int = 32
+
+
+@dataclass(frozen=True)
+class RetryPolicy:
+    """Calls a checkpoint's function up to `attempts` times, with the same idempotency key.
+
+    The delay starts at `backoff_seconds` and doubles. `on` is an exception class, a tuple of them, or a predicate.
+    `NonRetryableError` and `RetryLater` are never retried.
+    """
+
+    attempts: int = 3
+    backoff_seconds: float = 1
+    max_backoff_seconds: float = 60
+    on: type[Exception] | tuple[type[Exception], ...] | Callable[[Exception], bool] = Exception
+
+    def __post_init__(self) -> None:
+        if self.attempts < 1:
+            raise ValueError(f"attempts is {self.attempts}; it must be at least 1")
+        if not (self.backoff_seconds >= 0 and self.max_backoff_seconds >= 0):
+            raise ValueError("backoff_seconds and max_backoff_seconds must be at least 0")
+        if not (isinstance(self.on, tuple) or callable(self.on)):
+            raise TypeError(f"on is {self.on!r}; it must be an exception class, a tuple of them, or a predicate")
+
+    def _delay(self, error: Exception, failures: int) -> float | None:
+        """The seconds until the next call, or None if the error is final."""
+        if failures >= self.attempts or isinstance(error, NonRetryableError | RetryLater):
+            return None
+        if not (isinstance(error, self.on) if isinstance(self.on, type | tuple) else self.on(error)):
+            return None
+        delay = self.backoff_seconds * 2.0 ** min(failures - 1, MOST_DOUBLINGS)
+        # The jitter keeps tasks that have failed together from retrying together.
+        return min(self.max_backoff_seconds, delay * random.uniform(1, 1.25))
+
+
+@dataclass(frozen=True)
+class Checkpoint:
+    """Pass it to `ctx.step` or `ctx.astep` in place of the name.
+
+    `returns` is the type of the value, for a function without a return annotation, such as a lambda.
+    """
+
+    name: str
+    retry: RetryPolicy | None = None
+    returns: object = None
