@@ -9,6 +9,7 @@ import { IntegrationPage } from "./pages/automation/IntegrationPage";
 import { Integrations } from "./pages/automation/Integrations";
 import { Rules } from "./pages/automation/Rules";
 import { Schedules } from "./pages/automation/Schedules";
+import { Errors } from "./pages/Errors";
 import { GraphPage } from "./pages/GraphPage";
 import { Inbox } from "./pages/Inbox";
 import { Inputs } from "./pages/Inputs";
@@ -53,6 +54,13 @@ export const sections: Array<Route & { label: string; icon: string }> = [
     permission: "task:read",
     render: () => <Inbox />,
     icon: "M3 13l3-8h12l3 8v6H3zM3 13h5l2 3h4l2-3h5",
+  },
+  {
+    path: "/errors",
+    label: "Errors",
+    permission: "task:read",
+    render: () => <Errors />,
+    icon: "M12 4 3 20h18zM12 10v4M12 17v.5",
   },
   {
     path: "/inputs",

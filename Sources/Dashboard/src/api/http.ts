@@ -24,10 +24,18 @@ const slowOperations: Partial<Record<Operation, number>> = {
   "POST /api/v1/mcp/servers": 60,
   "PATCH /api/v1/mcp/servers/{server_name}": 60,
   "POST /api/v1/mcp/servers/{server_name}/refresh": 60,
+  "GET /api/v1/tasks/{task_id}/data": 60,
 };
 
 /** Their responses hold users' JSON, which is shown with all its digits. */
-const exactOperations: Operation[] = ["GET /api/v1/tasks/{task_id}", "GET /api/v1/tasks/{task_id}/progress"];
+const exactOperations: Operation[] = [
+  "GET /api/v1/tasks/{task_id}",
+  "GET /api/v1/tasks/{task_id}/progress",
+  "GET /api/v1/tasks/{task_id}/journal",
+];
+
+/** Their responses are saved as files, so they are returned as unparsed text. */
+const downloadOperations: Operation[] = ["GET /api/v1/tasks/{task_id}/data"];
 
 /** A problem response, or status 0 if there was no response. */
 export class ApiError extends Error {
@@ -123,6 +131,7 @@ export async function send<O extends Operation>(operation: O, options: Options<O
     clearTimeout(timer);
   }
   if (!response.ok) throw problemError(response.status, text);
+  if (downloadOperations.includes(operation)) return text as Reply<O>;
   return (exactOperations.includes(operation) ? parseExact : JSON.parse)(text || "null");
 }
 

@@ -1,6 +1,11 @@
 // Generated from /openapi.json by ./cluster/dashboard --types. Do not edit.
 
 export interface Schemas {
+  "ErrorGroup": { count: number; id: string; last_failed_at: string; message: string; pattern: string; reason: string; sample_task_ids: Array<string>; task_type: string };
+  "ErrorGroupList": { failed_tasks: number; groups: Array<Schemas["ErrorGroup"]>; partial: boolean; total: number; truncated: boolean };
+  "Journal": { complete: boolean; entries: Array<Schemas["JournalEntry"]>; messages: Record<string, Schemas["JournalMessage"]>; next_cursor: string | null; now: string; shows_content: boolean };
+  "JournalEntry": { id: string; kind: "attempt" | "checkpoint" | "approval" | "model_call" | "tool_call" | "log" | "resume" | "gap"; step: string | null; attempt: number | null; name: string | null; status: string | null; started_at: string; ended_at: string | null; duration_seconds: number | null; error: string | null; worker?: string | null; node?: string | null; traceback?: string; value?: unknown; value_preview?: string; value_bytes?: number; replayed?: boolean; subject?: string | null; decided_by?: string | null; reason?: string | null; details?: Record<string, unknown>; provider?: string | null; tokens?: { input: number; output: number }; cost_usd?: number; provider_attempts?: Schemas["Execution"]["provider_attempts"]; prompt?: Array<string>; response?: Schemas["JournalMessage"]; arguments?: unknown; result?: unknown; level?: string | null; checkpoint?: string | null; message?: string; resumed_by?: string; discarded?: number; count?: number };
+  "JournalMessage": { role: string; text: string; tool_call_id?: string; tool_calls?: Array<{ arguments: string; id: string; name: string }> };
   "APIKey": {
     "created_at"?: string;
     "expires_at"?: string | null;
@@ -1378,6 +1383,7 @@ export interface Schemas {
         }>;
       };
       "data"?: unknown;
+      "data_file"?: Record<string, unknown>;
       "duration_seconds": number;
       "finding_counts": Record<string, number>;
       "findings": Array<{
@@ -1598,6 +1604,10 @@ export interface Schemas {
 }
 
 export interface Operations {
+  "GET /api/v1/error-groups": { options: { query?: { error?: string; failed_after?: string; consistency?: "strong" | "session" | "stale" } }; response: Schemas["ErrorGroupList"] };
+  "GET /api/v1/tasks/{task_id}/data": { options: { path: { task_id: string | number }; query?: { step?: string; consistency?: "strong" | "session" | "stale" } }; response: unknown };
+  "GET /api/v1/tasks/{task_id}/journal": { options: { path: { task_id: string | number }; query?: { limit?: number; cursor?: string; kind?: string; since?: string; consistency?: "strong" | "session" | "stale" } }; response: Schemas["Journal"] };
+  "POST /api/v1/tasks/{task_id}/resume": { options: { path: { task_id: string | number }; idempotencyKey?: string; body?: { from?: string; step?: string } }; response: Schemas["Task"] };
   "DELETE /api/v1/agents/{agent_id}": {
     "options": {
       "path": {

@@ -1,5 +1,5 @@
 import { type ReactElement, useEffect, useRef, useState } from "react";
-import { api, read } from "../api/client";
+import { allPages, api, read } from "../api/client";
 import { failureText, type Task, useTaskPermission } from "../api/resources";
 import { useAccount } from "../api/session";
 import { useResource } from "../api/useResource";
@@ -11,7 +11,9 @@ import { Badge, TaskLink, Time, WaitingReason } from "../components/Values";
 import { count, words } from "../format";
 import { Link } from "../router";
 import { Deliveries } from "./automation/Deliveries";
+import { type Bulk, BulkDialog, type Target } from "./BulkDialog";
 import { Approvals } from "./task/Approvals";
+import { RepeatedEffectsWarning, ResumeButton } from "./task/Resume";
 
 const pageSize = 20;
 
@@ -119,16 +121,41 @@ function TaskApprovals({ summary }: { summary: Task }): ReactElement {
   );
 }
 
+async function allDeadLetters(): Promise<Target[]> {
+  const letters = await allPages(
+    (query) => read("GET /api/v1/dead-letters", { query }),
+    (page) => page.dead_letters,
+  );
+  return letters.reverse();
+}
+
 function DeadLetters(): ReactElement {
+  const { may } = useAccount();
   const mayFor = useTaskPermission();
+  const [bulk, setBulk] = useState<Bulk>();
   const [cursor, setCursor] = useState("");
   const letters = useResource(
     `dead letters ${cursor}`,
     () => read("GET /api/v1/dead-letters", { query: { limit: pageSize, cursor } }),
     { channel: "tasks", throttleSeconds: 1 },
   );
+  const size = letters.data?.total ?? 0;
+  const resumeAll = size > 1 && may("task:execute") && (
+    <button
+      type="button"
+      className="small"
+      onClick={() => setBulk({ action: "Resume", size, targets: allDeadLetters })}
+    >
+      Resume all {count(size)}
+    </button>
+  );
   return (
-    <Card title="Dead letters" note="Tasks that missed their deadline, used up their attempts or crashed nodes">
+    <Card
+      title="Dead letters"
+      note="Tasks that missed their deadline, used up their attempts or crashed nodes"
+      actions={resumeAll}
+    >
+      {bulk && <BulkDialog bulk={bulk} onClose={() => setBulk(undefined)} />}
       <Loaded resource={letters}>
         {({ dead_letters, next_cursor }) => (
           <>
@@ -156,17 +183,23 @@ function DeadLetters(): ReactElement {
                   cell: ({ task_id, title, created_by }) => (
                     <>
                       {mayFor("task:execute", created_by) && (
-                        <ActionButton
-                          className="small"
-                          label="Replay"
-                          subject={title}
-                          onClick={(idempotencyKey) =>
-                            api("POST /api/v1/dead-letters/{task_id}/replay", {
-                              path: { task_id },
-                              idempotencyKey,
-                            }).then(() => "The task will run again.")
-                          }
-                        />
+                        <>
+                          <ResumeButton className="small" taskID={task_id} subject={title} />
+                          <DialogButton
+                            className="small"
+                            label="Replay"
+                            subject={title}
+                            title="Run this task again from the start?"
+                            onConfirm={(_, idempotencyKey) =>
+                              api("POST /api/v1/dead-letters/{task_id}/replay", {
+                                path: { task_id },
+                                idempotencyKey,
+                              }).then(() => "The task will run again.")
+                            }
+                          >
+                            <RepeatedEffectsWarning />
+                          </DialogButton>
+                        </>
                       )}
                       {mayFor("task:cancel", created_by) && (
                         <DialogButton

@@ -62,7 +62,15 @@ export function Overview(): ReactElement {
         </>
       )}
       <div className="columns">
-        <Card title="Recent failures" actions={<Link to="/tasks?status=failed">All failed tasks</Link>}>
+        <Card
+          title="Recent failures"
+          actions={
+            <>
+              <Link to="/errors">By error</Link>
+              <Link to="/tasks?status=failed">All failed tasks</Link>
+            </>
+          }
+        >
           <Loaded resource={failures}>
             {({ tasks }) => (
               <Table

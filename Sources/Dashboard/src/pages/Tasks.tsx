@@ -1,18 +1,17 @@
 import { type ReactElement, useState } from "react";
-import { api, read } from "../api/client";
-import { asApiError } from "../api/http";
+import { read } from "../api/client";
 import { isFinished, outcomeText, type Task, useAgents, useTaskPermission } from "../api/resources";
 import { useAccount } from "../api/session";
 import { useResource } from "../api/useResource";
-import { DialogButton } from "../components/Dialog";
-import { describe, Loaded, Notice } from "../components/Feedback";
+import { Loaded, Notice } from "../components/Feedback";
 import { Field } from "../components/Form";
 import { Page } from "../components/Layout";
 import { Pager, Table } from "../components/Table";
 import { TextFilter } from "../components/TextFilter";
 import { Badge, TaskLink, Time, WaitingReason } from "../components/Values";
-import { count, duration, none, plural, sum, words } from "../format";
+import { count, dateTime, duration, none, sum, words } from "../format";
 import { Link, navigate, useLocation, withQuery } from "../router";
+import { type Bulk, BulkDialog, bulkLabel, failedTasks } from "./BulkDialog";
 
 const statuses: Array<Task["status"]> = [
   "pending",
@@ -25,7 +24,9 @@ const statuses: Array<Task["status"]> = [
   "cancelled",
 ];
 /** The page's query parameters have the API's names. */
-const filterNames = ["q", "status", "task_type", "created_by", "agent", "priority", "created_after", "created_before"];
+const controlNames = ["q", "status", "task_type", "created_by", "error"];
+const timeNames = ["created_after", "created_before", "failed_after", "failed_before"];
+const filterNames = [...controlNames, ...timeNames, "agent", "priority", "error_group"];
 
 export function Tasks(): ReactElement {
   const { may } = useAccount();
@@ -46,8 +47,25 @@ export function Tasks(): ReactElement {
       New task
     </Link>
   );
+  const [bulk, setBulk] = useState<Bulk>();
+  const listsFailures = filters.status ? filters.status === "failed" : !!(filters.error || filters.error_group);
+  const failed = listsFailures ? (list.data?.total ?? 0) : 0;
+  const actions = (
+    <>
+      {failed > 0 && may("task:execute") && (
+        <button
+          type="button"
+          onClick={() => setBulk({ action: "Resume", size: failed, targets: () => failedTasks(filters) })}
+        >
+          Resume all {count(failed)}
+        </button>
+      )}
+      {newTask}
+    </>
+  );
   return (
-    <Page title="Tasks" actions={newTask}>
+    <Page title="Tasks" actions={actions}>
+      {bulk && <BulkDialog bulk={bulk} onClose={() => setBulk(undefined)} />}
       <Filters filters={filters} />
       <nav className="tabs" aria-label="Status">
         {[undefined, ...statuses]
@@ -95,7 +113,7 @@ export function Tasks(): ReactElement {
 function Filters({ filters }: { filters: Record<string, string> }): ReactElement {
   const types = new Set(useAgents().data?.flatMap((agent) => agent.task_types));
   if (filters.task_type) types.add(filters.task_type);
-  const others = Object.entries(filters).filter(([name]) => !["q", "status", "task_type", "created_by"].includes(name));
+  const others = Object.entries(filters).filter(([name]) => !controlNames.includes(name));
   return (
     <div className="filters">
       <TextFilter name="q" label="Search" placeholder="Title, description or task ID" />
@@ -111,9 +129,10 @@ function Filters({ filters }: { filters: Record<string, string> }): ReactElement
         </select>
       </Field>
       <TextFilter name="created_by" label="Created by" placeholder="Anyone" />
+      <TextFilter name="error" label="Error contains" placeholder="Any text" />
       {others.map(([name, value]) => (
         <Link key={name} className="button" to={withQuery({ [name]: "", cursor: "" })} title="Remove this filter">
-          {words(name)}: {value} ×
+          {words(name)}: {timeNames.includes(name) && Date.parse(value) ? dateTime(value) : value} ×
         </Link>
       ))}
     </div>
@@ -201,78 +220,29 @@ function TaskTable({ tasks: latest, empty }: { tasks: Task[]; empty: ReactElemen
 }
 
 function BulkActions({ tasks, onDone }: { tasks: Task[]; onDone: () => void }): ReactElement {
-  const actions = [
-    {
-      label: "Cancel",
-      done: "Cancelled",
-      operation: "POST /api/v1/tasks/{task_id}/cancel",
-      note: "Their running steps stop.",
-      targets: tasks.filter((task) => !isFinished(task.status)),
-    },
-    {
-      label: "Replay",
-      done: "Started",
-      operation: "POST /api/v1/tasks/{task_id}/execute",
-      note: "They run again from the first step, and new results replace the old ones.",
-      targets: tasks.filter((task) => isFinished(task.status)),
-    },
-  ] as const;
-
-  async function perform({ operation, targets, done }: (typeof actions)[number], key: string): Promise<string> {
-    const failures: string[] = [];
-    for (const { task_id, title } of targets) {
-      await api(operation, { path: { task_id }, idempotencyKey: `${key}-${task_id}` }).catch((error: unknown) =>
-        failures.push(`${title}: ${describe(asApiError(error))}`),
-      );
-    }
-    if (failures.length)
-      throw new Error(`${failures.length} of ${targets.length} failed. ${failures.slice(0, 3).join(" ")}`);
-    onDone();
-    return `${done} ${plural(targets.length, "task")}.`;
-  }
-
+  const [bulk, setBulk] = useState<Bulk>();
+  const offer = (action: Bulk["action"], targets: Task[]): ReactElement | null => {
+    const choice = { action, size: targets.length, targets: async () => targets };
+    return targets.length === 0 ? null : (
+      <button type="button" className={action === "Resume" ? "primary" : undefined} onClick={() => setBulk(choice)}>
+        {bulkLabel(choice)}
+      </button>
+    );
+  };
+  const failed = tasks.filter((task) => task.status === "failed");
+  const finished = tasks.filter((task) => isFinished(task.status));
+  const unfinished = tasks.filter((task) => !isFinished(task.status));
   return (
     <div className="bulk row">
       <span className="strong">{tasks.length} selected</span>
-      {actions.map((action) => (
-        <BulkButton
-          key={action.label}
-          label={action.label}
-          size={action.targets.length}
-          note={action.note}
-          onConfirm={(key) => perform(action, key)}
-        />
-      ))}
+      {offer("Resume", failed)}
+      {offer("Cancel", unfinished)}
+      {offer("Replay", finished)}
       <button type="button" className="link" onClick={onDone}>
         Clear the selection
       </button>
       <span className="muted small">New tasks appear once the selection is cleared.</span>
+      {bulk && <BulkDialog bulk={bulk} onDone={onDone} onClose={() => setBulk(undefined)} />}
     </div>
-  );
-}
-
-function BulkButton({
-  label,
-  size,
-  note,
-  onConfirm,
-}: {
-  label: string;
-  size: number;
-  note: string;
-  onConfirm: (key: string) => Promise<string>;
-}): ReactElement {
-  const text = `${label} ${plural(size, "task")}`;
-  // Hidden, not removed: its open dialog must outlive the status changes that it causes.
-  return (
-    <DialogButton
-      className={size ? undefined : "hidden"}
-      label={text}
-      title={`${text}?`}
-      isDestructive={label === "Cancel"}
-      onConfirm={(_, key) => onConfirm(key)}
-    >
-      <p>{note}</p>
-    </DialogButton>
   );
 }

@@ -1,4 +1,4 @@
-import type { ReactElement } from "react";
+import { type ReactElement, useState } from "react";
 import { api } from "../../api/client";
 import { type Progress, type Task, useAgents, useTaskPermission } from "../../api/resources";
 import { ActionButton, DialogButton } from "../../components/Dialog";
@@ -6,6 +6,7 @@ import { Field } from "../../components/Form";
 import { Facts } from "../../components/Layout";
 import { TaskLink, Time } from "../../components/Values";
 import { exactText, revealed } from "../../json";
+import { Timeline } from "./timeline/Timeline";
 
 interface Props {
   task: Task;
@@ -23,6 +24,17 @@ export function Approvals({ progress, ...props }: Omit<Props, "step"> & { progre
         <Approval key={`${step.id} ${step.approval?.request} ${step.approval?.asked_at}`} step={step} {...props} />
       ))}
     </>
+  );
+}
+
+/** The task's timeline, for pages that do not have it. It is read only once the user opens it. */
+function Background({ task }: { task: Task }): ReactElement {
+  const [isOpen, setOpen] = useState(false);
+  return (
+    <details onToggle={({ currentTarget }) => setOpen(currentTarget.open)}>
+      <summary>What led to this request</summary>
+      <div className="stack">{isOpen && <Timeline task={task} />}</div>
+    </details>
   );
 }
 
@@ -55,6 +67,7 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
           ),
         }}
       />
+      {showsTask && <Background task={task} />}
       {mayDecide ? (
         <div className="row">
           <ActionButton

@@ -20,18 +20,18 @@ import { Markdown } from "../../components/Markdown";
 import type { Prediction } from "../../components/Prediction";
 import { Badge, CodeBlock, Time, WaitingReason } from "../../components/Values";
 import { count, dateTime, dollars, duration, none, percent, sentence, sum, words } from "../../format";
-import { exactText } from "../../json";
 import { Link, navigate, taskPath } from "../../router";
 import { Deliveries } from "../automation/Deliveries";
 import { Approvals } from "./Approvals";
 import { Artifacts } from "./Artifacts";
-import { Calls } from "./Calls";
 import { Findings } from "./Findings";
 import { History } from "./History";
 import { Jobs } from "./Jobs";
 import { Predicted } from "./Predicted";
+import { RepeatedEffectsWarning, ResumeButton } from "./Resume";
 import { Score } from "./Score";
-import { Waterfall } from "./Waterfall";
+import { Timeline } from "./timeline/Timeline";
+import { WorkerResult } from "./WorkerResult";
 
 interface Details {
   task: Task;
@@ -107,13 +107,17 @@ export function TaskPage({ id }: { id: string }): ReactElement {
               {(current) => (
                 <>
                   <Jobs steps={current.steps} />
-                  <Waterfall task={task} progress={current} executions={executions} />
+                  <Card title="Timeline" note={queueNote(task, current)}>
+                    <ErrorBoundary>
+                      <Timeline task={task} progress={current} executions={executions} />
+                    </ErrorBoundary>
+                  </Card>
                   {current.steps.length > 1 && <Plan steps={current.steps} />}
                 </>
               )}
             </Loaded>
             <ErrorBoundary>
-              <Results task={task} executions={executions} progress={progress.data} />
+              <Results task={task} progress={progress.data} />
             </ErrorBoundary>
             {isFinished(task.status) && <Score task={task} />}
           </>
@@ -121,6 +125,12 @@ export function TaskPage({ id }: { id: string }): ReactElement {
       </Loaded>
     </Page>
   );
+}
+
+/** Only the first run starts waiting at the task's creation. */
+function queueNote({ created_at, started_at }: Task, progress: Progress): string | undefined {
+  if (!started_at || progress.first_attempt > 1) return undefined;
+  return `Started ${duration((Date.parse(started_at) - Date.parse(created_at)) / 1000)} after its creation.`;
 }
 
 /** A task that only workers run is assigned to no node. */
@@ -146,12 +156,14 @@ function Actions({ task, progress }: { task: Task; progress?: Progress }): React
   const mayExecute = mayFor("task:execute", task.created_by);
   return (
     <>
+      {mayExecute && task.status === "failed" && <ResumeButton className="primary" taskID={task.task_id} />}
       {mayExecute && progress?.waiting?.reason === "held" && (
         <ActionButton className="primary" label="Start" onClick={execute} />
       )}
       {mayExecute && isFinished(task.status) && (
         <DialogButton label="Run again" title="Run this task again?" onConfirm={(_, key) => execute(key)}>
           <p>It runs again from the first step, and the new result replaces this one.</p>
+          <RepeatedEffectsWarning />
         </DialogButton>
       )}
       {mayFor("task:delete", task.created_by) && isFinished(task.status) && (
@@ -258,9 +270,9 @@ function Plan({ steps }: { steps: Progress["steps"] }): ReactElement {
   );
 }
 
-function Results({ task, executions, progress }: Details & { progress?: Progress }): ReactElement {
+function Results({ task, progress }: { task: Task; progress?: Progress }): ReactElement {
   const results = Object.entries(task.agent_results);
-  const values = results.filter(([, result]) => result.data != null);
+  const values = results.filter(([, result]) => result.data != null || result.data_file);
   const report = (
     <>
       {(task.output || values.length === 0) && (
@@ -274,10 +286,8 @@ function Results({ task, executions, progress }: Details & { progress?: Progress
           )}
         </Card>
       )}
-      {values.map(([step, { summary, data }]) => (
-        <Card key={step} title={`Result of ${step}`} note={summary}>
-          <CodeBlock label={`result of ${step}`} text={exactText(data)} />
-        </Card>
+      {values.map(([step, result]) => (
+        <WorkerResult key={step} taskID={task.task_id} step={step} result={result} />
       ))}
     </>
   );
@@ -301,7 +311,6 @@ function Results({ task, executions, progress }: Details & { progress?: Progress
           count: sum(results, ([, result]) => result.artifacts?.length),
           content: <Artifacts results={results} />,
         },
-        { id: "calls", label: "Provider and tool calls", content: <Calls executions={executions} /> },
         { id: "prediction", label: "Prediction", content: <Predicted task={task} /> },
         { id: "input", label: "Input", content: <Input task={task} progress={progress} /> },
         { id: "events", label: "Events", content: <History id={task.task_id} /> },

@@ -1,0 +1,107 @@
+import type { ReactElement, ReactNode } from "react";
+import type { Entry, Journal } from "../../../api/journal";
+import type { Execution } from "../../../api/resources";
+import { Facts } from "../../../components/Layout";
+import { CodeBlock } from "../../../components/Values";
+import { dateTime, size } from "../../../format";
+import { exactText, revealed } from "../../../json";
+import { Conversation, MessageText } from "./Conversation";
+import { ProviderAttempts } from "./ProviderAttempts";
+
+interface Props {
+  entry: Entry;
+  journal: Journal;
+  executions: Execution[];
+}
+
+function text(label: string, content: string | null | undefined): ReactNode {
+  return content && <CodeBlock label={label} text={revealed(content)} />;
+}
+
+function value(label: string, content: unknown): ReactNode {
+  return content !== undefined && <CodeBlock label={label} text={exactText(content)} />;
+}
+
+function providerCalls(attempts: Execution["provider_attempts"] = []): ReactNode {
+  return attempts.length > 0 && <ProviderAttempts attempts={attempts} />;
+}
+
+function attemptFacts({ entry, journal, executions }: Props): Record<string, ReactNode> {
+  // A task that ran before the cluster had journals, or while PostgreSQL was down, has its calls only here.
+  const execution = executions.find(({ step, attempt }) => step === entry.step && attempt === entry.attempt);
+  const hasCalls = journal.entries.some(({ kind, step }) => kind === "model_call" && step === entry.step);
+  return {
+    Traceback: text("traceback", entry.traceback),
+    Agent: entry.name,
+    Worker: entry.worker,
+    Node: entry.node,
+    Summary: entry.node && execution?.summary,
+    "Provider calls": !hasCalls && providerCalls(execution?.provider_attempts),
+  };
+}
+
+function checkpointFacts({ entry, journal }: Props): Record<string, ReactNode> {
+  const { value: stored, value_preview, value_bytes, replayed } = entry;
+  const isHidden = journal.showsContent && entry.status === "completed" && stored === undefined && !value_preview;
+  return {
+    Value: isHidden ? "Not shown in the journal." : value("value", stored),
+    "Start of the value": text("start of the value", value_preview),
+    Size: value_bytes !== undefined && size(value_bytes),
+    "Next attempt":
+      replayed !== undefined && (replayed ? "Gets this error again without a call." : "Calls the function again."),
+  };
+}
+
+function modelCallFacts({ entry, journal }: Props): Record<string, ReactNode> {
+  const notRecorded = journal.showsContent && "Not recorded. The setting journal.record_prompts records prompts.";
+  return {
+    Prompt: entry.prompt ? <Conversation ids={entry.prompt} messages={journal.messages} /> : notRecorded,
+    Response: entry.response && <MessageText message={entry.response} />,
+    "Provider calls": providerCalls(entry.provider_attempts),
+  };
+}
+
+function factsOfKind(props: Props): Record<string, ReactNode> {
+  const { entry } = props;
+  switch (entry.kind) {
+    case "attempt":
+      return attemptFacts(props);
+    case "checkpoint":
+      return checkpointFacts(props);
+    case "model_call":
+      return modelCallFacts(props);
+    case "tool_call":
+      return { Arguments: value("arguments", entry.arguments), Result: value("result", entry.result ?? undefined) };
+    case "approval":
+      return {
+        Request: entry.name,
+        Details: value("details", entry.details),
+        "Decided by": entry.decided_by,
+        Reason: entry.reason,
+      };
+    case "log":
+      return { Message: text("message", entry.message), Logger: entry.name, Checkpoint: entry.checkpoint };
+    case "resume":
+      return { "Resumed by": entry.resumed_by, From: entry.name };
+    case "gap":
+      return { Reason: entry.reason };
+  }
+}
+
+/** The input, the output and the error of one entry. */
+export function EntryDetails(props: Props): ReactElement {
+  const { error, traceback, step, attempt, started_at, ended_at } = props.entry;
+  const start = dateTime(started_at);
+  const end = ended_at ? dateTime(ended_at) : start;
+  return (
+    <Facts
+      items={{
+        // A traceback ends with its error.
+        Error: !traceback?.includes(error ?? "") && text("error", error),
+        ...factsOfKind(props),
+        Step: step && (attempt ? `${step}, attempt ${attempt}` : step),
+        Time: end === start ? start : `${start} to ${end}`,
+      }}
+    />
+  );
+}

@@ -1,0 +1,106 @@
+import type { Entry } from "../../../api/journal";
+import type { Tone } from "../../../components/Feedback";
+import { count, dollars, plural, sentence, size } from "../../../format";
+import { revealed } from "../../../json";
+
+/** The text of a closed row. */
+export interface Description {
+  /** What sort of entry it is. */
+  label: string;
+  title: string;
+  note?: string;
+}
+
+const previewCharacters = 200;
+
+const statuses: Record<string, { label: string; tone: Tone }> = {
+  running: { label: "running", tone: "info" },
+  completed: { label: "completed", tone: "good" },
+  approved: { label: "approved", tone: "good" },
+  failed: { label: "failed", tone: "bad" },
+  rejected: { label: "rejected", tone: "bad" },
+  waiting: { label: "paused", tone: "neutral" },
+  awaited: { label: "awaited", tone: "warning" },
+  lost: { label: "lost", tone: "warning" },
+  interrupted: { label: "interrupted", tone: "warning" },
+};
+
+export function statusOf({ status }: Entry): { label: string; tone: Tone } | undefined {
+  return status ? (statuses[status] ?? { label: status, tone: "neutral" }) : undefined;
+}
+
+export function levelTone({ level }: Entry): Tone {
+  if (/^(error|critical|fatal)$/i.test(level ?? "")) return "bad";
+  return /^warn/i.test(level ?? "") ? "warning" : "neutral";
+}
+
+export function isProblem(entry: Entry): boolean {
+  if (entry.kind === "log") return levelTone(entry) !== "neutral";
+  return entry.kind === "gap" || ["failed", "rejected", "lost", "interrupted"].includes(entry.status ?? "");
+}
+
+function preview(value: unknown): string | undefined {
+  if (value === undefined) return undefined;
+  return revealed((typeof value === "string" ? value : JSON.stringify(value)).slice(0, previewCharacters));
+}
+
+function attemptNote({ status, node, error }: Entry, next: Entry | undefined): string | undefined {
+  if (status === "waiting") return "Paused to wait for an approval.";
+  if (status === "released") return "The worker gave the step back to its queue.";
+  if (status === "lost") return error ?? "The worker stopped sending heartbeats.";
+  if (!node || !next?.node || status === "completed") return error ?? undefined;
+  const move = next.node === node ? `Retried on ${node}.` : `Reassigned from ${node} to ${next.node}.`;
+  return status === "interrupted" ? `${move} ${error ?? ""}` : (error ?? undefined);
+}
+
+function approvalNote({ status, decided_by, reason }: Entry): string | undefined {
+  return decided_by ? `${sentence(`${status} by ${decided_by}`)} ${reason ?? ""}` : undefined;
+}
+
+function checkpointNote({ error, value, value_preview, value_bytes }: Entry): string | undefined {
+  return error ?? preview(value) ?? preview(value_preview) ?? (value_bytes ? size(value_bytes) : undefined);
+}
+
+function usage({ provider, tokens, cost_usd }: Entry): string {
+  const parts = [
+    provider,
+    tokens && `${count(tokens.input)} + ${count(tokens.output)} tokens`,
+    cost_usd !== undefined && dollars(cost_usd),
+  ];
+  return parts.filter(Boolean).join(" · ");
+}
+
+/** @param next the following attempt of the same step, if the entry is an attempt */
+export function describeEntry(entry: Entry, next?: Entry): Description {
+  const name = revealed(entry.name ?? "");
+  switch (entry.kind) {
+    case "attempt":
+      return {
+        label: `Attempt ${entry.attempt}`,
+        title: `${entry.step} on ${entry.worker ?? entry.node ?? "a worker"}`,
+        note: attemptNote(entry, next),
+      };
+    case "approval":
+      return {
+        label: "Approval",
+        title: revealed(entry.subject ?? entry.name ?? `Run step ${entry.step}`),
+        note: approvalNote(entry),
+      };
+    case "checkpoint":
+      return { label: "Checkpoint", title: name, note: checkpointNote(entry) };
+    case "model_call":
+      return { label: "Model", title: name, note: entry.error ?? usage(entry) };
+    case "tool_call":
+      return { label: "Tool", title: name, note: entry.error ?? undefined };
+    case "log":
+      return { label: "Log", title: preview(entry.message) ?? name };
+    case "resume":
+      return {
+        label: "Resume",
+        title: `Resumed by ${entry.resumed_by}${name && ` from ${name}`}`,
+        note: entry.discarded ? `Discarded: ${count(entry.discarded)}` : undefined,
+      };
+    case "gap":
+      return { label: "Gap", title: `${plural(entry.count ?? 0, "record")} missing`, note: entry.reason ?? undefined };
+  }
+}
