@@ -141,8 +141,8 @@ let services: [Target] = [
     room(
         "Storage",
         imports: [
-            "Postgres", "ClusterState", "Digests", "JSON", "Raft", "Telemetry", "TextEncoding", "Threads", logging,
-            protobuf,
+            "Postgres", "ClusterState", "Digests", "JSON", "Raft", "Secrets", "Telemetry", "TextEncoding", "Threads",
+            logging, protobuf,
         ]),
     room("Learning"),
     room("Graph", imports: ["Bolt", "ClusterState", "JSON", "Postgres", "Storage", "Telemetry", logging]),
@@ -355,7 +355,7 @@ let testTargets: [Target] = [
     .testTarget(name: "BenchTests", dependencies: ["amas-bench", "TestSupport"], swiftSettings: settings),
     tests(
         of: "Storage",
-        with: ["TestSupport", "LoopbackServer", "Postgres", "ClusterState", "Raft", "Telemetry", logging, protobuf]),
+        with: ["TestSupport", "LoopbackServer", "Postgres", "ClusterState", "Raft", "Secrets", "Telemetry", logging, protobuf]),
     .testTarget(
         name: "AgentsTests",
         dependencies: agentBase + agentModules + [

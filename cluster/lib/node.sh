@@ -30,6 +30,8 @@ http:
 postgres:
   url: "$postgres"
   owner_url: "$owner"
+journal:
+  record_prompts: true
 workspace:
   roots: ["$project"]
 YAML

@@ -10,6 +10,9 @@ public struct JSONLimits: Sendable {
     public var takesNUL = false
     /// Accepts duplicate names, and replaces invalid UTF-8 and lone surrogates with U+FFFD.
     public var isLenient = false
+    /// Members of the outermost object whose text is only passed on. They are checked, but their arrays and objects come back
+    /// empty, and only `depth` applies within them. So a large value needs no large tree.
+    public var opaqueMembers: [String] = []
 
     public init(
         depth: Int = 64, stringBytes: Int = 64 << 10, values: Int = 65_536, takesNUL: Bool = false,

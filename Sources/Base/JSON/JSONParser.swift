@@ -5,10 +5,11 @@ import TextEncoding
 /// Every read of a byte is guarded by `position < end`; the unsafe buffer saves the second check.
 struct JSONParser<Tree: JSONTree> {
     private let bytes: UnsafeBufferPointer<UInt8>
-    private let limits: JSONLimits
+    private var limits: JSONLimits
     private var position = 0
     private var depth = 0
     private var values = 0
+    private var isOpaque = false
 
     private init(_ bytes: UnsafeBufferPointer<UInt8>, _ limits: JSONLimits) {
         self.bytes = bytes
@@ -116,7 +117,10 @@ struct JSONParser<Tree: JSONTree> {
         try enter()
         if isEmptyContainer(closing: UInt8(ascii: "]")) { return Tree(elements: [], range: opening..<position) }
         var elements: [Tree] = []
-        repeat { elements.append(try value()) } while try hasNext(closing: UInt8(ascii: "]"))
+        repeat {
+            let element = try value()
+            if !isOpaque { elements.append(element) }
+        } while try hasNext(closing: UInt8(ascii: "]"))
         return Tree(elements: elements, range: opening..<position)
     }
 
@@ -139,9 +143,22 @@ struct JSONParser<Tree: JSONTree> {
             guard bytes[position] == UInt8(ascii: ":") else { throw failure(.unexpectedByte) }
             position += 1
             skipWhiteSpace()
-            members.append(Tree.member(name: name, value: try value()))
+            let startsOpaque = depth == 1 && limits.opaqueMembers.contains(name)
+            members.append(Tree.member(name: name, value: startsOpaque ? try opaqueValue() : try value()))
         } while try hasNext(closing: UInt8(ascii: "}"))
-        return Tree(members: members, range: opening..<position)
+        return Tree(members: isOpaque ? [] : members, range: opening..<position)
+    }
+
+    private mutating func opaqueValue() throws(JSONError) -> Tree {
+        let outer = (limits: limits, values: values)
+        limits = JSONLimits(depth: limits.depth, stringBytes: .max, values: .max, takesNUL: true)
+        isOpaque = true
+        defer {
+            limits = outer.limits
+            values = outer.values
+            isOpaque = false
+        }
+        return try value()
     }
 
     /// Looks through the few members of an ordinary object, and keeps a set for a large one.

@@ -8,6 +8,33 @@ public enum RawJSON {
         return place.map { text[$0] }
     }
 
+    /// The same text, except for the strings that `change` changes. The names of members stay. Nothing is checked.
+    public static func replacingStrings(in text: [UInt8], with change: (String) -> String) -> [UInt8] {
+        var result: [UInt8] = []
+        var copied = 0
+        var position = 0
+        while let opening = text[position...].firstIndex(of: UInt8(ascii: "\"")) {
+            let closing = text.withUnsafeBufferPointer { endOfString(from: opening + 1, in: $0) }
+            guard closing < text.count else { break }
+            position = closing + 1
+            let isName = text[position...].first { $0 > 0x20 } == UInt8(ascii: ":")
+            guard !isName, let original = decoded(text[opening...closing]) else { continue }
+            let changed = change(original)
+            guard !changed.utf8.elementsEqual(original.utf8) else { continue }
+            result += text[copied..<opening]
+            result += JSONValue.string(changed).written()
+            copied = position
+        }
+        return copied == 0 ? text : result + text[copied...]
+    }
+
+    private static func decoded(_ literal: ArraySlice<UInt8>) -> String? {
+        guard literal.contains(UInt8(ascii: "\\")) else {
+            return String(decoding: literal.dropFirst().dropLast(), as: UTF8.self)
+        }
+        return (try? JSONReader.read(Array(literal), limits: .lenient))?.stringValue
+    }
+
     private static func range(of name: [UInt8], in text: UnsafeBufferPointer<UInt8>) -> Range<Int>? {
         var position = 0
         var depth = 0

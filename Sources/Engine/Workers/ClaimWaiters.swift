@@ -1,25 +1,33 @@
-import ClusterState
+package import ClusterState
 import Orchestration
+import SwiftProtobuf
 import Synchronization
 
 /// The claims that wait on this node. It wakes only as many as there are jobs, so idle workers add no log entries.
 package final class ClaimWaiters: Sendable {
-    package struct Queue: Hashable, Sendable {
-        package var tenant: String
-        package var name: String
+    fileprivate struct Queue: Hashable, Sendable {
+        var tenant: String
+        var name: String
+    }
 
-        package init(tenant: String, name: String) {
-            self.tenant = tenant
-            self.name = name
+    /// What a claim can take.
+    package struct Request: Sendable {
+        fileprivate let queues: [Queue]
+        fileprivate let filter: JobFilter
+        fileprivate let limit: Int
+
+        package init(_ claim: JobsClaimed, tenant: String, limit: Int) {
+            queues = claim.queues.map { Queue(tenant: tenant, name: $0) }
+            filter = JobFilter(claim)
+            self.limit = limit
         }
     }
 
-    /// Jobs that one claim of this node is about to take, by queue.
-    package typealias Share = [Queue: Int]
+    /// Jobs that one claim of this node is about to take, by class.
+    package typealias Share = [JobClass: Int]
 
     private struct Waiter {
-        var queues: [Queue]
-        var limit: Int
+        var request: Request
         var continuation: CheckedContinuation<Share, Never>
     }
 
@@ -30,21 +38,28 @@ package final class ClaimWaiters: Sendable {
         var lines: [Queue: [UInt64]] = [:]
         var reserved: Share = [:]
 
-        mutating func reserve(_ queues: [Queue], limit: Int, in cluster: ClusterState) -> Share {
-            var (share, left) = (Share(), limit)
-            for queue in queues {
-                let waiting = cluster.jobCounts(tenant: queue.tenant, queue: queue.name).waiting
-                let count = min(left, waiting - reserved[queue, default: 0])
-                guard count > 0 else { continue }
-                (share[queue], left) = (count, left - count)
-                reserved[queue, default: 0] += count
+        /// The waiting jobs of a queue that no claim of this node is about to take.
+        func free(in queue: Queue, of cluster: ClusterState) -> [(jobClass: JobClass, count: Int)] {
+            cluster.jobClasses(tenant: queue.tenant, queue: queue.name)
+                .map { (jobClass: $0.jobClass, count: $0.waiting - reserved[$0.jobClass, default: 0]) }
+                .filter { $0.count > 0 }
+        }
+
+        mutating func reserve(_ request: Request, in cluster: ClusterState) -> Share {
+            var (share, left) = (Share(), request.limit)
+            for queue in request.queues {
+                for (jobClass, free) in free(in: queue, of: cluster) where left > 0 && request.filter.accepts(jobClass) {
+                    let count = min(left, free)
+                    (share[jobClass], left) = (count, left - count)
+                    reserved[jobClass, default: 0] += count
+                }
             }
             return share
         }
 
         mutating func remove(_ number: UInt64) -> Waiter? {
             guard let waiter = waiters.removeValue(forKey: number) else { return nil }
-            for queue in waiter.queues {
+            for queue in waiter.request.queues {
                 lines[queue]?.removeAll { $0 == number }
                 if lines[queue]?.isEmpty == true { lines[queue] = nil }
             }
@@ -58,12 +73,12 @@ package final class ClaimWaiters: Sendable {
     init(cluster: any ClusterService) { self.cluster = cluster }
 
     /// Empty if there is no job. A share must be given back with `release`.
-    package func reserve(_ queues: [Queue], limit: Int) -> Share {
-        state.withLock { $0.reserve(queues, limit: limit, in: cluster.state) }
+    package func reserve(_ request: Request) -> Share {
+        state.withLock { $0.reserve(request, in: cluster.state) }
     }
 
     /// Waits for a share; empty at the deadline, and if the calling task is cancelled.
-    package func wait(_ queues: [Queue], limit: Int, until deadline: ContinuousClock.Instant) async -> Share {
+    package func wait(_ request: Request, until deadline: ContinuousClock.Instant) async -> Share {
         let number = state.withLock { state in
             state.lastNumber += 1
             return state.lastNumber
@@ -76,8 +91,8 @@ package final class ClaimWaiters: Sendable {
         return await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 state.withLock { state in
-                    state.waiters[number] = Waiter(queues: queues, limit: limit, continuation: continuation)
-                    for queue in queues { state.lines[queue, default: []].append(number) }
+                    state.waiters[number] = Waiter(request: request, continuation: continuation)
+                    for queue in request.queues { state.lines[queue, default: []].append(number) }
                 }
                 if Task.isCancelled || ContinuousClock.now >= deadline { giveUp() } else { wake() }
             }
@@ -88,9 +103,9 @@ package final class ClaimWaiters: Sendable {
 
     package func release(_ share: Share) {
         state.withLock { state in
-            for (queue, count) in share {
-                state.reserved[queue, default: 0] -= count
-                if state.reserved[queue] == 0 { state.reserved[queue] = nil }
+            for (jobClass, count) in share {
+                state.reserved[jobClass, default: 0] -= count
+                if state.reserved[jobClass] == 0 { state.reserved[jobClass] = nil }
             }
         }
         wake()
@@ -102,12 +117,16 @@ package final class ClaimWaiters: Sendable {
             guard !state.lines.isEmpty else { return [] }
             let current = cluster.state
             var woken: [(Waiter, Share)] = []
-            for queue in state.lines.keys {
-                while let number = state.lines[queue]?.first, let waiter = state.waiters[number] {
-                    let share = state.reserve(waiter.queues, limit: waiter.limit, in: current)
-                    guard !share.isEmpty else { break }
+            for (queue, line) in state.lines {
+                var free = state.free(in: queue, of: current)
+                for number in line {
+                    if free.isEmpty { break }
+                    guard let waiter = state.waiters[number],
+                        free.contains(where: { waiter.request.filter.accepts($0.jobClass) })
+                    else { continue }
+                    woken.append((waiter, state.reserve(waiter.request, in: current)))
                     _ = state.remove(number)
-                    woken.append((waiter, share))
+                    free = state.free(in: queue, of: current)
                 }
             }
             return woken

@@ -34,6 +34,7 @@ struct LeaseClock {
 /// Heartbeats travel beside the log. Only the expiry of a lease is logged, by the leader.
 package final class LeaseWatch: Sendable {
     private static let interval: Duration = .milliseconds(200)
+    private static let holdInterval: Duration = .milliseconds(500)
 
     private let cluster: any ClusterService
     private let clock = Mutex(LeaseClock())
@@ -49,6 +50,15 @@ package final class LeaseWatch: Sendable {
 
     package func renew(_ leases: [StateHash]) {
         if !leases.isEmpty { cluster.broadcast(.heartbeats, leases.flatMap(\.bytes)) }
+    }
+
+    /// Renews leases for a worker that does not have them yet, until the task is cancelled or the time has passed.
+    @discardableResult
+    package func hold(_ leases: [StateHash], for duration: Duration) -> Task<Void, Never> {
+        let end = ContinuousClock.now + duration
+        return Task {
+            while ContinuousClock.now < end, (try? await Task.sleep(for: Self.holdInterval)) != nil { renew(leases) }
+        }
     }
 
     package func listen() {

@@ -1,4 +1,4 @@
-import AgentRuntime
+package import AgentRuntime
 import AnalysisKit
 package import ClusterState
 import Orchestration
@@ -7,8 +7,10 @@ import TextEncoding
 
 /// How a worker ends its lease.
 package enum WorkerOutcome: Sendable {
-    /// - Parameter data: JSON.
-    case result(data: [UInt8], summary: String, output: String, quality: Double)
+    /// - Parameters:
+    ///   - data: JSON.
+    ///   - file: where the value is, if `data` is only a null in its place.
+    case result(data: [UInt8], file: AgentResult.DataFile?, summary: String, output: String, quality: Double)
     /// - Parameter retryMilliseconds: nil for the default backoff.
     case error(message: String, mayRetry: Bool, retryMilliseconds: UInt64?)
     /// The worker stops; another one continues at once.
@@ -25,15 +27,18 @@ package enum WorkerOutcome: Sendable {
             return command
         case .error(let message, let mayRetry, let delay):
             report = StepRunner.failed(message, after: 0)
-            if mayRetry, state.hasAttemptsLeft(job.record, job.task.spec) {
+            if job.record.lease.isOverBudget {
+                report.failure?.reasonCode = .budget
+            } else if mayRetry, state.hasAttemptsLeft(job.record, job.task.spec) {
                 report.outcome = .retry
                 command.retryMilliseconds = delay ?? RetryDelay.milliseconds(after: job.record.failures)
             } else if mayRetry {
                 report.failure?.reasonCode = .maxAttempts
             }
-        case .result(let data, let summary, let output, let quality):
+        case .result(let data, let file, let summary, let output, let quality):
             var result = AgentResult(summary: summary, output: output, provider: "worker")
             (result.data, result.qualityScore) = (data, quality)
+            result.dataFile = file
             result.summary = result.summary.cut(toBytes: AgentLimits().summaryBytes)
             result.account(for: job, in: state, wallTime: wallTime)
             report = StepRunner.report(result, after: 0)

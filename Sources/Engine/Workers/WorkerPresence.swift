@@ -10,8 +10,11 @@ package final class WorkerPresence: Sendable {
         package var tenant: String
         package var name: String
         package var queues: [String]
+        /// Nil if it takes the steps of all agents, or has too many to report.
+        var agents: [String]?
 
-        package init(tenant: String, name: String, queues: [String]) {
+        package init(tenant: String, name: String, queues: [String], agents: [String] = []) {
+            self.agents = (1...WorkerPresence.agentsPerWorker).contains(agents.count) ? agents : nil
             self.tenant = tenant
             self.name = name
             self.queues = queues
@@ -27,6 +30,7 @@ package final class WorkerPresence: Sendable {
     private static let interval: Duration = .seconds(1)
     private static let lifetime: Duration = .seconds(3)
     private static let workersPerReport: Int = 64
+    private static let agentsPerWorker: Int = 32
     private static let limit: Int = 20_000
 
     private let state = Mutex(State())
@@ -46,8 +50,10 @@ package final class WorkerPresence: Sendable {
 
     package func workers(tenant: String) -> [Worker] { state.withLock { $0.seen.keys.filter { $0.tenant == tenant } } }
 
-    package func serves(_ queue: String, tenant: String) -> Bool {
-        state.withLock { $0.seen.keys.contains { $0.tenant == tenant && $0.queues.contains(queue) } }
+    package func serves(_ queue: String, agent: String? = nil, tenant: String) -> Bool {
+        workers(tenant: tenant).contains { worker in
+            worker.queues.contains(queue) && agent.flatMap { worker.agents?.contains($0) } != false
+        }
     }
 
     package func run() async {

@@ -17,6 +17,7 @@ package struct APIServices: Sendable {
     package var router: ProviderRouter
     package var automation: Automation
     package var workers: WorkerPresence
+    package var journal: JournalRecorder
     /// Providers that could be configured. Configured ones may be among them.
     package var catalogue: [CatalogueProvider] = []
     /// Nil without PostgreSQL, like `history` and `auditStore`.
@@ -39,7 +40,7 @@ package struct APIServices: Sendable {
 
     package init(
         accounts: AccessControl, catalog: AgentCatalog, workspace: Workspace, router: ProviderRouter,
-        automation: Automation, workers: WorkerPresence
+        automation: Automation, workers: WorkerPresence, journal: JournalRecorder
     ) {
         self.accounts = accounts
         self.catalog = catalog
@@ -47,5 +48,6 @@ package struct APIServices: Sendable {
         self.router = router
         self.automation = automation
         self.workers = workers
+        self.journal = journal
     }
 }

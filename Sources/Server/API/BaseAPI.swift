@@ -21,6 +21,7 @@ package struct BaseAPI: Sendable {
             context: context, tasks: tasks, submissions: SubmissionGate(limit: limits.pendingSubmissions))
         let database = HistoryReader(context: context, history: services.history)
         let progress = ProgressBoard(limit: limits.progressTasks)
+        let journal = JournalReader(cluster: context.cluster, recorder: services.journal)
         self.context = context
         self.tasks = tasks
         sizes = TargetSizes(services.workspace, paths: services.paths)
@@ -31,14 +32,16 @@ package struct BaseAPI: Sendable {
         groups = [
             TaskRoutes(
                 context, commands: commands, submission: submission, files: services.files, progress: progress,
-                workers: services.workers),
+                workers: services.workers, journal: journal),
+            JournalRoutes(context: context, tasks: tasks, journal: journal, files: services.files),
+            ResumeRoute(context, commands: commands, journal: services.journal),
             BatchRoute(context, submission: submission, authorizer: authorizer),
             EventRoutes(
                 context, tasks: tasks, history: services.history, accounts: services.accounts, progress: progress),
             FindingRoutes(context: context, tasks: tasks, files: services.files),
             DeadLetterRoutes(context: context, commands: commands),
             ErrorGroupRoutes(context: context, store: services.history?.tasks),
-            GatewayRoutes(context: context, router: services.router),
+            GatewayRoutes(context: context, router: services.router, journal: services.journal),
             ProviderRoutes(context: context, router: services.router, catalogue: services.catalogue),
             ProviderChecks(router: services.router, limits: limits),
             AgentRoutes(

@@ -18,6 +18,17 @@ public enum SecretError: Error, Sendable, Equatable, CustomStringConvertible {
     }
 }
 
+public struct SealedBytes: Sendable {
+    /// Empty if the bytes are not encrypted.
+    public let keyID: String
+    public let bytes: [UInt8]
+
+    public init(keyID: String, bytes: [UInt8]) {
+        self.keyID = keyID
+        self.bytes = bytes
+    }
+}
+
 /// Seals and opens named secrets. The keyring is read at each use, so a new key needs no restart.
 public struct SecretVault: Sendable {
     private static let threads = BlockingThreads(name: "amas-keyring", threads: 1, waiting: 1_024)
@@ -39,6 +50,19 @@ public struct SecretVault: Sendable {
         let plain = try await keyring()
             .open(Array(record.sealed), keyID: record.keyID, context: Self.context(record, tenant, name))
         return Secret(String(decoding: plain, as: UTF8.self))
+    }
+
+    /// Seals bytes that are stored outside the state. Without a keyring file they stay as they are.
+    public func seal(_ plain: [UInt8], context: String) async throws(SecretError) -> SealedBytes {
+        let hasKeyring = await Self.threads.run { FileManager.default.fileExists(atPath: keyringFile) }
+        guard hasKeyring != false else { return SealedBytes(keyID: "", bytes: plain) }
+        let (keyID, sealed) = try await keyring().seal(plain, context: Array(context.utf8))
+        return SealedBytes(keyID: keyID, bytes: sealed)
+    }
+
+    public func open(_ sealed: SealedBytes, context: String) async throws(SecretError) -> [UInt8] {
+        guard !sealed.keyID.isEmpty else { return sealed.bytes }
+        return try await keyring().open(sealed.bytes, keyID: sealed.keyID, context: Array(context.utf8))
     }
 
     /// One key for each key of the keyring, the newest first. They are the same on every node.

@@ -24,7 +24,8 @@ extension StorageSchema {
                 ('word_counts', 'SELECT INSERT UPDATE DELETE'), ('run_rollups', 'SELECT INSERT UPDATE DELETE'),
                 ('users', 'SELECT INSERT DELETE'), ('api_keys', 'SELECT INSERT DELETE'), ('agents', 'SELECT INSERT DELETE'),
                 ('system_config', 'SELECT INSERT DELETE'), ('notifications', 'SELECT'),
-                ('graph_projection', 'SELECT INSERT UPDATE')
+                ('graph_projection', 'SELECT INSERT UPDATE'),
+                ('task_journal', 'SELECT INSERT UPDATE DELETE'), ('task_resumes', 'SELECT INSERT DELETE')
             LOOP
                 CONTINUE WHEN to_regclass(relation) IS NULL;
                 FOREACH needed IN ARRAY string_to_array(rights, ' ') LOOP

@@ -7,6 +7,7 @@ public struct StoredHistory: Sendable {
     public let figures: FigureQueries
     public let notifications: NotificationQueries
     public let learning: LearningStore
+    public let journal: JournalStore
 
     public init(pool: PostgresPool, limits: StorageLimits = StorageLimits()) {
         tasks = TaskQueries(pool: pool, limits: limits)
@@ -14,5 +15,6 @@ public struct StoredHistory: Sendable {
         figures = FigureQueries(pool: pool, limits: limits)
         notifications = NotificationQueries(pool: pool, limits: limits)
         learning = LearningStore(pool: pool)
+        journal = JournalStore(pool: pool)
     }
 }

@@ -144,6 +144,8 @@ extension ClusterState {
         case .jobReported(let command): return apply(command)
         case .leasesExpired(let command): return apply(command)
         case .checkpointSaved(let command): return apply(command)
+        case .budgetReserved(let command): return apply(command)
+        case .checkpointsRestored(let command): return apply(command)
         case .approvalRequested(let command): return apply(command)
         case .membersFounded(let command): return apply(command)
         case .memberAdded(let command): return apply(command)

@@ -37,7 +37,7 @@ extension ClusterState {
             return
         }
         record.status = .cancelling
-        record.jobs = []
+        dropJobs(of: key, &record)
         record.cancelAt = position.now.adding(milliseconds: settings.cancelTimeoutMilliseconds).microseconds
         touch(&record)
         putTask(record, at: key)

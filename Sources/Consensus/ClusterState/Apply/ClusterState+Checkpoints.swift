@@ -9,22 +9,36 @@ extension ClusterState {
     mutating func apply(_ command: CheckpointSaved) -> Outcome {
         switch claim(command.holder) {
         case .refused(let outcome): return outcome
-        case .valid(let key, var record, _):
+        case .valid(let key, var record, let spec):
             guard (1...limits.checkpointNameBytes).contains(command.name.utf8.count), isBounded(command.usage) else {
                 return .rejected(.invalid(field: "name"))
             }
+            guard isValid(command.details, with: command.value) else { return .rejected(.invalid(field: "details")) }
             let place = CheckpointKey(key, step: command.holder.step, name: command.name)
-            guard tables.checkpoints[place] == nil else { return .done(count: 0) }
-            if let rejection = rejection(ofCheckpoint: command.value, record) { return .rejected(rejection) }
-            let value = keep(command.value)
-            putCheckpoint(.with { $0.value = value }, at: place, of: &record)
+            let isPending = command.details.contentCode == .pending
+            let known = tables.checkpoints[place]
+            if let known, isPending || known.details.contentCode != .pending { return .done(count: 0) }
+            let fileBytes = command.details.file.length
+            if let rejection = makeRoom(for: command.value, fileBytes: fileBytes, isNew: known == nil, key, &record) {
+                return .rejected(rejection)
+            }
+            var checkpoint = CheckpointRecord()
+            checkpoint.value = keep(command.value)
+            if keepsJournal {
+                checkpoint.details = command.details
+                if checkpoint.details.endedWall == 0, !isPending { checkpoint.details.endedWall = entry.wallTime }
+                stamp(&checkpoint, ofStep: command.holder.step, key, &record, spec)
+            }
+            putCheckpoint(checkpoint, at: place, of: &record)
             if command.hasUsage {
                 book(command.usage, onStep: command.holder.step, of: key, &record)
                 touch(&record)
             }
             // The step makes progress, so it is not what stopped its earlier workers or nodes.
             if let job = record.jobs.firstIndex(where: { $0.step == command.holder.step }) {
-                record.jobs[job].losses = 0
+                // A worker that dies in the function would reserve its name again and again.
+                if !isPending { record.jobs[job].losses = 0 }
+                if command.details.needsProtocolTwo(under: command.name) { record.jobs[job].needsProtocolTwo = true }
             } else {
                 forgiveDeaths(&record)
             }
@@ -44,18 +58,21 @@ extension ClusterState {
             guard (1...limits.messageBytes).contains(command.subject.utf8.count) else {
                 return .rejected(.invalid(field: "subject"))
             }
-            if let rejection = rejection(ofCheckpoint: command.details, record) { return .rejected(rejection) }
+            if let rejection = makeRoom(for: command.details, fileBytes: 0, isNew: true, key, &record) {
+                return .rejected(rejection)
+            }
             // It replaces an earlier request of this name, also an approved one: that was about something else.
             var request = CheckpointRecord()
             (request.value, request.subject) = (keep(command.details), command.subject)
             let place = CheckpointKey(key, step: step, isApproval: true, name: command.name)
             request.repeats = tables.checkpoints[place].map { $0.repeats &+ 1 } ?? 0
+            if keepsJournal { stamp(&request, ofStep: step, key, &record, spec) }
             putCheckpoint(request, at: place, of: &record)
             touch(&record)
             askForApproval(
                 ofStep: step, key, &record, spec, subject: command.subject, request: (command.name, request.repeats))
             if let job = record.jobs.firstIndex(where: { $0.step == step }) {
-                endLease(ofJob: job, key, &record, spec, isByWorker: true)
+                endLease(ofJob: job, key, &record, spec, as: .attemptWaiting)
                 record.jobs.remove(at: job)
                 continuePlan(key, &record, spec)
             }
@@ -92,15 +109,67 @@ extension ClusterState {
         return claim
     }
 
-    private func rejection(ofCheckpoint value: Payload, _ record: TaskRecord) -> Rejection? {
+    func isValid(_ details: CheckpointDetails, with value: Payload) -> Bool {
+        guard details.call.utf8.count <= limits.callBytes else { return false }
+        switch details.contentCode {
+        case .value:
+            let file = details.file
+            return !details.hasFile
+                || value.isEmpty && (1...limits.valueBytes).contains(file.length)
+                    && file.sha256.count == StateHash.byteCount
+                    && max(file.id.utf8.count, file.keyID.utf8.count) <= limits.identifierBytes
+        case .error: return !details.hasFile && value.length <= limits.noteValueBytes
+        case .pending: return !details.hasFile && value.isEmpty
+        case .UNRECOGNIZED: return false
+        }
+    }
+
+    /// Checks a row against the task's limits. The checkpoints of completed steps give way, since only the journal needs them.
+    private mutating func makeRoom(
+        for value: Payload, fileBytes: UInt64, isNew: Bool, _ key: TaskKey, _ record: inout TaskRecord
+    ) -> Rejection? {
         switch value.problem(limit: limits.checkpointBytes) {
         case .tooLarge: return .tooLarge(limitBytes: limits.checkpointBytes)
         case .invalid: return .invalid(field: "value")
         case nil: break
         }
-        if record.checkpoints >= limits.checkpointsPerTask { return .tooMany(limit: UInt64(limits.checkpointsPerTask)) }
-        let fits = record.checkpointBytes + value.length <= limits.checkpointBytesPerTask
-        return fits ? nil : .tooLarge(limitBytes: limits.checkpointBytesPerTask)
+        func excess(in record: TaskRecord) -> Rejection? {
+            let rows = keepsJournal ? limits.journalCheckpointsPerTask : limits.checkpointsPerTask
+            if isNew, record.checkpoints >= rows { return .tooMany(limit: UInt64(rows)) }
+            let inline = record.checkpointBytes + value.length
+            if inline > limits.checkpointBytesPerTask { return .tooLarge(limitBytes: limits.checkpointBytesPerTask) }
+            let fits = inline + record.checkpointFileBytes + fileBytes <= limits.valueBytesPerTask
+            return fits ? nil : .tooLarge(limitBytes: limits.valueBytesPerTask)
+        }
+        guard excess(in: record) != nil else { return nil }
+        let spent = steps(of: key).filter { $0.status == .completed }.flatMap { checkpointRows(of: key, step: $0.ordinal) }
+        var without = record
+        for row in spent { without.uncount(row.value.record, at: row.key) }
+        if let rejection = excess(in: without) { return rejection }
+        dropUnwritten(spent.map(\.key), of: key, &record)
+        return nil
+    }
+
+    /// Moves stored errors to the history, so that the next attempt calls their functions again.
+    mutating func forgetErrors(named names: [String], ofStep step: UInt32, _ key: TaskKey, _ record: inout TaskRecord) {
+        for name in names where name.utf8.count <= limits.checkpointNameBytes {
+            let place = CheckpointKey(key, step: step, name: name)
+            guard let error = tables.checkpoints[place], error.details.contentCode == .error else { continue }
+            noteRetriedError(error, named: name, ofStep: step, key, &record)
+            discardContent(at: place, of: &record)
+        }
+    }
+
+    /// A call that the worker can recognise keeps its name, and so its idempotency key.
+    mutating func discardContent(at place: CheckpointKey, of record: inout TaskRecord) {
+        guard let known = tables.checkpoints[place], !known.details.call.isEmpty else {
+            return removeCheckpoint(place, of: &record)
+        }
+        var pending = CheckpointRecord()
+        pending.sequence = known.sequence
+        pending.details.contentCode = .pending
+        pending.details.call = known.details.call
+        putCheckpoint(pending, at: place, of: &record)
     }
 
     /// Adds a cost to a running step and to its task.
@@ -111,9 +180,9 @@ extension ClusterState {
         add(usage, to: &record)
     }
 
-    /// - Parameter step: nil for all steps.
+    /// - Parameter step: nil for all steps and the history.
     mutating func removeCheckpoints(of key: TaskKey, step: UInt32? = nil, _ record: inout TaskRecord) {
-        guard record.checkpoints > 0 else { return }
+        guard record.checkpoints > 0 || record.notes > 0 else { return }
         for row in checkpointRows(of: key, step: step) { removeCheckpoint(row.key, of: &record) }
     }
 
@@ -123,6 +192,13 @@ extension ClusterState {
         tables.checkpoints.rows.from(CheckpointKey(key, step: step ?? 0)).lazy.prefix {
             $0.key.task == key && (step == nil || $0.key.step == step)
         }
+    }
+}
+
+extension CheckpointDetails {
+    /// A worker of protocol 1 knows neither errors nor files, and may number repeated names differently.
+    func needsProtocolTwo(under name: String) -> Bool {
+        contentCode == .error || hasFile || !call.isEmpty && name.utf8.contains(UInt8(ascii: "#"))
     }
 }
 

@@ -17,6 +17,7 @@ extension ClusterState {
         letter.taskType = spec.taskType
         letter.createdBy = spec.createdBy
         letter.attempts = record.attempt - record.runAttempt + 1
+        for step in steps(of: key) { letter.attempts = max(letter.attempts, step.record?.claims ?? 0) }
         letter.revision = currentRevision.rawValue
         letter.failedWall = entry.wallTime
         indexes.deadLetterChanged(key, from: tables.deadLetters[key], to: letter)

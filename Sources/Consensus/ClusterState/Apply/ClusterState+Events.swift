@@ -43,6 +43,7 @@ extension ClusterState {
     ) {
         precondition(ordinal < spec.steps.count, "an event is about a step of the plan")
         var event = event(kind, key, record, spec)
+        event.attempt = attempt(ofStep: ordinal, key, record, spec)
         event.stepNumber = ordinal + 1
         event.stepID = spec.steps[Int(ordinal)].id
         event.agent = spec.steps[Int(ordinal)].agent

@@ -18,8 +18,9 @@ extension ClusterState {
 
     /// Removes a task with its rows. Nil if the state does not have it.
     mutating func removeTask(_ key: TaskKey) -> TaskRecord? {
-        guard let record = tables.tasks.remove(key, &entry.changes)?.record else { return nil }
+        guard var record = tables.tasks.remove(key, &entry.changes)?.record else { return nil }
         indexes.taskChanged(key, from: record, to: nil)
+        removeCheckpoints(of: key, &record)
         removeSpec(key)
         removeResult(key)
         forgetFeedback(on: key)

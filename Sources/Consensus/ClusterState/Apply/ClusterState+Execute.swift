@@ -29,13 +29,22 @@ extension ClusterState {
         guard isHeld || (record.status.isTerminal && record.attempt < .max) else {
             return .rejected(.wrongState(record.status))
         }
+        if command.hasResumption, let rejection = rejection(of: command.resumption, key, record, spec, isLive: isLive) {
+            return .rejected(rejection)
+        }
         let dependencies = examineDependencies(of: spec, tenant: key.tenant, evidence: command.evidence)
         if case .refused(let rejection) = dependencies { return .rejected(rejection) }
         let needed = reservation(for: spec) + (isLive ? 0 : entry.bodyBytes + Indexes.taskOverheadBytes)
         if let rejection = admissionRejection(reserving: needed) { return .rejected(rejection) }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
         if isLive { tables.specs.unpack([key]) } else { revive(key, &record, spec) }
-        if isHeld { record.held = false } else { beginAnew(&record, at: key) }
+        if command.hasResumption {
+            resume(&record, at: key, by: command, isLive: isLive)
+        } else if isHeld {
+            record.held = false
+        } else {
+            beginAnew(&record, at: key)
+        }
         removeDeadLetter(key)
         touch(&record)
         startRun(&record, at: key, spec, dependencies)
@@ -46,22 +55,29 @@ extension ClusterState {
     /// A new run keeps identity, cost and history, and nothing of the last run's course. Step rows of earlier runs stay
     /// until PostgreSQL has them.
     private mutating func beginAnew(_ record: inout TaskRecord, at key: TaskKey) {
+        discardRun(of: key, &record)
+        reopen(&record, at: key)
+        record.runAttempt = record.attempt
+        record.approvals = []
+        record.effects = []
+        record.pins = []
+        record.stepsCompleted = 0
+        record.startedWall = 0
+    }
+
+    /// Makes a finished task pending with its next attempt, for a new run or for a resume.
+    mutating func reopen(_ record: inout TaskRecord, at key: TaskKey) {
         precondition(record.status.isTerminal && record.reservedBytes == 0, "only what ended begins anew")
         record.status = .pending
         record.attempt += 1
-        record.runAttempt = record.attempt
+        record.isResumable = false
         record.nodeID = 0
         record.bootID = 0
         record.nodeDeaths = 0
         record.interruptions = 0
         record.sparedAttempts = 0
-        record.approvals = []
-        record.effects = []
-        record.pins = []
         record.suspect = false
         record.sparedNodeID = 0
-        record.stepsCompleted = 0
-        record.startedWall = 0
         record.completedWall = 0
         record.durationMilliseconds = 0
         record.summary = ""

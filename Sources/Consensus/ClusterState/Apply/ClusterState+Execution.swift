@@ -206,7 +206,9 @@ extension ClusterState {
         add(command.usage, to: &record)
         recordExample(step, ordinal: command.step, key, record, spec)
         if status.isSettled { record.approvals.removeAll { $0.step == command.step && $0.code == .awaited } }
-        if status.isSettled { removeCheckpoints(of: key, step: command.step, &record) }
+        // The journal shows a worker's checkpoints, and a resume needs those of any step that has failed.
+        let isKept = keepsJournal && (status == .failed || !spec.steps[Int(command.step)].queue.isEmpty)
+        if status.isSettled, !isKept { removeCheckpoints(of: key, step: command.step, &record) }
         switch status {
         case .completed:
             record.stepsCompleted += 1
@@ -247,6 +249,9 @@ extension ClusterState {
             return .rejected(rejection)
         }
         guard command.step < spec(of: key).steps.count else { return .rejected(.unknownStep) }
+        if command.reservation != 0, let job = record.jobs.firstIndex(where: { $0.step == command.step && $0.hasLease }) {
+            record.jobs[job].lease.reservations.removeAll { $0.id == command.reservation }
+        }
         if command.isCurrent, currentStep(command.step, of: key, record)?.step.status == .running {
             book(command.usage, onStep: command.step, of: key, &record)
         } else {

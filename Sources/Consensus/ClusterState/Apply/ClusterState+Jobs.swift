@@ -7,17 +7,39 @@ extension ClusterState {
     mutating func apply(_ command: JobsClaimed) -> Outcome {
         if let field = problem(with: command) { return .rejected(.invalid(field: field)) }
         let queues = command.queues.map { BytesKey([entry.tenant.utf8, $0.utf8]) }
+        let filter = JobFilter(command)
         var claimed: UInt64 = 0
+        var bytes: UInt64 = 0
         for digest in command.leaseSha256 {
             guard let id = StateHash(bytes: digest), indexes.jobs.leases[id] == nil else { continue }
-            guard let next = queues.compactMap(indexes.jobs.first).min(by: { $0.dueAt < $1.dueAt }) else { break }
+            let firsts = queues.compactMap { indexes.jobs.first(in: $0, for: filter) }
+            guard let next = firsts.min(by: { $0.dueAt < $1.dueAt }) else { break }
+            if keepsJournal {
+                bytes += claimedBytes(of: next, by: command)
+                if claimed > 0, bytes > limits.claimBytes { break }
+            }
             var lease = Lease()
             (lease.sha256, lease.worker) = (digest, command.worker)
             (lease.timeoutMilliseconds, lease.claimedWall) = (command.timeoutMilliseconds, entry.wallTime)
+            lease.isProtocolTwo = command.isProtocolTwo
             start(next, under: lease)
             claimed += 1
         }
         return .done(count: claimed)
+    }
+
+    /// About what the job adds to the claim's response, except for the results of other tasks.
+    private func claimedBytes(of place: JobIndex.Place, by command: JobsClaimed) -> UInt64 {
+        let parameters = spec(of: place.task).parameters.length
+        guard !command.isProtocolTwo else { return parameters }
+        let record = job(at: place).record
+        return parameters + max(record.storedBytes, record.checkpointBytes)
+    }
+
+    /// A machine that is too busy to send heartbeats in time gets twice as long after each expiry.
+    private func lengthened(_ milliseconds: UInt32, afterExpiries expiries: UInt32) -> UInt32 {
+        let doubled = UInt64(milliseconds) << min(expiries, 31)
+        return max(milliseconds, UInt32(min(doubled, UInt64(limits.lengthenedLeaseMilliseconds))))
     }
 
     private func problem(with command: JobsClaimed) -> String? {
@@ -25,6 +47,11 @@ extension ClusterState {
             || command.queues.contains(where: { $0.utf8.count > limits.identifierBytes })
         {
             return "queues"
+        }
+        if command.agents.count > limits.agents
+            || command.agents.contains(where: { $0.utf8.count > limits.identifierBytes })
+        {
+            return "agents"
         }
         if !(1...limits.nameBytes).contains(command.worker.utf8.count) { return "worker" }
         if !(1...limits.leaseMilliseconds).contains(command.timeoutMilliseconds) { return "timeout_milliseconds" }
@@ -35,7 +62,10 @@ extension ClusterState {
         var (record, job) = job(at: place)
         let (key, spec) = (place.task, spec(of: place.task))
         record.jobs[job].lease = lease
+        record.jobs[job].lease.timeoutMilliseconds = lengthened(
+            lease.timeoutMilliseconds, afterExpiries: record.jobs[job].expiries)
         record.jobs[job].claims &+= 1
+        if keepsJournal { record.jobs[job].agent = spec.steps[Int(place.step)].agent }
         if record.routeCode == .withWorkers { record.status = .executing }
         touch(&record)
         if record.startedWall == 0 {
@@ -45,7 +75,13 @@ extension ClusterState {
         let stepKey = rowKey(ofStep: place.step, key, record, spec)
         var step = StepRecord()
         (step.status, step.startedWall) = (.running, entry.wallTime)
-        if tables.steps[stepKey] == nil { putStep(step, at: stepKey, of: &record) }
+        if keepsJournal {
+            var row = tables.steps[stepKey] ?? step
+            row.claims = record.jobs[job].claims
+            putStep(row, at: stepKey, of: &record)
+        } else if tables.steps[stepKey] == nil {
+            putStep(step, at: stepKey, of: &record)
+        }
         emitStep(.agentStarted, key, record, spec, ordinal: place.step, step)
         putTask(record, at: key)
     }
@@ -82,12 +118,17 @@ extension ClusterState {
         }
         if case .uploaded? = report.result.content { return .rejected(.invalid(field: "result")) }
         if let rejection = rejection(ofContent: report, key, record, spec) { return .rejected(rejection) }
+        guard command.forgotten.count <= limits.forgottenErrors else { return .rejected(.invalid(field: "forget")) }
         if report.outcomeCode == .retry, !report.sparesAttempt {
             guard hasAttemptsLeft(record.jobs[job], spec) else { return .rejected(.noAttemptsLeft) }
             record.jobs[job].failures += 1
             emitStep(.agentFailed, key, record, spec, ordinal: place.step, .with { $0.failure = report.failure })
         }
-        endLease(ofJob: job, key, &record, spec, isByWorker: true)
+        forgetErrors(named: command.forgotten, ofStep: place.step, key, &record)
+        let end: NoteCode =
+            report.outcomeCode == .completed
+            ? .attemptCompleted : report.sparesAttempt ? .attemptReleased : .attemptFailed
+        endLease(ofJob: job, key, &record, spec, as: end, error: report.failure.message)
         if report.outcomeCode != .retry {
             record.jobs.remove(at: job)
             complete(report, key, &record, spec)
@@ -128,7 +169,8 @@ extension ClusterState {
     private mutating func expire(_ place: JobIndex.Place) {
         var (record, job) = job(at: place)
         let (key, spec) = (place.task, spec(of: place.task))
-        endLease(ofJob: job, key, &record, spec, isByWorker: false)
+        endLease(ofJob: job, key, &record, spec, as: .attemptLost)
+        if keepsJournal { record.jobs[job].expiries &+= 1 }
         record.jobs[job].losses &+= 1
         if record.jobs[job].losses > limits.interruptionsPerStep {
             var report = StepCompleted()
@@ -145,13 +187,14 @@ extension ClusterState {
 
     /// Takes a job from its worker, and adds the time of the lease to the step's duration.
     mutating func endLease(
-        ofJob job: Int, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec, isByWorker: Bool
+        ofJob job: Int, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec, as end: NoteCode, error: String = ""
     ) {
+        noteAttempt(record.jobs[job], as: end, error: error, key, &record)
         let (lease, stepKey) = (record.jobs[job].lease, rowKey(ofStep: record.jobs[job].step, key, record, spec))
         if var step = tables.steps[stepKey] {
             let elapsed = max(entry.wallTime, lease.claimedWall) - lease.claimedWall
             step.durationMilliseconds = step.durationMilliseconds.addingSaturated(elapsed / 1_000)
-            if isByWorker { step.endedLease = lease.sha256 }
+            if end != .attemptLost { step.endedLease = lease.sha256 }
             putStep(step, at: stepKey, of: &record)
         }
         record.jobs[job].clearLease()

@@ -70,15 +70,14 @@ extension ClusterState {
         let old = tables.checkpoints.rows[key]
         let byteCount = tables.checkpoints.put(checkpoint, at: key, &entry.changes)
         account(for: checkpoint, byteCount, insteadOf: old, &record)
-        if old == nil { record.checkpoints += 1 }
-        record.checkpointBytes = record.checkpointBytes - (old?.record.value.length ?? 0) + checkpoint.value.length
+        if let old { record.uncount(old.record, at: key) }
+        record.count(checkpoint, at: key)
     }
 
     mutating func removeCheckpoint(_ key: CheckpointKey, of record: inout TaskRecord) {
         guard let row = tables.checkpoints.remove(key, &entry.changes) else { return }
         record.storedBytes -= forget(row)
-        record.checkpoints -= 1
-        record.checkpointBytes -= row.record.value.length
+        record.uncount(row.record, at: key)
     }
 
     // Each returns the bytes that the row and what it names have taken.

@@ -30,6 +30,7 @@ extension ClusterState {
         if record.isProjected {
             forgetSupersededSteps(of: key, &record)
             if record.status.isTerminal {
+                if !record.isResumable { removeCheckpoints(of: key, &record) }
                 record.evictAt = position.now.adding(milliseconds: settings.evictionGraceMilliseconds).microseconds
             }
         }

@@ -66,13 +66,25 @@ extension ClusterState {
             job.dueAt =
                 ClusterTime(microseconds: record.queuedAt)
                 .adding(milliseconds: UInt64(record.priority) * limits.priorityStepMilliseconds).microseconds
+            if keepsJournal {
+                job.agent = spec.steps[Int(step)].agent
+                job.claims = currentStep(step, of: key, record)?.step.claims ?? 0
+                job.needsProtocolTwo = checkpointRows(of: key, step: step).contains {
+                    $0.value.record.details.needsProtocolTwo(under: $0.key.name)
+                }
+            }
             record.jobs.append(job)
         }
     }
 
     /// The row that a report on a step goes to. A worker's step keeps one row, however often its task changes nodes.
+    /// Only a resume leaves that row interrupted, and the step then gets a new one.
     func rowKey(ofStep step: UInt32, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> StepKey {
-        if !spec.steps[Int(step)].queue.isEmpty, let current = currentStep(step, of: key, record) { return current.key }
+        if !spec.steps[Int(step)].queue.isEmpty, let current = currentStep(step, of: key, record),
+            current.step.status != .interrupted
+        {
+            return current.key
+        }
         return StepKey(task: key, step: step, attempt: record.attempt)
     }
 }

@@ -60,8 +60,9 @@ extension ClusterState {
         precondition(status.isTerminal && !record.status.isTerminal, "a task ends once in a run")
         interruptSteps(of: key, &record)
         removeUploads(of: key)
-        removeCheckpoints(of: key, &record)
-        (record.jobs, record.routeCode) = ([], .node)
+        dropJobs(of: key, &record)
+        closeJournal(of: key, &record, as: status)
+        record.routeCode = .node
         record.status = status
         record.held = false
         record.unmet = []

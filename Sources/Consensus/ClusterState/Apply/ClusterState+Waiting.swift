@@ -100,6 +100,7 @@ extension ClusterState {
         record.approvals[place].decidedBy = command.decidedBy
         record.approvals[place].reason = command.reason
         record.approvals[place].decidedWall = entry.wallTime
+        noteApproval(record.approvals[place], key, &record, spec)
         // What may be done again is announced again.
         record.effects.removeAll { $0.step == step && $0.stateCode == .uncertain }
         touch(&record)
@@ -127,7 +128,7 @@ extension ClusterState {
     ) {
         let stepKey = rowKey(ofStep: ordinal, key, record, spec)
         var step = spec.steps[Int(ordinal)].queue.isEmpty ? StepRecord() : tables.steps[stepKey] ?? StepRecord()
-        removeCheckpoints(of: key, step: ordinal, &record)
+        if !keepsJournal { removeCheckpoints(of: key, step: ordinal, &record) }
         step.status = .failed
         if step.startedWall == 0 { step.startedWall = entry.wallTime }
         step.completedWall = entry.wallTime

@@ -30,6 +30,8 @@ extension Command {
 
     private var bodyVersion: UInt32 {
         switch body {
+        case .budgetReserved, .checkpointsRestored: ClusterState.journalSince
+        case _ where body?.hasJournalFields == true: ClusterState.journalSince
         case .jobsClaimed, .jobReported, .leasesExpired, .checkpointSaved, .approvalRequested: ClusterState.workersSince
         case _ where body?.hasWorkerFields == true: ClusterState.workersSince
         case .taskDeleted, .retentionAdvanced, .tasksExpired: ClusterState.deletionSince
@@ -138,6 +140,20 @@ extension Command.OneOf_Body {
         case .credentialPut(let command): !command.spec.key.queues.isEmpty
         case .stepDecided(let command): !command.request.isEmpty
         case .usageReported(let command): command.isCurrent
+        default: false
+        }
+    }
+}
+
+extension Command.OneOf_Body {
+    /// Whether a command of an older version carries a field of `ClusterState.journalSince`.
+    fileprivate var hasJournalFields: Bool {
+        switch self {
+        case .jobsClaimed(let command): !command.agents.isEmpty || command.isProtocolTwo
+        case .checkpointSaved(let command): command.hasDetails
+        case .jobReported(let command): !command.forgotten.isEmpty
+        case .usageReported(let command): command.reservation != 0
+        case .executeTask(let command): command.hasResumption
         default: false
         }
     }

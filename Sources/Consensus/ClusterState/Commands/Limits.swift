@@ -189,6 +189,25 @@ public struct Limits: Sendable {
     public var mcpTools = 128
     public var mcpToolNameBytes = 200
 
+    // MARK: The journal, large values and resuming (since 12)
+
+    /// Replaces `checkpointsPerTask`.
+    public var journalCheckpointsPerTask: UInt32 = 50_000
+    /// A checkpoint or a result in the file store.
+    public var valueBytes: UInt64 = 32 << 20
+    /// All checkpoints of one task, in the state and in the file store.
+    public var valueBytesPerTask: UInt64 = 1 << 30
+    public var callBytes = 512
+    /// A stored error, and the details that the history keeps of an approval request.
+    public var noteValueBytes: UInt64 = 16 << 10
+    public var notesPerTask: UInt32 = 2_000
+    public var forgottenErrors = 1_000
+    /// A claim takes no further job once its tasks have this many bytes.
+    public var claimBytes: UInt64 = 1 << 20
+    /// Expiries lengthen a lease up to this.
+    public var lengthenedLeaseMilliseconds: UInt32 = 60_000
+    public var reservationsPerLease = 256
+
     // MARK: Admission
 
     /// What a refused client is told to wait.

@@ -896,6 +896,23 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .approvalRequested(newValue)}
   }
 
+  /// (since 12)
+  public var budgetReserved: BudgetReserved {
+    get {
+      if case .budgetReserved(let v)? = _storage._body {return v}
+      return BudgetReserved()
+    }
+    set {_uniqueStorage()._body = .budgetReserved(newValue)}
+  }
+
+  public var checkpointsRestored: CheckpointsRestored {
+    get {
+      if case .checkpointsRestored(let v)? = _storage._body {return v}
+      return CheckpointsRestored()
+    }
+    set {_uniqueStorage()._body = .checkpointsRestored(newValue)}
+  }
+
   /// Who asked for this: becomes a record of the audit chain together with what came of it (since 7).
   public var act: Act {
     get {_storage._act ?? Act()}
@@ -981,6 +998,9 @@ public nonisolated struct Command: @unchecked Sendable {
     case leasesExpired(LeasesExpired)
     case checkpointSaved(CheckpointSaved)
     case approvalRequested(ApprovalRequested)
+    /// (since 12)
+    case budgetReserved(BudgetReserved)
+    case checkpointsRestored(CheckpointsRestored)
 
   }
 
@@ -1290,46 +1310,67 @@ public nonisolated struct SubmitTask: Sendable {
 }
 
 /// Runs a task that waits for it, or a terminal one again.
-public nonisolated struct ExecuteTask: Sendable {
+public nonisolated struct ExecuteTask: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var taskID: String = String()
+  public var taskID: String {
+    get {_storage._taskID}
+    set {_uniqueStorage()._taskID = newValue}
+  }
 
-  public var requestedBy: String = String()
+  public var requestedBy: String {
+    get {_storage._requestedBy}
+    set {_uniqueStorage()._requestedBy = newValue}
+  }
 
   public var idempotency: IdempotencyKey {
-    get {_idempotency ?? IdempotencyKey()}
-    set {_idempotency = newValue}
+    get {_storage._idempotency ?? IdempotencyKey()}
+    set {_uniqueStorage()._idempotency = newValue}
   }
   /// Returns true if `idempotency` has been explicitly set.
-  public var hasIdempotency: Bool {self._idempotency != nil}
+  public var hasIdempotency: Bool {_storage._idempotency != nil}
   /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
-  public mutating func clearIdempotency() {self._idempotency = nil}
+  public mutating func clearIdempotency() {_uniqueStorage()._idempotency = nil}
 
   /// About the task and its dependencies, where they have left the state (since 3).
-  public var evidence: [TaskEvidence] = []
+  public var evidence: [TaskEvidence] {
+    get {_storage._evidence}
+    set {_uniqueStorage()._evidence = newValue}
+  }
 
   /// The task itself, if the evidence is about it (since 3).
   public var archive: TaskArchive {
-    get {_archive ?? TaskArchive()}
-    set {_archive = newValue}
+    get {_storage._archive ?? TaskArchive()}
+    set {_uniqueStorage()._archive = newValue}
   }
   /// Returns true if `archive` has been explicitly set.
-  public var hasArchive: Bool {self._archive != nil}
+  public var hasArchive: Bool {_storage._archive != nil}
   /// Clears the value of `archive`. Subsequent reads from it will return its default value.
-  public mutating func clearArchive() {self._archive = nil}
+  public mutating func clearArchive() {_uniqueStorage()._archive = nil}
 
   /// Refused unless it is a dead letter (since 6).
-  public var onlyDeadLetter: Bool = false
+  public var onlyDeadLetter: Bool {
+    get {_storage._onlyDeadLetter}
+    set {_uniqueStorage()._onlyDeadLetter = newValue}
+  }
+
+  /// (since 12)
+  public var resumption: Resumption {
+    get {_storage._resumption ?? Resumption()}
+    set {_uniqueStorage()._resumption = newValue}
+  }
+  /// Returns true if `resumption` has been explicitly set.
+  public var hasResumption: Bool {_storage._resumption != nil}
+  /// Clears the value of `resumption`. Subsequent reads from it will return its default value.
+  public mutating func clearResumption() {_uniqueStorage()._resumption = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _idempotency: IdempotencyKey? = nil
-  fileprivate var _archive: TaskArchive? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 public nonisolated struct CancelTask: Sendable {
@@ -1509,6 +1550,9 @@ public nonisolated struct JobReported: Sendable {
   public var hasReport: Bool {self._report != nil}
   /// Clears the value of `report`. Subsequent reads from it will return its default value.
   public mutating func clearReport() {self._report = nil}
+
+  /// Checkpoints whose stored errors the next attempt does not raise again (since 12).
+  public var forgotten: [String] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1790,6 +1834,9 @@ public nonisolated struct UsageReported: Sendable {
 
   /// A model call of a worker's step: it is added to the step, and is no late cost (since 11).
   public var isCurrent: Bool = false
+
+  /// The reservation that the call had; 0 for none (since 12).
+  public var reservation: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2399,7 +2446,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -3189,6 +3236,32 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
             _storage._body = .approvalRequested(v)
           }
         }()
+        case 145: try {
+          var v: BudgetReserved?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .budgetReserved(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .budgetReserved(v)
+          }
+        }()
+        case 146: try {
+          var v: CheckpointsRestored?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .checkpointsRestored(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .checkpointsRestored(v)
+          }
+        }()
         default: break
         }
       }
@@ -3439,6 +3512,14 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       case .approvalRequested?: try {
         guard case .approvalRequested(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 144)
+      }()
+      case .budgetReserved?: try {
+        guard case .budgetReserved(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 145)
+      }()
+      case .checkpointsRestored?: try {
+        guard case .checkpointsRestored(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 146)
       }()
       default: break
       }
@@ -4050,58 +4131,111 @@ nonisolated extension SubmitTask: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension ExecuteTask: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ExecuteTask"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}requested_by\0\u{1}idempotency\0\u{1}evidence\0\u{1}archive\0\u{3}only_dead_letter\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}requested_by\0\u{1}idempotency\0\u{1}evidence\0\u{1}archive\0\u{3}only_dead_letter\0\u{1}resumption\0")
+
+  fileprivate class _StorageClass {
+    var _taskID: String = String()
+    var _requestedBy: String = String()
+    var _idempotency: IdempotencyKey? = nil
+    var _evidence: [TaskEvidence] = []
+    var _archive: TaskArchive? = nil
+    var _onlyDeadLetter: Bool = false
+    var _resumption: Resumption? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _taskID = source._taskID
+      _requestedBy = source._requestedBy
+      _idempotency = source._idempotency
+      _evidence = source._evidence
+      _archive = source._archive
+      _onlyDeadLetter = source._onlyDeadLetter
+      _resumption = source._resumption
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.requestedBy) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._idempotency) }()
-      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.evidence) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._archive) }()
-      case 6: try { try decoder.decodeSingularBoolField(value: &self.onlyDeadLetter) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._taskID) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._requestedBy) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._idempotency) }()
+        case 4: try { try decoder.decodeRepeatedMessageField(value: &_storage._evidence) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._archive) }()
+        case 6: try { try decoder.decodeSingularBoolField(value: &_storage._onlyDeadLetter) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._resumption) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.taskID.isEmpty {
-      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 1)
-    }
-    if !self.requestedBy.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestedBy, fieldNumber: 2)
-    }
-    try { if let v = self._idempotency {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if !self.evidence.isEmpty {
-      try visitor.visitRepeatedMessageField(value: self.evidence, fieldNumber: 4)
-    }
-    try { if let v = self._archive {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
-    if self.onlyDeadLetter != false {
-      try visitor.visitSingularBoolField(value: self.onlyDeadLetter, fieldNumber: 6)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._taskID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._taskID, fieldNumber: 1)
+      }
+      if !_storage._requestedBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestedBy, fieldNumber: 2)
+      }
+      try { if let v = _storage._idempotency {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if !_storage._evidence.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._evidence, fieldNumber: 4)
+      }
+      try { if let v = _storage._archive {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+      if _storage._onlyDeadLetter != false {
+        try visitor.visitSingularBoolField(value: _storage._onlyDeadLetter, fieldNumber: 6)
+      }
+      try { if let v = _storage._resumption {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: ExecuteTask, rhs: ExecuteTask) -> Bool {
-    if lhs.taskID != rhs.taskID {return false}
-    if lhs.requestedBy != rhs.requestedBy {return false}
-    if lhs._idempotency != rhs._idempotency {return false}
-    if lhs.evidence != rhs.evidence {return false}
-    if lhs._archive != rhs._archive {return false}
-    if lhs.onlyDeadLetter != rhs.onlyDeadLetter {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._taskID != rhs_storage._taskID {return false}
+        if _storage._requestedBy != rhs_storage._requestedBy {return false}
+        if _storage._idempotency != rhs_storage._idempotency {return false}
+        if _storage._evidence != rhs_storage._evidence {return false}
+        if _storage._archive != rhs_storage._archive {return false}
+        if _storage._onlyDeadLetter != rhs_storage._onlyDeadLetter {return false}
+        if _storage._resumption != rhs_storage._resumption {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4392,7 +4526,7 @@ nonisolated extension StepCompleted: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobReported"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}lease_sha256\0\u{1}report\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}lease_sha256\0\u{1}report\0\u{1}forgotten\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4402,6 +4536,7 @@ nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._Message
       switch fieldNumber {
       case 1: try { try decoder.decodeSingularBytesField(value: &self.leaseSha256) }()
       case 2: try { try decoder.decodeSingularMessageField(value: &self._report) }()
+      case 3: try { try decoder.decodeRepeatedStringField(value: &self.forgotten) }()
       default: break
       }
     }
@@ -4418,12 +4553,16 @@ nonisolated extension JobReported: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._report {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
     } }()
+    if !self.forgotten.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.forgotten, fieldNumber: 3)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: JobReported, rhs: JobReported) -> Bool {
     if lhs.leaseSha256 != rhs.leaseSha256 {return false}
     if lhs._report != rhs._report {return false}
+    if lhs.forgotten != rhs.forgotten {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -4896,7 +5035,7 @@ nonisolated extension DeadLetterPurged: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UsageReported"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}epoch\0\u{1}step\0\u{1}usage\0\u{3}is_current\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}epoch\0\u{1}step\0\u{1}usage\0\u{3}is_current\0\u{1}reservation\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4909,6 +5048,7 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._usage) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isCurrent) }()
+      case 6: try { try decoder.decodeSingularFixed64Field(value: &self.reservation) }()
       default: break
       }
     }
@@ -4934,6 +5074,9 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if self.isCurrent != false {
       try visitor.visitSingularBoolField(value: self.isCurrent, fieldNumber: 5)
     }
+    if self.reservation != 0 {
+      try visitor.visitSingularFixed64Field(value: self.reservation, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4943,6 +5086,7 @@ nonisolated extension UsageReported: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.step != rhs.step {return false}
     if lhs._usage != rhs._usage {return false}
     if lhs.isCurrent != rhs.isCurrent {return false}
+    if lhs.reservation != rhs.reservation {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

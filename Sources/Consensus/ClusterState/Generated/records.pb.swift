@@ -891,11 +891,146 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
     set {_uniqueStorage()._checkpointBytes = newValue}
   }
 
+  /// The remaining fields are used since 12. The bytes of its checkpoints that are in the file store.
+  public var checkpointFileBytes: UInt64 {
+    get {_storage._checkpointFileBytes}
+    set {_uniqueStorage()._checkpointFileBytes = newValue}
+  }
+
+  /// The rows of its history in table 33.
+  public var notes: UInt32 {
+    get {_storage._notes}
+    set {_uniqueStorage()._notes = newValue}
+  }
+
+  /// The sequence of its newest row in table 33.
+  public var lastSequence: UInt64 {
+    get {_storage._lastSequence}
+    set {_uniqueStorage()._lastSequence = newValue}
+  }
+
+  /// It has finished, and keeps what a resume needs.
+  public var isResumable: Bool {
+    get {_storage._isResumable}
+    set {_uniqueStorage()._isResumable = newValue}
+  }
+
+  public var restore: RestoreRecord {
+    get {_storage._restore ?? RestoreRecord()}
+    set {_uniqueStorage()._restore = newValue}
+  }
+  /// Returns true if `restore` has been explicitly set.
+  public var hasRestore: Bool {_storage._restore != nil}
+  /// Clears the value of `restore`. Subsequent reads from it will return its default value.
+  public mutating func clearRestore() {_uniqueStorage()._restore = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// A part of what a resume needs once the task has left the state. PostgreSQL stores it, so this is a stored format.
+/// Payloads are inline (since 12).
+public nonisolated struct ResumePart: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// Only in the first part.
+  public var head: ResumeHead {
+    get {_head ?? ResumeHead()}
+    set {_head = newValue}
+  }
+  /// Returns true if `head` has been explicitly set.
+  public var hasHead: Bool {self._head != nil}
+  /// Clears the value of `head`. Subsequent reads from it will return its default value.
+  public mutating func clearHead() {self._head = nil}
+
+  public var steps: [ResumeStep] = []
+
+  public var checkpoints: [ResumeCheckpoint] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _head: ResumeHead? = nil
+}
+
+public nonisolated struct ResumeHead: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var runAttempt: UInt32 = 0
+
+  public var lastSequence: UInt64 = 0
+
+  public var startedWall: UInt64 = 0
+
+  public var approvals: [ApprovalRecord] = []
+
+  public var effects: [EffectRecord] = []
+
+  public var pins: [PinnedCommit] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+public nonisolated struct ResumeStep: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var step: UInt32 = 0
+
+  public var attempt: UInt32 = 0
+
+  public var record: StepRecord {
+    get {_record ?? StepRecord()}
+    set {_record = newValue}
+  }
+  /// Returns true if `record` has been explicitly set.
+  public var hasRecord: Bool {self._record != nil}
+  /// Clears the value of `record`. Subsequent reads from it will return its default value.
+  public mutating func clearRecord() {self._record = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _record: StepRecord? = nil
+}
+
+public nonisolated struct ResumeCheckpoint: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var step: UInt32 = 0
+
+  public var isApproval: Bool = false
+
+  public var name: String = String()
+
+  public var record: CheckpointRecord {
+    get {_record ?? CheckpointRecord()}
+    set {_record = newValue}
+  }
+  /// Returns true if `record` has been explicitly set.
+  public var hasRecord: Bool {self._record != nil}
+  /// Clears the value of `record`. Subsequent reads from it will return its default value.
+  public mutating func clearRecord() {self._record = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _record: CheckpointRecord? = nil
 }
 
 public nonisolated struct EffectRecord: Sendable {
@@ -1114,6 +1249,12 @@ public nonisolated struct StepRecord: @unchecked Sendable {
   public var endedLease: Data {
     get {_storage._endedLease}
     set {_uniqueStorage()._endedLease = newValue}
+  }
+
+  /// How often workers have claimed the step in this run (since 12).
+  public var claims: UInt32 {
+    get {_storage._claims}
+    set {_uniqueStorage()._claims = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -2169,7 +2310,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2225,6 +2366,11 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _jobs: [JobRecord] = []
     var _checkpoints: UInt32 = 0
     var _checkpointBytes: UInt64 = 0
+    var _checkpointFileBytes: UInt64 = 0
+    var _notes: UInt32 = 0
+    var _lastSequence: UInt64 = 0
+    var _isResumable: Bool = false
+    var _restore: RestoreRecord? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2288,6 +2434,11 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _jobs = source._jobs
       _checkpoints = source._checkpoints
       _checkpointBytes = source._checkpointBytes
+      _checkpointFileBytes = source._checkpointFileBytes
+      _notes = source._notes
+      _lastSequence = source._lastSequence
+      _isResumable = source._isResumable
+      _restore = source._restore
     }
   }
 
@@ -2359,6 +2510,11 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 51: try { try decoder.decodeRepeatedMessageField(value: &_storage._jobs) }()
         case 52: try { try decoder.decodeSingularUInt32Field(value: &_storage._checkpoints) }()
         case 53: try { try decoder.decodeSingularUInt64Field(value: &_storage._checkpointBytes) }()
+        case 54: try { try decoder.decodeSingularUInt64Field(value: &_storage._checkpointFileBytes) }()
+        case 55: try { try decoder.decodeSingularUInt32Field(value: &_storage._notes) }()
+        case 56: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastSequence) }()
+        case 57: try { try decoder.decodeSingularBoolField(value: &_storage._isResumable) }()
+        case 58: try { try decoder.decodeSingularMessageField(value: &_storage._restore) }()
         default: break
         }
       }
@@ -2530,6 +2686,21 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if _storage._checkpointBytes != 0 {
         try visitor.visitSingularUInt64Field(value: _storage._checkpointBytes, fieldNumber: 53)
       }
+      if _storage._checkpointFileBytes != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._checkpointFileBytes, fieldNumber: 54)
+      }
+      if _storage._notes != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._notes, fieldNumber: 55)
+      }
+      if _storage._lastSequence != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._lastSequence, fieldNumber: 56)
+      }
+      if _storage._isResumable != false {
+        try visitor.visitSingularBoolField(value: _storage._isResumable, fieldNumber: 57)
+      }
+      try { if let v = _storage._restore {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 58)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2592,10 +2763,207 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._jobs != rhs_storage._jobs {return false}
         if _storage._checkpoints != rhs_storage._checkpoints {return false}
         if _storage._checkpointBytes != rhs_storage._checkpointBytes {return false}
+        if _storage._checkpointFileBytes != rhs_storage._checkpointFileBytes {return false}
+        if _storage._notes != rhs_storage._notes {return false}
+        if _storage._lastSequence != rhs_storage._lastSequence {return false}
+        if _storage._isResumable != rhs_storage._isResumable {return false}
+        if _storage._restore != rhs_storage._restore {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResumePart"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}steps\0\u{1}checkpoints\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._head) }()
+      case 2: try { try decoder.decodeRepeatedMessageField(value: &self.steps) }()
+      case 3: try { try decoder.decodeRepeatedMessageField(value: &self.checkpoints) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._head {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.steps.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.steps, fieldNumber: 2)
+    }
+    if !self.checkpoints.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.checkpoints, fieldNumber: 3)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ResumePart, rhs: ResumePart) -> Bool {
+    if lhs._head != rhs._head {return false}
+    if lhs.steps != rhs.steps {return false}
+    if lhs.checkpoints != rhs.checkpoints {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ResumeHead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResumeHead"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}run_attempt\0\u{3}last_sequence\0\u{3}started_wall\0\u{1}approvals\0\u{1}effects\0\u{1}pins\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.runAttempt) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.lastSequence) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.startedWall) }()
+      case 4: try { try decoder.decodeRepeatedMessageField(value: &self.approvals) }()
+      case 5: try { try decoder.decodeRepeatedMessageField(value: &self.effects) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.pins) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.runAttempt != 0 {
+      try visitor.visitSingularUInt32Field(value: self.runAttempt, fieldNumber: 1)
+    }
+    if self.lastSequence != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastSequence, fieldNumber: 2)
+    }
+    if self.startedWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.startedWall, fieldNumber: 3)
+    }
+    if !self.approvals.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.approvals, fieldNumber: 4)
+    }
+    if !self.effects.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.effects, fieldNumber: 5)
+    }
+    if !self.pins.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.pins, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ResumeHead, rhs: ResumeHead) -> Bool {
+    if lhs.runAttempt != rhs.runAttempt {return false}
+    if lhs.lastSequence != rhs.lastSequence {return false}
+    if lhs.startedWall != rhs.startedWall {return false}
+    if lhs.approvals != rhs.approvals {return false}
+    if lhs.effects != rhs.effects {return false}
+    if lhs.pins != rhs.pins {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ResumeStep: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResumeStep"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}attempt\0\u{1}record\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.attempt) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._record) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.step != 0 {
+      try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 1)
+    }
+    if self.attempt != 0 {
+      try visitor.visitSingularUInt32Field(value: self.attempt, fieldNumber: 2)
+    }
+    try { if let v = self._record {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ResumeStep, rhs: ResumeStep) -> Bool {
+    if lhs.step != rhs.step {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs._record != rhs._record {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ResumeCheckpoint: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ResumeCheckpoint"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{3}is_approval\0\u{1}name\0\u{1}record\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
+      case 2: try { try decoder.decodeSingularBoolField(value: &self.isApproval) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._record) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if self.step != 0 {
+      try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 1)
+    }
+    if self.isApproval != false {
+      try visitor.visitSingularBoolField(value: self.isApproval, fieldNumber: 2)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 3)
+    }
+    try { if let v = self._record {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ResumeCheckpoint, rhs: ResumeCheckpoint) -> Bool {
+    if lhs.step != rhs.step {return false}
+    if lhs.isApproval != rhs.isApproval {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs._record != rhs._record {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -2876,7 +3244,7 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StepRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}epoch\0\u{3}node_id\0\u{1}result\0\u{1}summary\0\u{1}usage\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}duration_milliseconds\0\u{3}quality_ppm\0\u{1}failure\0\u{3}ended_lease\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}epoch\0\u{3}node_id\0\u{1}result\0\u{1}summary\0\u{1}usage\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}duration_milliseconds\0\u{3}quality_ppm\0\u{1}failure\0\u{3}ended_lease\0\u{1}claims\0")
 
   fileprivate class _StorageClass {
     var _statusCode: StepStatusCode = .unspecified
@@ -2891,6 +3259,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _qualityPpm: UInt32? = nil
     var _failure: Failure? = nil
     var _endedLease: Data = Data()
+    var _claims: UInt32 = 0
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2913,6 +3282,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _qualityPpm = source._qualityPpm
       _failure = source._failure
       _endedLease = source._endedLease
+      _claims = source._claims
     }
   }
 
@@ -2943,6 +3313,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 10: try { try decoder.decodeSingularUInt32Field(value: &_storage._qualityPpm) }()
         case 11: try { try decoder.decodeSingularMessageField(value: &_storage._failure) }()
         case 12: try { try decoder.decodeSingularBytesField(value: &_storage._endedLease) }()
+        case 13: try { try decoder.decodeSingularUInt32Field(value: &_storage._claims) }()
         default: break
         }
       }
@@ -2991,6 +3362,9 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._endedLease.isEmpty {
         try visitor.visitSingularBytesField(value: _storage._endedLease, fieldNumber: 12)
       }
+      if _storage._claims != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._claims, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3012,6 +3386,7 @@ nonisolated extension StepRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._qualityPpm != rhs_storage._qualityPpm {return false}
         if _storage._failure != rhs_storage._failure {return false}
         if _storage._endedLease != rhs_storage._endedLease {return false}
+        if _storage._claims != rhs_storage._claims {return false}
         return true
       }
       if !storagesAreEqual {return false}

@@ -70,48 +70,218 @@ public nonisolated enum RouteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
 }
 
+public nonisolated enum CheckpointContentCode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+  case value // = 0
+
+  /// The payload describes an exception.
+  case error // = 1
+
+  /// Only the name is reserved.
+  case pending // = 2
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .value
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .value
+    case 1: self = .error
+    case 2: self = .pending
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .value: return 0
+    case .error: return 1
+    case .pending: return 2
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [CheckpointContentCode] = [
+    .value,
+    .error,
+    .pending,
+  ]
+
+}
+
+public nonisolated enum NoteCode: SwiftProtobuf.Enum, Swift.CaseIterable {
+  public typealias RawValue = Int
+  case unspecified // = 0
+
+  /// How a worker's attempt ended.
+  case attemptCompleted // = 1
+  case attemptFailed // = 2
+  case attemptWaiting // = 3
+  case attemptReleased // = 4
+  case attemptLost // = 5
+  case attemptInterrupted // = 6
+
+  /// How an approval request ended.
+  case approved // = 7
+  case rejected // = 8
+  case undecided // = 9
+
+  /// The error of a checkpoint whose function is called again.
+  case retriedError // = 10
+  case resumed // = 11
+
+  /// Rows were removed before PostgreSQL had them.
+  case gap // = 12
+  case UNRECOGNIZED(Int)
+
+  public init() {
+    self = .unspecified
+  }
+
+  public init?(rawValue: Int) {
+    switch rawValue {
+    case 0: self = .unspecified
+    case 1: self = .attemptCompleted
+    case 2: self = .attemptFailed
+    case 3: self = .attemptWaiting
+    case 4: self = .attemptReleased
+    case 5: self = .attemptLost
+    case 6: self = .attemptInterrupted
+    case 7: self = .approved
+    case 8: self = .rejected
+    case 9: self = .undecided
+    case 10: self = .retriedError
+    case 11: self = .resumed
+    case 12: self = .gap
+    default: self = .UNRECOGNIZED(rawValue)
+    }
+  }
+
+  public var rawValue: Int {
+    switch self {
+    case .unspecified: return 0
+    case .attemptCompleted: return 1
+    case .attemptFailed: return 2
+    case .attemptWaiting: return 3
+    case .attemptReleased: return 4
+    case .attemptLost: return 5
+    case .attemptInterrupted: return 6
+    case .approved: return 7
+    case .rejected: return 8
+    case .undecided: return 9
+    case .retriedError: return 10
+    case .resumed: return 11
+    case .gap: return 12
+    case .UNRECOGNIZED(let i): return i
+    }
+  }
+
+  // The compiler won't synthesize support with the UNRECOGNIZED case.
+  public static let allCases: [NoteCode] = [
+    .unspecified,
+    .attemptCompleted,
+    .attemptFailed,
+    .attemptWaiting,
+    .attemptReleased,
+    .attemptLost,
+    .attemptInterrupted,
+    .approved,
+    .rejected,
+    .undecided,
+    .retriedError,
+    .resumed,
+    .gap,
+  ]
+
+}
+
 /// A step whose turn has come and that a worker must run. Part of its task's record.
-public nonisolated struct JobRecord: Sendable {
+public nonisolated struct JobRecord: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var step: UInt32 = 0
+  public var step: UInt32 {
+    get {_storage._step}
+    set {_uniqueStorage()._step = newValue}
+  }
 
-  public var queue: String = String()
+  public var queue: String {
+    get {_storage._queue}
+    set {_uniqueStorage()._queue = newValue}
+  }
 
   /// Orders the queue: the time at which the task became runnable, put back by its priority.
-  public var dueAt: UInt64 = 0
+  public var dueAt: UInt64 {
+    get {_storage._dueAt}
+    set {_uniqueStorage()._dueAt = newValue}
+  }
 
   /// When it last started to wait.
-  public var offeredWall: UInt64 = 0
+  public var offeredWall: UInt64 {
+    get {_storage._offeredWall}
+    set {_uniqueStorage()._offeredWall = newValue}
+  }
 
   /// It cannot be claimed before; 0 for no such time.
-  public var resumeAt: UInt64 = 0
+  public var resumeAt: UInt64 {
+    get {_storage._resumeAt}
+    set {_uniqueStorage()._resumeAt = newValue}
+  }
 
   /// Set while a worker has it.
   public var lease: Lease {
-    get {_lease ?? Lease()}
-    set {_lease = newValue}
+    get {_storage._lease ?? Lease()}
+    set {_uniqueStorage()._lease = newValue}
   }
   /// Returns true if `lease` has been explicitly set.
-  public var hasLease: Bool {self._lease != nil}
+  public var hasLease: Bool {_storage._lease != nil}
   /// Clears the value of `lease`. Subsequent reads from it will return its default value.
-  public mutating func clearLease() {self._lease = nil}
+  public mutating func clearLease() {_uniqueStorage()._lease = nil}
 
-  public var claims: UInt32 = 0
+  public var claims: UInt32 {
+    get {_storage._claims}
+    set {_uniqueStorage()._claims = newValue}
+  }
 
   /// Reported failures; they count against max_attempts.
-  public var failures: UInt32 = 0
+  public var failures: UInt32 {
+    get {_storage._failures}
+    set {_uniqueStorage()._failures = newValue}
+  }
 
   /// Leases that expired since the last checkpoint.
-  public var losses: UInt32 = 0
+  public var losses: UInt32 {
+    get {_storage._losses}
+    set {_uniqueStorage()._losses = newValue}
+  }
+
+  /// The remaining fields are used since 12. The agent is empty for a job that was offered before.
+  public var agent: String {
+    get {_storage._agent}
+    set {_uniqueStorage()._agent = newValue}
+  }
+
+  /// Its checkpoints cannot be given to a worker of protocol 1.
+  public var needsProtocolTwo: Bool {
+    get {_storage._needsProtocolTwo}
+    set {_uniqueStorage()._needsProtocolTwo = newValue}
+  }
+
+  /// All leases that expired. Each one lengthens the next lease.
+  public var expiries: UInt32 {
+    get {_storage._expiries}
+    set {_uniqueStorage()._expiries = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _lease: Lease? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 public nonisolated struct Lease: Sendable {
@@ -129,9 +299,69 @@ public nonisolated struct Lease: Sendable {
 
   public var claimedWall: UInt64 = 0
 
+  /// The remaining fields are used since 12.
+  public var isProtocolTwo: Bool = false
+
+  public var reservations: [BudgetReservation] = []
+
+  /// A model call was refused because the task's budget did not cover it.
+  public var isOverBudget: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+}
+
+/// The estimated cost of a model call that is running.
+public nonisolated struct BudgetReservation: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var id: UInt64 = 0
+
+  public var microUsd: UInt64 = 0
+
+  /// It counts until this time, and only while the session of the node that makes the call is open.
+  public var expiresAt: UInt64 = 0
+
+  public var nodeID: UInt64 = 0
+
+  public var bootID: UInt64 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// Reserves part of a task's budget for a model call (since 12). The outcome counts 1, or 0 if the rest of the budget does not
+/// cover the call. Rejected as stale while other calls have reserved too much.
+public nonisolated struct BudgetReserved: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var holder: StepHolder {
+    get {_holder ?? StepHolder()}
+    set {_holder = newValue}
+  }
+  /// Returns true if `holder` has been explicitly set.
+  public var hasHolder: Bool {self._holder != nil}
+  /// Clears the value of `holder`. Subsequent reads from it will return its default value.
+  public mutating func clearHolder() {self._holder = nil}
+
+  /// A random number other than 0.
+  public var id: UInt64 = 0
+
+  public var microUsd: UInt64 = 0
+
+  public var timeoutMilliseconds: UInt32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _holder: StepHolder? = nil
 }
 
 /// Leases the first jobs of the queues, one for each digest. The outcome counts them.
@@ -147,6 +377,12 @@ public nonisolated struct JobsClaimed: Sendable {
   public var timeoutMilliseconds: UInt32 = 0
 
   public var leaseSha256: [Data] = []
+
+  /// The agents that the worker has; empty for all (since 12).
+  public var agents: [String] = []
+
+  /// (since 12)
+  public var isProtocolTwo: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -188,48 +424,112 @@ public nonisolated struct StepHolder: Sendable {
 }
 
 /// Stores a value under a name, unless the step already has one there.
-public nonisolated struct CheckpointSaved: Sendable {
+public nonisolated struct CheckpointSaved: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var holder: StepHolder {
-    get {_holder ?? StepHolder()}
-    set {_holder = newValue}
+    get {_storage._holder ?? StepHolder()}
+    set {_uniqueStorage()._holder = newValue}
   }
   /// Returns true if `holder` has been explicitly set.
-  public var hasHolder: Bool {self._holder != nil}
+  public var hasHolder: Bool {_storage._holder != nil}
   /// Clears the value of `holder`. Subsequent reads from it will return its default value.
-  public mutating func clearHolder() {self._holder = nil}
+  public mutating func clearHolder() {_uniqueStorage()._holder = nil}
 
-  public var name: String = String()
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
   public var value: Payload {
-    get {_value ?? Payload()}
-    set {_value = newValue}
+    get {_storage._value ?? Payload()}
+    set {_uniqueStorage()._value = newValue}
   }
   /// Returns true if `value` has been explicitly set.
-  public var hasValue: Bool {self._value != nil}
+  public var hasValue: Bool {_storage._value != nil}
   /// Clears the value of `value`. Subsequent reads from it will return its default value.
-  public mutating func clearValue() {self._value = nil}
+  public mutating func clearValue() {_uniqueStorage()._value = nil}
 
   /// What it cost to compute.
   public var usage: StepUsage {
-    get {_usage ?? StepUsage()}
-    set {_usage = newValue}
+    get {_storage._usage ?? StepUsage()}
+    set {_uniqueStorage()._usage = newValue}
   }
   /// Returns true if `usage` has been explicitly set.
-  public var hasUsage: Bool {self._usage != nil}
+  public var hasUsage: Bool {_storage._usage != nil}
   /// Clears the value of `usage`. Subsequent reads from it will return its default value.
-  public mutating func clearUsage() {self._usage = nil}
+  public mutating func clearUsage() {_uniqueStorage()._usage = nil}
+
+  /// (since 12)
+  public var details: CheckpointDetails {
+    get {_storage._details ?? CheckpointDetails()}
+    set {_uniqueStorage()._details = newValue}
+  }
+  /// Returns true if `details` has been explicitly set.
+  public var hasDetails: Bool {_storage._details != nil}
+  /// Clears the value of `details`. Subsequent reads from it will return its default value.
+  public mutating func clearDetails() {_uniqueStorage()._details = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _holder: StepHolder? = nil
-  fileprivate var _value: Payload? = nil
-  fileprivate var _usage: StepUsage? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+public nonisolated struct CheckpointDetails: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var contentCode: CheckpointContentCode = .value
+
+  /// How the worker recognises the call in a replay.
+  public var call: String = String()
+
+  /// When its function ran; 0 if unknown.
+  public var startedWall: UInt64 = 0
+
+  public var endedWall: UInt64 = 0
+
+  /// Set instead of the payload.
+  public var file: ValueFile {
+    get {_file ?? ValueFile()}
+    set {_file = newValue}
+  }
+  /// Returns true if `file` has been explicitly set.
+  public var hasFile: Bool {self._file != nil}
+  /// Clears the value of `file`. Subsequent reads from it will return its default value.
+  public mutating func clearFile() {self._file = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _file: ValueFile? = nil
+}
+
+/// A value in the file store.
+public nonisolated struct ValueFile: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var id: String = String()
+
+  /// Of the value before it was sealed.
+  public var length: UInt64 = 0
+
+  public var sha256: Data = Data()
+
+  /// The key that sealed it; empty if it is not sealed.
+  public var keyID: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 /// The step cannot continue until a user has approved something. A worker's lease ends with it.
@@ -269,38 +569,177 @@ public nonisolated struct ApprovalRequested: Sendable {
   fileprivate var _details: Payload? = nil
 }
 
-/// Table 33, by (tenant, task id, step ordinal, kind, name): kept until the step is settled.
-public nonisolated struct CheckpointRecord: Sendable {
+/// Table 33, by (tenant, task id, step ordinal, kind, name). Before 12 it is kept until the step is settled.
+public nonisolated struct CheckpointRecord: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// Of an approval request: its details.
   public var value: Payload {
-    get {_value ?? Payload()}
-    set {_value = newValue}
+    get {_storage._value ?? Payload()}
+    set {_uniqueStorage()._value = newValue}
   }
   /// Returns true if `value` has been explicitly set.
-  public var hasValue: Bool {self._value != nil}
+  public var hasValue: Bool {_storage._value != nil}
   /// Clears the value of `value`. Subsequent reads from it will return its default value.
-  public mutating func clearValue() {self._value = nil}
+  public mutating func clearValue() {_uniqueStorage()._value = nil}
 
   /// The remaining fields are for approval requests.
-  public var subject: String = String()
+  public var subject: String {
+    get {_storage._subject}
+    set {_uniqueStorage()._subject = newValue}
+  }
 
   /// Empty until it is approved.
-  public var approvedBy: String = String()
+  public var approvedBy: String {
+    get {_storage._approvedBy}
+    set {_uniqueStorage()._approvedBy = newValue}
+  }
 
-  public var reason: String = String()
+  public var reason: String {
+    get {_storage._reason}
+    set {_uniqueStorage()._reason = newValue}
+  }
 
   /// The earlier requests of this name that it has replaced.
-  public var repeats: UInt32 = 0
+  public var repeats: UInt32 {
+    get {_storage._repeats}
+    set {_uniqueStorage()._repeats = newValue}
+  }
+
+  /// The remaining fields are used since 12.
+  public var details: CheckpointDetails {
+    get {_storage._details ?? CheckpointDetails()}
+    set {_uniqueStorage()._details = newValue}
+  }
+  /// Returns true if `details` has been explicitly set.
+  public var hasDetails: Bool {_storage._details != nil}
+  /// Clears the value of `details`. Subsequent reads from it will return its default value.
+  public mutating func clearDetails() {_uniqueStorage()._details = nil}
+
+  /// Counts the rows of its task, from 1.
+  public var sequence: UInt64 {
+    get {_storage._sequence}
+    set {_uniqueStorage()._sequence = newValue}
+  }
+
+  public var attempt: UInt32 {
+    get {_storage._attempt}
+    set {_uniqueStorage()._attempt = newValue}
+  }
+
+  /// Set in the rows of the task's history, which belong to no step.
+  public var note: HistoryNote {
+    get {_storage._note ?? HistoryNote()}
+    set {_uniqueStorage()._note = newValue}
+  }
+  /// Returns true if `note` has been explicitly set.
+  public var hasNote: Bool {_storage._note != nil}
+  /// Clears the value of `note`. Subsequent reads from it will return its default value.
+  public mutating func clearNote() {_uniqueStorage()._note = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _value: Payload? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// What happened in a task. It decides nothing; the journal shows it.
+public nonisolated struct HistoryNote: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var code: NoteCode = .unspecified
+
+  public var step: UInt32 = 0
+
+  /// The checkpoint or the approval request.
+  public var name: String = String()
+
+  /// The worker or the user.
+  public var actor: String = String()
+
+  public var subject: String = String()
+
+  /// The error of an attempt, or the reason for a decision.
+  public var message: String = String()
+
+  /// The rows that a resume discarded, or that are missing.
+  public var count: UInt32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// Continues a run instead of starting a new one (since 12).
+public nonisolated struct Resumption: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  /// The first checkpoint to discard; empty for none.
+  public var from: String = String()
+
+  public var step: UInt32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// A resumed task that waits for its checkpoints to come back from PostgreSQL (since 12).
+public nonisolated struct RestoreRecord: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var resumption: Resumption {
+    get {_resumption ?? Resumption()}
+    set {_resumption = newValue}
+  }
+  /// Returns true if `resumption` has been explicitly set.
+  public var hasResumption: Bool {self._resumption != nil}
+  /// Clears the value of `resumption`. Subsequent reads from it will return its default value.
+  public mutating func clearResumption() {self._resumption = nil}
+
+  public var requestedBy: String = String()
+
+  public var nextPart: UInt32 = 0
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _resumption: Resumption? = nil
+}
+
+/// Brings one part back (since 12). Rejected as stale unless the task waits for this part in this attempt.
+public nonisolated struct CheckpointsRestored: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var taskID: String = String()
+
+  public var attempt: UInt32 = 0
+
+  public var part: UInt32 = 0
+
+  /// An encoded `ResumePart`.
+  public var data: Data = Data()
+
+  public var isLast: Bool = false
+
+  /// Why the parts cannot be read. The task fails.
+  public var problem: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -311,75 +750,156 @@ nonisolated extension RouteCode: SwiftProtobuf._ProtoNameProviding {
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0ROUTE_CODE_NODE\0\u{1}ROUTE_CODE_TO_WORKERS\0\u{1}ROUTE_CODE_WITH_WORKERS\0")
 }
 
+nonisolated extension CheckpointContentCode: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0CHECKPOINT_CONTENT_CODE_VALUE\0\u{1}CHECKPOINT_CONTENT_CODE_ERROR\0\u{1}CHECKPOINT_CONTENT_CODE_PENDING\0")
+}
+
+nonisolated extension NoteCode: SwiftProtobuf._ProtoNameProviding {
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0NOTE_CODE_UNSPECIFIED\0\u{1}NOTE_CODE_ATTEMPT_COMPLETED\0\u{1}NOTE_CODE_ATTEMPT_FAILED\0\u{1}NOTE_CODE_ATTEMPT_WAITING\0\u{1}NOTE_CODE_ATTEMPT_RELEASED\0\u{1}NOTE_CODE_ATTEMPT_LOST\0\u{1}NOTE_CODE_ATTEMPT_INTERRUPTED\0\u{1}NOTE_CODE_APPROVED\0\u{1}NOTE_CODE_REJECTED\0\u{1}NOTE_CODE_UNDECIDED\0\u{1}NOTE_CODE_RETRIED_ERROR\0\u{1}NOTE_CODE_RESUMED\0\u{1}NOTE_CODE_GAP\0")
+}
+
 nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0")
+
+  fileprivate class _StorageClass {
+    var _step: UInt32 = 0
+    var _queue: String = String()
+    var _dueAt: UInt64 = 0
+    var _offeredWall: UInt64 = 0
+    var _resumeAt: UInt64 = 0
+    var _lease: Lease? = nil
+    var _claims: UInt32 = 0
+    var _failures: UInt32 = 0
+    var _losses: UInt32 = 0
+    var _agent: String = String()
+    var _needsProtocolTwo: Bool = false
+    var _expiries: UInt32 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _step = source._step
+      _queue = source._queue
+      _dueAt = source._dueAt
+      _offeredWall = source._offeredWall
+      _resumeAt = source._resumeAt
+      _lease = source._lease
+      _claims = source._claims
+      _failures = source._failures
+      _losses = source._losses
+      _agent = source._agent
+      _needsProtocolTwo = source._needsProtocolTwo
+      _expiries = source._expiries
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.queue) }()
-      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.dueAt) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.offeredWall) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.resumeAt) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._lease) }()
-      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.claims) }()
-      case 8: try { try decoder.decodeSingularUInt32Field(value: &self.failures) }()
-      case 9: try { try decoder.decodeSingularUInt32Field(value: &self.losses) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularUInt32Field(value: &_storage._step) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._queue) }()
+        case 3: try { try decoder.decodeSingularUInt64Field(value: &_storage._dueAt) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._offeredWall) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._resumeAt) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._lease) }()
+        case 7: try { try decoder.decodeSingularUInt32Field(value: &_storage._claims) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._failures) }()
+        case 9: try { try decoder.decodeSingularUInt32Field(value: &_storage._losses) }()
+        case 10: try { try decoder.decodeSingularStringField(value: &_storage._agent) }()
+        case 11: try { try decoder.decodeSingularBoolField(value: &_storage._needsProtocolTwo) }()
+        case 12: try { try decoder.decodeSingularUInt32Field(value: &_storage._expiries) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if self.step != 0 {
-      try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 1)
-    }
-    if !self.queue.isEmpty {
-      try visitor.visitSingularStringField(value: self.queue, fieldNumber: 2)
-    }
-    if self.dueAt != 0 {
-      try visitor.visitSingularUInt64Field(value: self.dueAt, fieldNumber: 3)
-    }
-    if self.offeredWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.offeredWall, fieldNumber: 4)
-    }
-    if self.resumeAt != 0 {
-      try visitor.visitSingularUInt64Field(value: self.resumeAt, fieldNumber: 5)
-    }
-    try { if let v = self._lease {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
-    if self.claims != 0 {
-      try visitor.visitSingularUInt32Field(value: self.claims, fieldNumber: 7)
-    }
-    if self.failures != 0 {
-      try visitor.visitSingularUInt32Field(value: self.failures, fieldNumber: 8)
-    }
-    if self.losses != 0 {
-      try visitor.visitSingularUInt32Field(value: self.losses, fieldNumber: 9)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if _storage._step != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._step, fieldNumber: 1)
+      }
+      if !_storage._queue.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._queue, fieldNumber: 2)
+      }
+      if _storage._dueAt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._dueAt, fieldNumber: 3)
+      }
+      if _storage._offeredWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._offeredWall, fieldNumber: 4)
+      }
+      if _storage._resumeAt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._resumeAt, fieldNumber: 5)
+      }
+      try { if let v = _storage._lease {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._claims != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._claims, fieldNumber: 7)
+      }
+      if _storage._failures != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._failures, fieldNumber: 8)
+      }
+      if _storage._losses != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._losses, fieldNumber: 9)
+      }
+      if !_storage._agent.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._agent, fieldNumber: 10)
+      }
+      if _storage._needsProtocolTwo != false {
+        try visitor.visitSingularBoolField(value: _storage._needsProtocolTwo, fieldNumber: 11)
+      }
+      if _storage._expiries != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._expiries, fieldNumber: 12)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: JobRecord, rhs: JobRecord) -> Bool {
-    if lhs.step != rhs.step {return false}
-    if lhs.queue != rhs.queue {return false}
-    if lhs.dueAt != rhs.dueAt {return false}
-    if lhs.offeredWall != rhs.offeredWall {return false}
-    if lhs.resumeAt != rhs.resumeAt {return false}
-    if lhs._lease != rhs._lease {return false}
-    if lhs.claims != rhs.claims {return false}
-    if lhs.failures != rhs.failures {return false}
-    if lhs.losses != rhs.losses {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._step != rhs_storage._step {return false}
+        if _storage._queue != rhs_storage._queue {return false}
+        if _storage._dueAt != rhs_storage._dueAt {return false}
+        if _storage._offeredWall != rhs_storage._offeredWall {return false}
+        if _storage._resumeAt != rhs_storage._resumeAt {return false}
+        if _storage._lease != rhs_storage._lease {return false}
+        if _storage._claims != rhs_storage._claims {return false}
+        if _storage._failures != rhs_storage._failures {return false}
+        if _storage._losses != rhs_storage._losses {return false}
+        if _storage._agent != rhs_storage._agent {return false}
+        if _storage._needsProtocolTwo != rhs_storage._needsProtocolTwo {return false}
+        if _storage._expiries != rhs_storage._expiries {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -387,7 +907,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Lease"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -399,6 +919,9 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
       case 2: try { try decoder.decodeSingularStringField(value: &self.worker) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.timeoutMilliseconds) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.claimedWall) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isProtocolTwo) }()
+      case 6: try { try decoder.decodeRepeatedMessageField(value: &self.reservations) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.isOverBudget) }()
       default: break
       }
     }
@@ -417,6 +940,15 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if self.claimedWall != 0 {
       try visitor.visitSingularUInt64Field(value: self.claimedWall, fieldNumber: 4)
     }
+    if self.isProtocolTwo != false {
+      try visitor.visitSingularBoolField(value: self.isProtocolTwo, fieldNumber: 5)
+    }
+    if !self.reservations.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.reservations, fieldNumber: 6)
+    }
+    if self.isOverBudget != false {
+      try visitor.visitSingularBoolField(value: self.isOverBudget, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -425,6 +957,108 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if lhs.worker != rhs.worker {return false}
     if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
     if lhs.claimedWall != rhs.claimedWall {return false}
+    if lhs.isProtocolTwo != rhs.isProtocolTwo {return false}
+    if lhs.reservations != rhs.reservations {return false}
+    if lhs.isOverBudget != rhs.isOverBudget {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension BudgetReservation: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".BudgetReservation"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{3}micro_usd\0\u{3}expires_at\0\u{3}node_id\0\u{3}boot_id\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularFixed64Field(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.microUsd) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.expiresAt) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.nodeID) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.bootID) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.id != 0 {
+      try visitor.visitSingularFixed64Field(value: self.id, fieldNumber: 1)
+    }
+    if self.microUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.microUsd, fieldNumber: 2)
+    }
+    if self.expiresAt != 0 {
+      try visitor.visitSingularUInt64Field(value: self.expiresAt, fieldNumber: 3)
+    }
+    if self.nodeID != 0 {
+      try visitor.visitSingularUInt64Field(value: self.nodeID, fieldNumber: 4)
+    }
+    if self.bootID != 0 {
+      try visitor.visitSingularUInt64Field(value: self.bootID, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: BudgetReservation, rhs: BudgetReservation) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.microUsd != rhs.microUsd {return false}
+    if lhs.expiresAt != rhs.expiresAt {return false}
+    if lhs.nodeID != rhs.nodeID {return false}
+    if lhs.bootID != rhs.bootID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".BudgetReserved"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}id\0\u{3}micro_usd\0\u{3}timeout_milliseconds\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._holder) }()
+      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.id) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.microUsd) }()
+      case 4: try { try decoder.decodeSingularUInt32Field(value: &self.timeoutMilliseconds) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._holder {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if self.id != 0 {
+      try visitor.visitSingularFixed64Field(value: self.id, fieldNumber: 2)
+    }
+    if self.microUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.microUsd, fieldNumber: 3)
+    }
+    if self.timeoutMilliseconds != 0 {
+      try visitor.visitSingularUInt32Field(value: self.timeoutMilliseconds, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: BudgetReserved, rhs: BudgetReserved) -> Bool {
+    if lhs._holder != rhs._holder {return false}
+    if lhs.id != rhs.id {return false}
+    if lhs.microUsd != rhs.microUsd {return false}
+    if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -432,7 +1066,7 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
 
 nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobsClaimed"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -444,6 +1078,8 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 2: try { try decoder.decodeSingularStringField(value: &self.worker) }()
       case 3: try { try decoder.decodeSingularUInt32Field(value: &self.timeoutMilliseconds) }()
       case 4: try { try decoder.decodeRepeatedBytesField(value: &self.leaseSha256) }()
+      case 5: try { try decoder.decodeRepeatedStringField(value: &self.agents) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.isProtocolTwo) }()
       default: break
       }
     }
@@ -462,6 +1098,12 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.leaseSha256.isEmpty {
       try visitor.visitRepeatedBytesField(value: self.leaseSha256, fieldNumber: 4)
     }
+    if !self.agents.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.agents, fieldNumber: 5)
+    }
+    if self.isProtocolTwo != false {
+      try visitor.visitSingularBoolField(value: self.isProtocolTwo, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -470,6 +1112,8 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.worker != rhs.worker {return false}
     if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
     if lhs.leaseSha256 != rhs.leaseSha256 {return false}
+    if lhs.agents != rhs.agents {return false}
+    if lhs.isProtocolTwo != rhs.isProtocolTwo {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -557,7 +1201,105 @@ nonisolated extension StepHolder: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointSaved"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}value\0\u{1}usage\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}value\0\u{1}usage\0\u{1}details\0")
+
+  fileprivate class _StorageClass {
+    var _holder: StepHolder? = nil
+    var _name: String = String()
+    var _value: Payload? = nil
+    var _usage: StepUsage? = nil
+    var _details: CheckpointDetails? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _holder = source._holder
+      _name = source._name
+      _value = source._value
+      _usage = source._usage
+      _details = source._details
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._holder) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._value) }()
+        case 4: try { try decoder.decodeSingularMessageField(value: &_storage._usage) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._holder {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 2)
+      }
+      try { if let v = _storage._value {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      try { if let v = _storage._usage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+      } }()
+      try { if let v = _storage._details {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CheckpointSaved, rhs: CheckpointSaved) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._holder != rhs_storage._holder {return false}
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._value != rhs_storage._value {return false}
+        if _storage._usage != rhs_storage._usage {return false}
+        if _storage._details != rhs_storage._details {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".CheckpointDetails"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}content_code\0\u{1}call\0\u{3}started_wall\0\u{3}ended_wall\0\u{1}file\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -565,10 +1307,11 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._holder) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._value) }()
-      case 4: try { try decoder.decodeSingularMessageField(value: &self._usage) }()
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.contentCode) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.call) }()
+      case 3: try { try decoder.decodeSingularUInt64Field(value: &self.startedWall) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.endedWall) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._file) }()
       default: break
       }
     }
@@ -579,26 +1322,75 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._holder {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    if self.contentCode != .value {
+      try visitor.visitSingularEnumField(value: self.contentCode, fieldNumber: 1)
     }
-    try { if let v = self._value {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    try { if let v = self._usage {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    if !self.call.isEmpty {
+      try visitor.visitSingularStringField(value: self.call, fieldNumber: 2)
+    }
+    if self.startedWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.startedWall, fieldNumber: 3)
+    }
+    if self.endedWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.endedWall, fieldNumber: 4)
+    }
+    try { if let v = self._file {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CheckpointSaved, rhs: CheckpointSaved) -> Bool {
-    if lhs._holder != rhs._holder {return false}
-    if lhs.name != rhs.name {return false}
-    if lhs._value != rhs._value {return false}
-    if lhs._usage != rhs._usage {return false}
+  public static func ==(lhs: CheckpointDetails, rhs: CheckpointDetails) -> Bool {
+    if lhs.contentCode != rhs.contentCode {return false}
+    if lhs.call != rhs.call {return false}
+    if lhs.startedWall != rhs.startedWall {return false}
+    if lhs.endedWall != rhs.endedWall {return false}
+    if lhs._file != rhs._file {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ValueFile: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ValueFile"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}length\0\u{1}sha256\0\u{3}key_id\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 2: try { try decoder.decodeSingularUInt64Field(value: &self.length) }()
+      case 3: try { try decoder.decodeSingularBytesField(value: &self.sha256) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.keyID) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 1)
+    }
+    if self.length != 0 {
+      try visitor.visitSingularUInt64Field(value: self.length, fieldNumber: 2)
+    }
+    if !self.sha256.isEmpty {
+      try visitor.visitSingularBytesField(value: self.sha256, fieldNumber: 3)
+    }
+    if !self.keyID.isEmpty {
+      try visitor.visitSingularStringField(value: self.keyID, fieldNumber: 4)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ValueFile, rhs: ValueFile) -> Bool {
+    if lhs.id != rhs.id {return false}
+    if lhs.length != rhs.length {return false}
+    if lhs.sha256 != rhs.sha256 {return false}
+    if lhs.keyID != rhs.keyID {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -655,7 +1447,133 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}subject\0\u{3}approved_by\0\u{1}reason\0\u{1}repeats\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}subject\0\u{3}approved_by\0\u{1}reason\0\u{1}repeats\0\u{1}details\0\u{1}sequence\0\u{1}attempt\0\u{1}note\0")
+
+  fileprivate class _StorageClass {
+    var _value: Payload? = nil
+    var _subject: String = String()
+    var _approvedBy: String = String()
+    var _reason: String = String()
+    var _repeats: UInt32 = 0
+    var _details: CheckpointDetails? = nil
+    var _sequence: UInt64 = 0
+    var _attempt: UInt32 = 0
+    var _note: HistoryNote? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _value = source._value
+      _subject = source._subject
+      _approvedBy = source._approvedBy
+      _reason = source._reason
+      _repeats = source._repeats
+      _details = source._details
+      _sequence = source._sequence
+      _attempt = source._attempt
+      _note = source._note
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._value) }()
+        case 2: try { try decoder.decodeSingularStringField(value: &_storage._subject) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._approvedBy) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._reason) }()
+        case 5: try { try decoder.decodeSingularUInt32Field(value: &_storage._repeats) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._details) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._sequence) }()
+        case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._attempt) }()
+        case 9: try { try decoder.decodeSingularMessageField(value: &_storage._note) }()
+        default: break
+        }
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._value {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if !_storage._subject.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._subject, fieldNumber: 2)
+      }
+      if !_storage._approvedBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._approvedBy, fieldNumber: 3)
+      }
+      if !_storage._reason.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._reason, fieldNumber: 4)
+      }
+      if _storage._repeats != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._repeats, fieldNumber: 5)
+      }
+      try { if let v = _storage._details {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
+      if _storage._sequence != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._sequence, fieldNumber: 7)
+      }
+      if _storage._attempt != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._attempt, fieldNumber: 8)
+      }
+      try { if let v = _storage._note {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
+      } }()
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CheckpointRecord, rhs: CheckpointRecord) -> Bool {
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._value != rhs_storage._value {return false}
+        if _storage._subject != rhs_storage._subject {return false}
+        if _storage._approvedBy != rhs_storage._approvedBy {return false}
+        if _storage._reason != rhs_storage._reason {return false}
+        if _storage._repeats != rhs_storage._repeats {return false}
+        if _storage._details != rhs_storage._details {return false}
+        if _storage._sequence != rhs_storage._sequence {return false}
+        if _storage._attempt != rhs_storage._attempt {return false}
+        if _storage._note != rhs_storage._note {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension HistoryNote: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".HistoryNote"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}code\0\u{1}step\0\u{1}name\0\u{1}actor\0\u{1}subject\0\u{1}message\0\u{1}count\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -663,11 +1581,104 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       // allocates stack space for every case branch when no optimizations are
       // enabled. https://github.com/apple/swift-protobuf/issues/1034
       switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._value) }()
-      case 2: try { try decoder.decodeSingularStringField(value: &self.subject) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.approvedBy) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.reason) }()
-      case 5: try { try decoder.decodeSingularUInt32Field(value: &self.repeats) }()
+      case 1: try { try decoder.decodeSingularEnumField(value: &self.code) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.actor) }()
+      case 5: try { try decoder.decodeSingularStringField(value: &self.subject) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.message) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.count) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if self.code != .unspecified {
+      try visitor.visitSingularEnumField(value: self.code, fieldNumber: 1)
+    }
+    if self.step != 0 {
+      try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 2)
+    }
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 3)
+    }
+    if !self.actor.isEmpty {
+      try visitor.visitSingularStringField(value: self.actor, fieldNumber: 4)
+    }
+    if !self.subject.isEmpty {
+      try visitor.visitSingularStringField(value: self.subject, fieldNumber: 5)
+    }
+    if !self.message.isEmpty {
+      try visitor.visitSingularStringField(value: self.message, fieldNumber: 6)
+    }
+    if self.count != 0 {
+      try visitor.visitSingularUInt32Field(value: self.count, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: HistoryNote, rhs: HistoryNote) -> Bool {
+    if lhs.code != rhs.code {return false}
+    if lhs.step != rhs.step {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.actor != rhs.actor {return false}
+    if lhs.subject != rhs.subject {return false}
+    if lhs.message != rhs.message {return false}
+    if lhs.count != rhs.count {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension Resumption: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".Resumption"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}from\0\u{1}step\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.from) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.step) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.from.isEmpty {
+      try visitor.visitSingularStringField(value: self.from, fieldNumber: 1)
+    }
+    if self.step != 0 {
+      try visitor.visitSingularUInt32Field(value: self.step, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: Resumption, rhs: Resumption) -> Bool {
+    if lhs.from != rhs.from {return false}
+    if lhs.step != rhs.step {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension RestoreRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".RestoreRecord"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}resumption\0\u{3}requested_by\0\u{3}next_part\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._resumption) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.requestedBy) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.nextPart) }()
       default: break
       }
     }
@@ -678,30 +1689,77 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     // allocates stack space for every if/case branch local when no optimizations
     // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
     // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._value {
+    try { if let v = self._resumption {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
     } }()
-    if !self.subject.isEmpty {
-      try visitor.visitSingularStringField(value: self.subject, fieldNumber: 2)
+    if !self.requestedBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.requestedBy, fieldNumber: 2)
     }
-    if !self.approvedBy.isEmpty {
-      try visitor.visitSingularStringField(value: self.approvedBy, fieldNumber: 3)
-    }
-    if !self.reason.isEmpty {
-      try visitor.visitSingularStringField(value: self.reason, fieldNumber: 4)
-    }
-    if self.repeats != 0 {
-      try visitor.visitSingularUInt32Field(value: self.repeats, fieldNumber: 5)
+    if self.nextPart != 0 {
+      try visitor.visitSingularUInt32Field(value: self.nextPart, fieldNumber: 3)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: CheckpointRecord, rhs: CheckpointRecord) -> Bool {
-    if lhs._value != rhs._value {return false}
-    if lhs.subject != rhs.subject {return false}
-    if lhs.approvedBy != rhs.approvedBy {return false}
-    if lhs.reason != rhs.reason {return false}
-    if lhs.repeats != rhs.repeats {return false}
+  public static func ==(lhs: RestoreRecord, rhs: RestoreRecord) -> Bool {
+    if lhs._resumption != rhs._resumption {return false}
+    if lhs.requestedBy != rhs.requestedBy {return false}
+    if lhs.nextPart != rhs.nextPart {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension CheckpointsRestored: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".CheckpointsRestored"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}attempt\0\u{1}part\0\u{1}data\0\u{3}is_last\0\u{1}problem\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 2: try { try decoder.decodeSingularUInt32Field(value: &self.attempt) }()
+      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.part) }()
+      case 4: try { try decoder.decodeSingularBytesField(value: &self.data) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isLast) }()
+      case 6: try { try decoder.decodeSingularStringField(value: &self.problem) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 1)
+    }
+    if self.attempt != 0 {
+      try visitor.visitSingularUInt32Field(value: self.attempt, fieldNumber: 2)
+    }
+    if self.part != 0 {
+      try visitor.visitSingularUInt32Field(value: self.part, fieldNumber: 3)
+    }
+    if !self.data.isEmpty {
+      try visitor.visitSingularBytesField(value: self.data, fieldNumber: 4)
+    }
+    if self.isLast != false {
+      try visitor.visitSingularBoolField(value: self.isLast, fieldNumber: 5)
+    }
+    if !self.problem.isEmpty {
+      try visitor.visitSingularStringField(value: self.problem, fieldNumber: 6)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: CheckpointsRestored, rhs: CheckpointsRestored) -> Bool {
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.attempt != rhs.attempt {return false}
+    if lhs.part != rhs.part {return false}
+    if lhs.data != rhs.data {return false}
+    if lhs.isLast != rhs.isLast {return false}
+    if lhs.problem != rhs.problem {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -26,6 +26,16 @@ extension ClusterState {
         }
         return uploads
     }
+
+    /// The files with checkpoints of tasks that run or can be resumed. Reads every task.
+    public var checkpointFilesInUse: Set<String> {
+        var files: Set<String> = []
+        for (key, row) in tables.tasks.rows
+        where row.record.checkpointFileBytes > 0 && (!row.record.status.isTerminal || row.record.isResumable) {
+            files.formUnion(checkpointRows(of: key, step: nil).map(\.value.record.details.file.id))
+        }
+        return files
+    }
 }
 
 extension SecretRecord {

@@ -22,7 +22,12 @@ extension ClusterState {
 
     /// The job that the next claim gets.
     public func firstJob(tenant: String, queue: String) -> JobView? {
-        indexes.jobs.first(in: BytesKey([tenant.utf8, queue.utf8])).flatMap(view)
+        indexes.jobs.first(in: BytesKey([tenant.utf8, queue.utf8]), for: .all).flatMap(view)
+    }
+
+    /// The classes of a queue that have waiting jobs.
+    public func jobClasses(tenant: String, queue: String) -> [(jobClass: JobClass, waiting: Int)] {
+        indexes.jobs.classes(in: BytesKey([tenant.utf8, queue.utf8]))
     }
 
     public func jobCounts(tenant: String, queue: String) -> QueueCounts {
@@ -45,6 +50,32 @@ extension ClusterState {
         checkpointRows(of: key, step: step).map {
             CheckpointView(name: $0.key.name, isApproval: $0.key.isApproval, record: $0.value.record)
         }
+    }
+
+    /// The step's checkpoints without its approval requests, sorted by name, from the one after `name`.
+    public func checkpoints(of key: TaskKey, step: UInt32, after name: String) -> some Sequence<CheckpointView> {
+        let start = CheckpointKey(key, step: step, name: name)
+        return tables.checkpoints.rows.from(start).lazy
+            .prefix { $0.key.task == key && $0.key.step == step && !$0.key.isApproval }
+            .filter { $0.key != start }
+            .map { CheckpointView(name: $0.key.name, isApproval: false, record: $0.value.record) }
+    }
+
+    /// The step's approval requests, sorted by name.
+    public func approvalRequests(of key: TaskKey, step: UInt32) -> [CheckpointView] {
+        tables.checkpoints.rows.from(CheckpointKey(key, step: step, isApproval: true))
+            .prefix { $0.key.task == key && $0.key.step == step }
+            .map { CheckpointView(name: $0.key.name, isApproval: true, record: $0.value.record) }
+    }
+
+    /// Whether the step has a checkpoint or an approval request.
+    public func hasCheckpoints(_ key: TaskKey, step: UInt32) -> Bool {
+        checkpointRows(of: key, step: step).contains { _ in true }
+    }
+
+    /// The task's history, oldest first.
+    public func notes(of key: TaskKey) -> [CheckpointRecord] {
+        checkpointRows(of: key, step: CheckpointKey.historyStep).map(\.value.record)
     }
 
     private func view(_ place: JobIndex.Place) -> JobView? {

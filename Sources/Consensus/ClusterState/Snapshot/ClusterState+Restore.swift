@@ -177,16 +177,13 @@ extension ClusterState {
                 return .uploads
             }
         }
-        var checkpoints = OrderedMap<TaskKey, (count: UInt32, bytes: UInt64)>()
+        var checkpoints = OrderedMap<TaskKey, TaskRecord>()
         for (key, row) in tables.checkpoints.rows {
-            let sum = checkpoints[key.task] ?? (0, 0)
-            checkpoints.updateValue((sum.count &+ 1, sum.bytes &+ row.record.value.length), forKey: key.task)
+            var sums = checkpoints[key.task] ?? TaskRecord()
+            sums.count(row.record, at: key)
+            checkpoints.updateValue(sums, forKey: key.task)
         }
-        for (key, sum) in checkpoints {
-            guard let task = tables.tasks[key], (task.checkpoints, task.checkpointBytes) == sum else {
-                return .checkpoints
-            }
-        }
+        for (key, sums) in checkpoints where tables.tasks[key]?.hasCounts(of: sums) != true { return .checkpoints }
         for (key, _) in tables.results.rows where !tables.tasks.rows.contains(key) { return .results }
         for (_, row) in tables.providers.rows where row.record.hasProbe && !isPresent(row.record.probe) {
             return .providers

@@ -13,6 +13,15 @@ struct CheckpointKey: TableKey {
         (self.task, self.rest) = (task, rest + name.utf8)
     }
 
+    /// No plan has this step. Its rows are the task's history.
+    static let historyStep = UInt32.max
+
+    /// The key of a row of the history. These keys sort by their sequence.
+    init(_ task: TaskKey, note sequence: UInt64) {
+        let digits = String(sequence, radix: 16)
+        self.init(task, step: Self.historyStep, name: String(repeating: "0", count: 16 - digits.utf8.count) + digits)
+    }
+
     init?(bytes: ArraySlice<UInt8>) {
         guard let length = bytes.first.map(Int.init), bytes.count >= 1 + length + 5,
             let task = TaskKey(bytes: bytes.dropFirst().prefix(length))
@@ -22,6 +31,7 @@ struct CheckpointKey: TableKey {
 
     var step: UInt32 { rest.prefix(4).reduce(0) { $0 << 8 | UInt32($1) } }
     var isApproval: Bool { rest[4] != 0 }
+    var isNote: Bool { step == Self.historyStep }
     var name: String { String(decoding: rest.dropFirst(5), as: UTF8.self) }
 
     func append(to bytes: inout [UInt8]) {
@@ -32,5 +42,33 @@ struct CheckpointKey: TableKey {
 
     static func < (left: CheckpointKey, right: CheckpointKey) -> Bool {
         left.task == right.task ? Bytes.precedes(left.rest, right.rest) : left.task < right.task
+    }
+}
+
+/// A task's record has the sums of its rows.
+extension TaskRecord {
+    mutating func count(_ row: CheckpointRecord, at key: CheckpointKey) {
+        if key.isNote {
+            notes &+= 1
+        } else {
+            checkpoints &+= 1
+            checkpointBytes &+= row.value.length
+            checkpointFileBytes &+= row.details.file.length
+        }
+    }
+
+    mutating func uncount(_ row: CheckpointRecord, at key: CheckpointKey) {
+        if key.isNote {
+            notes -= 1
+        } else {
+            checkpoints -= 1
+            checkpointBytes -= row.value.length
+            checkpointFileBytes -= row.details.file.length
+        }
+    }
+
+    func hasCounts(of other: TaskRecord) -> Bool {
+        notes == other.notes && checkpoints == other.checkpoints && checkpointBytes == other.checkpointBytes
+            && checkpointFileBytes == other.checkpointFileBytes
     }
 }

@@ -16,6 +16,7 @@ struct Indexes: Sendable {
     /// Runnable tasks that need no slot.
     private(set) var toWorkers = OrderedSet<QueueKey>()
     private(set) var jobs = JobIndex()
+    private(set) var restoring = OrderedSet<TaskKey>()
     private(set) var dependents = OrderedSet<DependentKey>()
     private(set) var assigned = OrderedSet<AssignedKey>()
     private(set) var permitWaits = OrderedSet<PermitWaitKey>()
@@ -68,6 +69,8 @@ struct Indexes: Sendable {
         moveInQueue(key, from: old, to: new)
         moveToWorkers(key, from: old, to: new)
         jobs.taskChanged(key, from: old?.jobs ?? [], to: new?.jobs ?? [])
+        if old?.isRestoring == true { restoring.remove(key) }
+        if new?.isRestoring == true { restoring.insert(key) }
         timers.jobResumptions.reschedule(key, from: old?.jobResumeAt ?? 0, to: new?.jobResumeAt ?? 0)
         moveOnNodes(key, from: old, to: new)
         movePermits(key, from: old, to: new)

@@ -1,22 +1,23 @@
 import FoundationEssentials
 import SwiftProtobuf
 
-/// The jobs of all tasks: by queue while they wait, and by lease while a worker has them.
+/// The jobs of all tasks: by class while they wait, and by lease while a worker has them.
 struct JobIndex: Sendable {
     struct Place: Comparable, Sendable {
-        /// The tenant and the queue's name.
-        var queue: BytesKey
+        var jobClass: JobClass
         var dueAt: UInt64
         var task: TaskKey
         var step: UInt32
 
         static func < (left: Place, right: Place) -> Bool {
-            (left.queue, left.dueAt, left.task, left.step) < (right.queue, right.dueAt, right.task, right.step)
+            (left.jobClass, left.dueAt, left.task, left.step) < (right.jobClass, right.dueAt, right.task, right.step)
         }
     }
 
     private(set) var waiting = OrderedSet<Place>()
+    private(set) var waitingCounts = OrderedMap<JobClass, Int>()
     private(set) var leases = OrderedMap<StateHash, Place>()
+    /// By tenant and queue.
     private(set) var counts = OrderedMap<BytesKey, QueueCounts>()
 
     mutating func taskChanged(_ key: TaskKey, from old: [JobRecord], to new: [JobRecord]) {
@@ -26,9 +27,9 @@ struct JobIndex: Sendable {
     }
 
     private mutating func move(_ job: JobRecord, of key: TaskKey, by sign: Int) {
-        let place = Place(
-            queue: BytesKey([key.tenant.utf8, job.queue.utf8]), dueAt: job.dueAt, task: key, step: job.step)
-        var count = counts[place.queue] ?? QueueCounts()
+        let jobClass = JobClass(job, tenant: key.tenant)
+        let place = Place(jobClass: jobClass, dueAt: job.dueAt, task: key, step: job.step)
+        var count = counts[jobClass.queue] ?? QueueCounts()
         if let lease = job.leaseID {
             count.running += sign
             if sign > 0 { leases.updateValue(place, forKey: lease) } else { leases.removeValue(forKey: lease) }
@@ -37,17 +38,35 @@ struct JobIndex: Sendable {
         } else {
             count.waiting += sign
             if sign > 0 { waiting.insert(place) } else { waiting.remove(place) }
+            countWaiting(jobClass, by: sign)
         }
         if count == QueueCounts() {
-            counts.removeValue(forKey: place.queue)
+            counts.removeValue(forKey: jobClass.queue)
         } else {
-            counts.updateValue(count, forKey: place.queue)
+            counts.updateValue(count, forKey: jobClass.queue)
         }
     }
 
-    func first(in queue: BytesKey) -> Place? {
-        let first = waiting.first(from: Place(queue: queue, dueAt: 0, task: TaskKey(beforeTasksOf: ""), step: 0))
-        return first?.queue == queue ? first : nil
+    private mutating func countWaiting(_ jobClass: JobClass, by sign: Int) {
+        let count = (waitingCounts[jobClass] ?? 0) + sign
+        if count == 0 {
+            waitingCounts.removeValue(forKey: jobClass)
+        } else {
+            waitingCounts.updateValue(count, forKey: jobClass)
+        }
+    }
+
+    /// The classes of a queue that have waiting jobs.
+    func classes(in queue: BytesKey) -> [(jobClass: JobClass, waiting: Int)] {
+        waitingCounts.from(JobClass(firstOf: queue)).prefix { $0.key.queue == queue }.map { ($0.key, $0.value) }
+    }
+
+    /// The job of a queue that is due first, among those that the filter accepts.
+    func first(in queue: BytesKey, for filter: JobFilter) -> Place? {
+        let firsts = classes(in: queue).filter { filter.accepts($0.jobClass) }.compactMap { jobClass, _ in
+            waiting.first(from: Place(jobClass: jobClass, dueAt: 0, task: TaskKey(beforeTasksOf: ""), step: 0))
+        }
+        return firsts.min { ($0.dueAt, $0.task, $0.step) < ($1.dueAt, $1.task, $1.step) }
     }
 }
 

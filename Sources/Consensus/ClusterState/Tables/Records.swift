@@ -13,7 +13,12 @@ extension TaskRecord {
     /// It may be assigned to a node.
     var isRunnable: Bool { isReady && awaitedPermit.isEmpty }
     /// It waits for others at most.
-    var isReady: Bool { status == .pending && !held && unmet.isEmpty && resumeAt == 0 && routeCode != .withWorkers }
+    var isReady: Bool {
+        status == .pending && !held && unmet.isEmpty && resumeAt == 0 && routeCode != .withWorkers && !hasRestore
+    }
+
+    /// It was resumed, and waits for its checkpoints to come back from PostgreSQL.
+    public var isRestoring: Bool { hasRestore && status == .pending }
 
     /// It occupies a slot on a node. A task that only workers execute does not.
     var isOnNode: Bool { status.isOnNode && routeCode != .withWorkers }

@@ -70,7 +70,8 @@ package enum Aggregation {
                     $0.reasonCode =
                         codes.contains(.maxAttempts)
                         ? .maxAttempts
-                        : !codes.isEmpty && codes.allSatisfy { $0 == .rejected } ? .rejected : .agentsFailed
+                        : [.rejected, .budget].first { code in !codes.isEmpty && codes.allSatisfy { $0 == code } }
+                            ?? .agentsFailed
                     $0.message = reasons(parts).cut(toBytes: StepRunner.failureBytes)
                 }
             } else if parts.count == 1 {

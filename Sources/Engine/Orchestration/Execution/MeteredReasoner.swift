@@ -1,11 +1,13 @@
 import AgentRuntime
 import ClusterState
+import Providers
 
 /// A step's way to the models: within its task's budget and time, and with every expense noted.
 struct MeteredReasoner: Reasoner {
     let reasoner: any Reasoner
     let run: TaskRun
     let ordinal: UInt32
+    let journal: StepJournal?
 
     /// How often a step looks whether others have left it something.
     private static let pause = Duration.milliseconds(50)
@@ -22,7 +24,9 @@ struct MeteredReasoner: Reasoner {
             }
             request.maximumCostMicroUSD = Int64(clamping: share)
         }
+        let start = ContinuousClock.now
         let outcome = await reasoner.reason(request)
+        if let journal { journal.record(ModelCall(outcome, since: start), prompt: request.chat.messages) }
         run.expenses.add(outcome, of: ordinal)
         return outcome
     }

@@ -61,7 +61,7 @@ public struct ProviderReasoner: Reasoner {
         }
     }
 
-    private static func attempts(_ attempts: [Providers.ProviderAttempt]) -> [AgentRuntime.ProviderAttempt] {
+    static func attempts(_ attempts: [Providers.ProviderAttempt]) -> [AgentRuntime.ProviderAttempt] {
         attempts.map { attempt in
             AgentRuntime.ProviderAttempt(
                 provider: attempt.provider.text, outcome: attempt.outcomeName,

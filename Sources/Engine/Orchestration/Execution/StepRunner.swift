@@ -26,6 +26,8 @@ public struct StepRunner: Sendable {
     public var remoteTools: (any RemoteToolSource)?
     /// Whether a task may name a file in `parameters.secret_file`.
     public var allowsSecretFiles = true
+    /// Nil: model calls and tool calls are not recorded.
+    public var journal: JournalRecorder?
 
     /// - Parameters:
     ///   - catalog: the agents of this build; those that clients have made come from the state.
@@ -59,6 +61,7 @@ public struct StepRunner: Sendable {
         var resultLimitBytes: UInt64
         var deadline: ContinuousClock.Instant?
         var inputs: StepInputs?
+        var journal: StepJournal?
         var progress: @Sendable (AgentProgress) -> Void
     }
 
@@ -78,6 +81,7 @@ public struct StepRunner: Sendable {
             limits: limits, deadline: surroundings.deadline, effects: surroundings.effects,
             redact: redact, progress: surroundings.progress)
         context.checkpoints = surroundings.checkpoints
+        if let journal = surroundings.journal { context.recordToolCall = { journal.record($0) } }
         do throws(AgentError) {
             guard declaration.queue.isEmpty else {
                 throw .unavailable(reason: "agent \(id) was given a queue after this task was submitted", mayPass: false)

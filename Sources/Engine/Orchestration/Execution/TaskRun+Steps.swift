@@ -53,16 +53,17 @@ extension TaskRun {
     ) async throws(StorageError) -> StepRunner.Surroundings {
         let state = cluster.state
         let steps = view.spec.steps
+        let journal = runner.journal?.journal(ofStep: ordinal, attempt: view.record.attempt, of: key)
         return StepRunner.Surroundings(
             taskID: key.id, runAttempt: view.record.runAttempt,
             agents: KnownAgents(runner.catalog, in: state, tenant: key.tenant),
             earlier: try await EarlierResults(state: state, archive: archive).before(ordinal, of: key),
             effects: StepEffects(run: self, ordinal: ordinal),
             checkpoints: state.machineVersion < ClusterState.workersSince ? nil : StepCheckpoints(run: self, ordinal: ordinal),
-            meter: { MeteredReasoner(reasoner: $0, run: self, ordinal: ordinal) },
+            meter: { MeteredReasoner(reasoner: $0, run: self, ordinal: ordinal, journal: journal) },
             resultLimitBytes: view.record.resultLimitBytes,
             deadline: deadline(of: view),
-            inputs: runner.inputs.map { StepInputs(run: self, spec: view.spec, services: $0) }
+            inputs: runner.inputs.map { StepInputs(run: self, spec: view.spec, services: $0) }, journal: journal
         ) { [self] progress in
             let done = cluster.state.task(key)?.progressPercent ?? 0
             reporter.tell(

@@ -2,7 +2,7 @@ import ClusterState
 import RaftServer
 public import Storage
 
-/// On the leader, removes expired uploads and lists of findings.
+/// On the leader, removes expired uploads, lists of findings and checkpoints.
 public struct FileExpiry: Sendable {
     private static let interval = Duration.seconds(60)
 
@@ -19,7 +19,8 @@ public struct FileExpiry: Sendable {
             guard cluster.state.machineVersion >= ClusterState.inputsSince else { return .idle }
             // A strong read, so that a deposed leader does not overlook a task that needs an upload.
             if (try? await cluster.read(.strong)) != nil {
-                while !Task.isCancelled, try await files.removeExpired(inUse: { cluster.state.uploadsInUse }) > 0 {}
+                let inUse = { cluster.state.uploadsInUse.union(cluster.state.checkpointFilesInUse) }
+                while !Task.isCancelled, try await files.removeExpired(inUse: inUse) > 0 {}
             }
             return .sleep(Self.interval)
         }

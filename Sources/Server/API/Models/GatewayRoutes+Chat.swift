@@ -14,12 +14,21 @@ extension GatewayRoutes {
             $0.chatModels
         }
         var options = try RoutingOptions(call, choice, limits)
-        let meter = try TaskMeter(call, on: cluster, limiting: &options)
+        let meter = try await TaskMeter(call, on: cluster, journal: journal, prompt: request.chat.messages, &options) {
+            router.estimatedCosts(of: request.chat, $0)
+        }
         let identity = ResponseIdentity(id: call.requestID.rawValue, created: clock().microsecondsSince1970 / 1_000_000)
         do throws(RoutingError) {
-            if request.isStream { return stream(try await router.stream(request.chat, options), format, identity, meter) }
-            var completion = try await router.complete(request.chat, options)
-            await meter?.book(completion, model: completion.value.model)
+            if request.isStream {
+                let opened = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
+                    try await router.stream(request.chat, options)
+                }
+                return stream(opened, format, identity, meter)
+            }
+            var completion = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
+                try await router.complete(request.chat, options)
+            }
+            await meter?.book(completion, model: completion.value.model, response: completion.value)
             if request.takesOneToolCall { completion.value.toolCalls = Array(completion.value.toolCalls.prefix(1)) }
             completion.changes.dropped += request.dropped
             return described(.json(format.response(completion.value, identity)), completion)
@@ -37,24 +46,32 @@ extension GatewayRoutes {
     private func stream(_ stream: RoutedStream, _ format: some ClientFormat, _ identity: ResponseIdentity, _ meter: TaskMeter?) -> Answer {
         var head = Answer.stream(type: "text/event-stream") { write in
             var encoder = format.stream(model: stream.model, identity)
-            var isBooked = false
-            defer { if !isBooked, let meter { Task { await meter.book(stream) } } }
+            var response = meter?.recordsResponse == true ? ChatCompletion() : nil
+            var interruption: String? = "the client closed the stream"
+            defer {
+                if let meter, let interruption {
+                    Task { [response] in await meter.book(stream, response: response, interruption: interruption) }
+                }
+            }
             while true {
                 var events: [ChatEvent]?
                 do throws(ProviderFailure) {
-                    events = try await stream.events()
+                    events = try await meter.whileLeased { () async throws(ProviderFailure) in try await stream.events() }
                 } catch {
-                    let problem = Problem(
-                        .providersFailed, "the stream from \(stream.provider) was interrupted: \(error.detail)")
+                    let problem =
+                        meter?.endOfLease
+                        ?? Problem(.providersFailed, "the stream from \(stream.provider) was interrupted: \(error.detail)")
+                    interruption = problem.detail ?? ""
                     return try await write(encoder.fail(problem))
                 }
+                for event in events ?? [] { response?.append(event) }
                 if format.request.takesOneToolCall { events?.removeAll { $0.isLaterToolCall } }
                 guard let events else { break }
                 let text = encoder.encode(events)
                 if !text.isEmpty { try await write(text) }
             }
-            isBooked = true
-            await meter?.book(stream)
+            interruption = nil
+            await meter?.book(stream, response: response, interruption: nil)
             try await write(encoder.end(usage: stream.usage))
         }
         head.headers[.amasProvider] = stream.provider.text

@@ -27,20 +27,25 @@ extension GatewayRoutes {
             $0.embeddingModels
         }
         var options = try RoutingOptions(call, choice, limits)
-        let meter = try TaskMeter(call, on: cluster, limiting: &options)
         let configured = router.providers
         let named = options.providers?.compactMap { id in configured.first { $0.id == id } }
         options.providers = Self.makersOfEqualVectors(among: named ?? configured)
+        let meter = try await TaskMeter(call, on: cluster, journal: journal, prompt: [], &options) {
+            router.estimatedCosts(of: request, $0)
+        }
         do throws(RoutingError) {
-            var routed = try await router.embed(request, options)
-            await meter?.book(routed, model: routed.value.model)
+            var routed = try await meter.whileLeased { [router, request, options] () async throws(RoutingError) in
+                try await router.embed(request, options)
+            }
+            await meter?.book(routed, model: routed.value.model, response: nil)
             routed.changes.dropped = dropped
             return described(.json(Self.document(routed.value, isBase64: isBase64)), routed)
         } catch {
+            let refusal = await meter?.book(error)
             if case .invalidRequest(let text) = error, !request.tokens.isEmpty {
                 throw .badRequest("input", "is rejected: \(text)")
             }
-            throw await meter?.book(error) ?? Problem(error, of: router)
+            throw refusal ?? Problem(error, of: router)
         }
     }
 

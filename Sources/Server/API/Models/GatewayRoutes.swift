@@ -1,12 +1,14 @@
 import APICore
 import Access
 import HTTPTypes
+import Orchestration
 import Providers
 
 /// The cluster as one model provider, for clients of the OpenAI and Anthropic APIs.
 struct GatewayRoutes: RouteGroup, RequestHandler {
     let context: APIContext
     let router: ProviderRouter
+    let journal: JournalRecorder
 
     var parameters: [ParameterDescription] {
         [

@@ -119,9 +119,16 @@ struct TaskDraft {
         }
     }
 
+    private static let uploadIDBytes = "upload_".utf8.count + 32
+
     private mutating func noteRemoteInputs(_ input: AgentInput, of agent: AgentDeclaration) {
         let remote = input.target.flatMap { try? RemoteInput.named(by: $0, for: agent.target) }
-        var uploads = agent.queue.isEmpty ? input.uploadParameters.values.sorted() : []
+        var uploads = input.uploadParameters.values.sorted()
+        if !agent.queue.isEmpty {
+            // A worker's parameters are free text, so only what has the form of a real ID names an upload.
+            let target = input.target.flatMap(RemoteInput.uploadID).map { [$0] } ?? []
+            uploads = (uploads + target).filter { $0.hasPrefix("upload_") && $0.utf8.count == Self.uploadIDBytes }
+        }
         if case .upload(let id)? = remote { uploads.append(id) }
         for id in uploads where !spec.uploads.contains(id) { spec.uploads.append(id) }
         if let url = remote?.url { servers.insert(url.endpoint) }

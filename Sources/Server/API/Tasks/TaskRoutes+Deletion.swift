@@ -44,6 +44,7 @@ extension TaskRoutes {
         for id in lists where (try? await files?.file(id, .findings, tenant: key.tenant))?.owner == task.createdBy {
             try? await files?.discard(id)
         }
+        try? await files?.discardValues(of: key)
         var answer = Answer(status: 204)
         answer.headers[.amasIndex] = cluster.state.revision.position
         return answer

@@ -14,12 +14,23 @@ extension TaskRoutes {
         let (state, isStrong) = try await tasks.state(for: call, about: key)
         let task = try await tasks.document(key, state, isStrong: isStrong)
         let page = request.page(of: task.executions) { "\($0.stepID).\($0.attempt)" }
-        return page.answer("executions", from: state, to: call) { $1.write(to: &$0) }
+        // A worker's result does not list its model calls.
+        let hasWorker = page.elements.contains { $0.epoch == nil }
+        let calls = hasWorker ? await journal.modelCalls(of: key) : []
+        return page.answer("executions", from: state, to: call) { json, execution in
+            execution.write(to: &json, workerCalls: execution.epoch == nil ? calls.filter(execution.contains) : nil)
+        }
     }
 }
 
 extension StoredExecution {
-    fileprivate func write(to json: inout JSONWriter) {
+    fileprivate func contains(_ entry: JournalEntry) -> Bool {
+        let start = entry.position.startedAt
+        return entry.step == step && start >= startedAt ?? start && start <= completedAt ?? start
+    }
+
+    /// - Parameter workerCalls: nil unless a worker ran the step.
+    fileprivate func write(to json: inout JSONWriter, workerCalls: [JournalEntry]?) {
         json.object { json in
             json.field("step", stepID)
             json.field("agent", agent)
@@ -39,7 +50,14 @@ extension StoredExecution {
             let parts = result.flatMap { try? JSONReader.read($0, limits: StoredTask.ownLimits) }
             for name in ["tools", "attempts"] {
                 json.name(name == "tools" ? "tools" : "provider_attempts")
-                if let part = parts?[name], let result { json.raw(result[part.range]) } else { json.array { _ in } }
+                if name == "attempts", let workerCalls {
+                    let lists = workerCalls.compactMap { RawJSON.member("provider_attempts", of: $0.fields) }
+                    json.array(of: lists.flatMap { JSONValue.read(Array($0))?.arrayValue ?? [] }) { $0.raw($1.written()) }
+                } else if let part = parts?[name], let result {
+                    json.raw(result[part.range])
+                } else {
+                    json.array { _ in }
+                }
             }
         }
     }

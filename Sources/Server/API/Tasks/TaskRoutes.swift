@@ -13,11 +13,12 @@ struct TaskRoutes: RouteGroup, RequestHandler {
     let files: FileStore?
     let progress: ProgressBoard
     let workers: WorkerPresence
+    let journal: JournalReader
     let deletions: Counter
 
     init(
         _ context: APIContext, commands: TaskCommands, submission: TaskSubmission, files: FileStore?,
-        progress: ProgressBoard, workers: WorkerPresence
+        progress: ProgressBoard, workers: WorkerPresence, journal: JournalReader
     ) {
         self.context = context
         self.commands = commands
@@ -25,6 +26,7 @@ struct TaskRoutes: RouteGroup, RequestHandler {
         self.files = files
         self.progress = progress
         self.workers = workers
+        self.journal = journal
         deletions = context.registry.counter("amas_tasks_deleted_total", help: "Tasks deleted on request.")
     }
 
@@ -58,7 +60,7 @@ struct TaskRoutes: RouteGroup, RequestHandler {
             Route(
                 method: .post, path: "/api/v1/tasks/{task_id}/execute", access: .needsForTask(.executeTasks),
                 operation: "execute_task",
-                summary: "Start a held task, or rerun a finished one, including one that is only in PostgreSQL.",
+                summary: "Start a held task, or rerun a finished one from its start. A rerun repeats effects; see resume.",
                 headers: ["Idempotency-Key"], body: .json(schema: "Nothing", isOptional: true),
                 responses: [
                     task(202, "The task will run."),

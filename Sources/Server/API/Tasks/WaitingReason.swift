@@ -31,13 +31,22 @@ struct WaitingReason: Equatable {
             } else {
                 let counts = state.jobCounts(tenant: task.key.tenant, queue: job.queue)
                 kind = .worker
-                message =
-                    counts.running == 0 && !workers.serves(job.queue, tenant: task.key.tenant)
-                    ? "There is no worker for \(job.queue)."
-                    : "Waiting for a free worker of \(job.queue); the queue length is \(counts.waiting)."
+                let agent = task.spec.steps[Int(job.step)].agent
+                if counts.running > 0 || workers.serves(job.queue, agent: agent, tenant: task.key.tenant) {
+                    message =
+                        job.needsProtocolTwo
+                        ? "Waiting for a free worker of \(job.queue) with protocol 2; the queue length is \(counts.waiting)."
+                        : "Waiting for a free worker of \(job.queue); the queue length is \(counts.waiting)."
+                } else if workers.serves(job.queue, tenant: task.key.tenant) {
+                    message = "No worker of \(job.queue) has the agent \(agent)."
+                } else {
+                    message = "There is no worker for \(job.queue)."
+                }
             }
         } else if task.status != .pending {
             return nil
+        } else if record.isRestoring {
+            (kind, message) = (.retry, "Waiting for its checkpoints to be read from PostgreSQL.")
         } else if record.held, case let time = task.spec.automation.runAtWall, time != 0 {
             (kind, message, until) = (.held, "Held until its run_at time.", WallTime(unsigned: time))
         } else if record.held {

@@ -1,11 +1,13 @@
 import APICore
 import Access
+import AgentRuntime
 import ClusterState
 import JSON
 import Orchestration
 import Storage
 import SwiftProtobuf
 import Telemetry
+import Workers
 
 /// All that a worker needs to run a step, or to continue it.
 struct JobDocument {
@@ -16,16 +18,53 @@ struct JobDocument {
     /// The task's parameters, with the step's own on top.
     private var parameters: [(name: String, json: ArraySlice<UInt8>)] = []
     /// The results of the tasks and steps that it needs.
-    private var inputs: [(name: String, json: [UInt8])] = []
+    private var inputs: [(name: String, json: [UInt8], task: TaskKey)] = []
     private var checkpoints: [(view: CheckpointView, json: [UInt8])] = []
+    private let hasCheckpoints: Bool
+    /// The parameters and inputs are left out, and the worker fetches them with another call.
+    private var isDeferred = false
 
-    init(_ job: JobView, lease: LeaseToken, in state: ClusterState, _ tasks: TaskReader) async throws(Problem) {
-        let (key, spec, record) = (job.task.key, job.task.spec, job.task.record)
+    init(_ job: JobView, lease: LeaseToken, in state: ClusterState, _ tasks: TaskReader) {
+        let (key, record) = (job.task.key, job.task.record)
         (self.job, self.lease) = (job, lease)
         agent = state.agent(tenant: key.tenant, id: job.plan.agent)?.record.spec
         deadline =
             record.deadlineAt == 0
             ? nil : tasks.moment(in: state).wall(at: ClusterTime(microseconds: record.deadlineAt))
+        hasCheckpoints = record.checkpoints > 0 && state.hasCheckpoints(key, step: job.record.step)
+    }
+
+    /// Whether loading it may need the disk, PostgreSQL or the file store.
+    var mayBeLarge: Bool { hasCheckpoints || !job.plan.needs.isEmpty || !job.task.spec.dependsOn.isEmpty }
+
+    /// - Parameter room: the bytes that the parameters and inputs may take before they are deferred. Nil: no limit.
+    mutating func load(in state: ClusterState, _ tasks: TaskReader, _ values: ValueStore, within room: Int?)
+        async throws(Problem)
+    {
+        try await loadInputs(in: state, tasks)
+        let files = inputs.map { AgentResult.DataFile(inResult: $0.json) }
+        let bytes = parameters.map(\.json.count) + inputs.map(\.json.count) + files.map { $0?.bytes ?? 0 }
+        if let room, bytes.reduce(0, +) > max(0, room) {
+            parameters = []
+            inputs = []
+            isDeferred = true
+            return
+        }
+        for (place, file) in files.enumerated() {
+            guard let file, let null = RawJSON.member("data", of: inputs[place].json) else { continue }
+            let owner = inputs[place].task
+            let value = try await values.offLoop { try await $0.result(file, of: owner) }
+            inputs[place].json.replaceSubrange(null.indices, with: value)
+        }
+        guard hasCheckpoints, !job.record.lease.isProtocolTwo else { return }
+        for view in state.checkpoints(of: job.task.key, step: job.record.step)
+        where view.isApproval ? !view.record.approvedBy.isEmpty : view.record.details.contentCode == .value {
+            checkpoints.append((view, try await state.bytes(of: view.record.value)))
+        }
+    }
+
+    private mutating func loadInputs(in state: ClusterState, _ tasks: TaskReader) async throws(Problem) {
+        let (key, spec) = (job.task.key, job.task.spec)
         for payload in [spec.parameters, job.plan.parameters] where !payload.isEmpty {
             let text = try await state.bytes(of: payload)
             guard case .object(let members)? = try? JSONReader.read(text, limits: StoredTask.ownLimits).value else {
@@ -38,9 +77,9 @@ struct JobDocument {
         for dependency in spec.dependsOn.compactMap({ TaskKey(tenant: key.tenant, id: $0) }) {
             do throws(Problem) {
                 let task = try await tasks.document(dependency, state, isStrong: true)
-                if let result = task.result { inputs.append((dependency.id, result)) }
+                if let result = task.result { inputs.append((dependency.id, result, dependency)) }
                 for step in task.currentExecutions where task.currentExecutions.count > 1 && step.status == .completed {
-                    if let result = step.result { inputs.append(("\(dependency.id)/\(step.stepID)", result)) }
+                    if let result = step.result { inputs.append(("\(dependency.id)/\(step.stepID)", result, dependency)) }
                 }
             } catch {
                 guard error.code == .notFound else { throw error }
@@ -52,11 +91,7 @@ struct JobDocument {
             guard let result = step.record?.result, !result.isEmpty, !spec.dependsOn.contains(step.plan.id) else {
                 continue
             }
-            inputs.append((step.plan.id, try await state.bytes(of: result)))
-        }
-        for view in state.checkpoints(of: key, step: job.record.step)
-        where !view.isApproval || !view.record.approvedBy.isEmpty {
-            checkpoints.append((view, try await state.bytes(of: view.record.value)))
+            inputs.append((step.plan.id, try await state.bytes(of: result), key))
         }
     }
 
@@ -83,28 +118,44 @@ struct JobDocument {
                 json.field("budget_left_usd", decimal: job.task.budgetLeft, digits: 6)
                 json.field("traceparent", Telemetry.TraceContext(spec.trace)?.traceparent)
                 json.field("parameters", members: parameters)
-                json.field("inputs", members: inputs)
+                json.field("inputs", members: inputs.map { ($0.name, $0.json) })
                 json.field(
                     "checkpoints", members: checkpoints.filter { !$0.view.isApproval }.map { ($0.view.name, $0.json) })
-                json.field("approvals", object: writeApprovals)
-            }
-        }
-    }
-
-    private func writeApprovals(_ json: inout JSONWriter) {
-        for (view, details) in checkpoints where view.isApproval {
-            json.name(view.name)
-            json.object { json in
-                json.field("subject", view.record.subject)
-                json.field("details", raw: details)
-                json.field("approved_by", view.record.approvedBy)
-                json.field("reason", view.record.reason)
+                json.approvals(checkpoints.filter(\.view.isApproval), withSequence: false)
+                json.field("has_checkpoints", hasCheckpoints)
+                json.field("deferred", isDeferred)
             }
         }
     }
 }
 
+extension AgentResult.DataFile {
+    /// Nil unless the value of this result is in the file store.
+    init?(inResult result: [UInt8]) {
+        guard let member = RawJSON.member("data_file", of: result),
+            let file = try? AgentJSON.decode(Self.self, from: member)
+        else { return nil }
+        self = file
+    }
+}
+
 extension JSONWriter {
+    mutating func approvals(_ requests: [(view: CheckpointView, json: [UInt8])], withSequence: Bool) {
+        name("approvals")
+        object { json in
+            for (view, details) in requests {
+                json.name(view.name)
+                json.object { json in
+                    json.field("subject", view.record.subject)
+                    json.field("details", raw: details)
+                    json.field("approved_by", view.record.approvedBy)
+                    json.field("reason", view.record.reason)
+                    if withSequence { json.field("sequence", view.record.sequence) }
+                }
+            }
+        }
+    }
+
     fileprivate mutating func field(_ name: StaticString, members: [(name: String, json: some Collection<UInt8>)]) {
         self.name(name)
         object { json in

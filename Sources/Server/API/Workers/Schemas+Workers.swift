@@ -6,13 +6,11 @@ import Workers
 extension Schemas {
     static let work: [NamedSchema] = [
         ("WorkClaim", workClaim), ("WorkHeartbeat", workHeartbeat), ("WorkCompletion", workCompletion),
-        (
-            "WorkCheckpoint",
-            object(
-                ["lease": lease, "name": checkpointName, "value": anything], required: ["lease", "name", "value"],
-                isClosed: true)
-        ),
-        ("Checkpoint", record(["name": string, "value": anything])),
+        ("WorkCheckpoint", workCheckpoint), ("CheckpointPage", checkpointPage),
+        ("Checkpoint", record(["name": string, "value": anything], optional: ["stored": boolean])),
+        ("WorkLease", underLease([:])), ("WorkCursor", underLease([:], optional: ["cursor": checkpointName])),
+        ("WorkName", underLease(["name": checkpointName])), ("WorkLog", underLease(["lines": logLines])),
+        ("WorkUpload", underLease(["upload_id": text(1...Limits.version1.identifierBytes)])),
         ("Job", job), ("Jobs", record(["jobs": list(of: reference("Job"))])),
     ]
 
@@ -42,12 +40,60 @@ extension Schemas {
     private static let lease: JSONValue = text(WorkRoutes.leaseBytes)
     private static let checkpointName: JSONValue = text(1...Limits.version1.checkpointNameBytes)
 
+    private static let leaseSeconds: JSONValue = [
+        "type": "number", "minimum": 0, "maximum": 315_360_000, "description": "Seconds since the claim was received.",
+    ]
+
+    private static func underLease(_ fields: [String: JSONValue], optional: [String: JSONValue] = [:]) -> JSONValue {
+        object(
+            fields.merging(optional) { $1 }.merging(["lease": lease]) { $1 }, required: ["lease"] + fields.keys.sorted(),
+            isClosed: true)
+    }
+
+    private static let workCheckpoint: JSONValue = object(
+        [
+            "lease": lease, "name": checkpointName, "value": anything, "error": ["type": "object"],
+            "pending": ["const": true], "call": text(0...Limits.version1.callBytes), "started": leaseSeconds,
+            "ended": leaseSeconds,
+        ], required: ["lease", "name"], isClosed: true,
+        others: ["oneOf": [["required": ["value"]], ["required": ["error"]], ["required": ["pending"]]]])
+
+    private static let checkpointPage: JSONValue = record([
+        "checkpoints": list(
+            of: record(
+                ["name": string, "call": nullable(string), "sequence": integer],
+                optional: ["value": anything, "error": ["type": "object"], "value_bytes": integer, "pending": boolean])),
+        "approvals": approvals, "next_cursor": nullable(string),
+    ])
+
+    private static let approvals: JSONValue = [
+        "type": "object", "description": "The approved requests, by name.",
+        "additionalProperties": record(
+            ["subject": string, "details": ["type": "object"], "approved_by": string, "reason": string],
+            optional: ["sequence": integer]),
+    ]
+
+    private static let logLines: JSONValue = [
+        "type": "array", "maxItems": .integer(Int64(WorkRoutes.linesPerCall)),
+        "items": object(
+            [
+                "number": whole(1...WorkRoutes.linesPerLease), "at": leaseSeconds, "level": logName, "logger": logName,
+                "checkpoint": logName, "message": text(0...WorkRoutes.outputBytes), "dropped": whole(0...Int(Int32.max)),
+            ], required: ["number", "at", "message"], isClosed: true),
+    ]
+    private static let logName: JSONValue = text(0...Limits.version1.checkpointNameBytes)
+
     private static let workClaim: JSONValue = object(
         [
             "queues": [
                 "type": "array", "items": text(matching: "^\(QueueName.pattern)$", example: "billing"), "minItems": 1,
                 "maxItems": .integer(Int64(QueueName.limit)),
             ],
+            "agents": [
+                "type": "array", "items": text(1...Limits.version1.identifierBytes),
+                "maxItems": .integer(Int64(Limits.version1.agents)), "description": "Default: all agents of the queues.",
+            ],
+            "protocol": whole(1...2),
             "worker": text(1...Limits.version1.nameBytes), "max": whole(1...Limits.version1.jobsPerClaim),
             "lease_seconds": [
                 "type": "integer", "minimum": 2, "maximum": .integer(WorkRoutes.longestLeaseSeconds),
@@ -74,6 +120,10 @@ extension Schemas {
                 [
                     "message": text(1...WorkRoutes.outputBytes), "retry": ["type": "boolean", "default": true],
                     "retry_after_seconds": ["type": "number", "minimum": 0, "maximum": 86_400],
+                    "traceback": text(0...WorkRoutes.outputBytes),
+                    "forget": [
+                        "type": "array", "items": checkpointName, "maxItems": .integer(Int64(Limits.version1.forgottenErrors)),
+                    ],
                 ], required: ["message"], isClosed: true),
             "approval": object(
                 [
@@ -81,7 +131,7 @@ extension Schemas {
                     "details": ["type": "object"],
                 ],
                 required: ["name"], isClosed: true),
-            "release": ["const": true],
+            "release": ["const": true], "lines": logLines,
         ], required: ["lease"], isClosed: true,
         others: [
             "oneOf": [
@@ -106,12 +156,7 @@ extension Schemas {
         "prompt": string, "model": string, "deadline": nullable(time), "budget_left_usd": nullable(number),
         "traceparent": nullable(string), "parameters": ["type": "object"],
         "inputs": ["type": "object", "description": "The results of the steps and tasks that it needs, by their IDs."],
-        "checkpoints": ["type": "object"],
-        "approvals": [
-            "type": "object", "description": "The approved requests, by name.",
-            "additionalProperties": record([
-                "subject": string, "details": ["type": "object"], "approved_by": string, "reason": string,
-            ]),
-        ],
+        "checkpoints": ["type": "object"], "approvals": approvals, "has_checkpoints": boolean,
+        "deferred": ["type": "boolean", "description": "The parameters and inputs were left out: call /work/job."],
     ])
 }

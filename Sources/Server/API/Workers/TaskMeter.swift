@@ -1,64 +1,224 @@
 import APICore
 import Access
 import ClusterState
+import FoundationEssentials
+import HTTPTypes
 import Orchestration
 import Providers
+import RaftServer
 import SwiftProtobuf
 import TextEncoding
 
-/// Keeps a model call that a worker makes with its lease within the task's budget, and adds its cost to the task.
+/// Accompanies a model call that a worker makes with its lease: keeps it within the task's budget, closes it when the lease
+/// ends, and adds it to the task's cost and journal.
 struct TaskMeter: Sendable {
+    /// A reservation outlasts its call by this, so that it still counts until the cost is booked.
+    private static let bookingTime = Duration.seconds(10)
+    /// How often a waiting call asks the log, which alone notices that a reservation has expired.
+    private static let reservationPollMilliseconds: UInt64 = 1_000
+    private static let leaseWatchMilliseconds: UInt64 = 60_000
+
     private let cluster: any ClusterService
     private let key: TaskKey
-    private let step: UInt32
+    private let holder: StepHolder
+    private let journal: StepJournal?
+    private let prompt: [ChatMessage]
+    private var start = ContinuousClock.now
+    /// 0 without one.
+    private var reservation: UInt64 = 0
     /// Whether the task's budget, not the request's own, bounds the call.
     private var limitsCall: Bool = false
 
-    private static let exhausted = Problem(
-        .insufficientQuota, "the rest of the task's budget_usd does not cover this call")
+    private static var exhausted: Problem {
+        var problem = Problem(.insufficientQuota, "the rest of the task's budget_usd does not cover this call")
+        // The OpenAI and Anthropic SDKs would repeat a 429.
+        problem.headers[.known("X-Should-Retry")] = "false"
+        return problem
+    }
 
-    /// Nil for every other credential.
-    init?(_ call: Call, on cluster: any ClusterService, limiting options: inout RoutingOptions) throws(Problem) {
+    private static let ended = Problem(.unauthenticated, "the lease has ended, so its model call was closed")
+
+    /// Nil for every other credential. A meter must be booked, which frees its reservation.
+    /// - Parameter costs: what the call would cost at each provider that may get it.
+    init?(
+        _ call: Call, on cluster: any ClusterService, journal: JournalRecorder, prompt: [ChatMessage],
+        _ options: inout RoutingOptions, costs: (RoutingOptions) -> [MicroUSD]
+    ) async throws(Problem) {
         guard case .lease(let id, let step) = call.caller.credential, let key = TaskKey(tenant: call.tenant, id: id)
         else {
             return nil
         }
-        (self.cluster, self.key, self.step) = (cluster, key, step)
-        guard let left = cluster.state.task(key)?.budgetLeft.map({ MicroUSD(Int64(clamping: $0)) }) else { return }
-        guard left > .zero else { throw Self.exhausted }
-        guard options.maximumCost.map({ left < $0 }) ?? true else { return }
-        (options.maximumCost, limitsCall) = (left, true)
+        guard let task = cluster.state.task(key), let job = task.record.job(ofStep: step), job.hasLease else {
+            throw Self.ended
+        }
+        self.cluster = cluster
+        self.key = key
+        self.prompt = prompt
+        self.journal = journal.journal(ofStep: step, attempt: job.claims, of: key)
+        holder = .with { holder in
+            holder.taskID = id
+            holder.step = step
+            holder.leaseSha256 = job.lease.sha256
+        }
+        guard var left = task.budgetLeft else { return }
+        if cluster.state.keepsJournal {
+            let allowed = costs(options).filter { $0 <= options.maximumCost ?? $0 }
+            left = try await reserve(oneOf: allowed.map { max(1, UInt64(clamping: $0.amount)) }, for: options.budget)
+        }
+        guard left > 0 else { throw Self.exhausted }
+        let most = MicroUSD(Int64(clamping: left))
+        guard options.maximumCost.map({ most < $0 }) ?? true else { return }
+        options.maximumCost = most
+        limitsCall = true
     }
 
-    func book<Value>(_ answer: RoutedAnswer<Value>, model: String) async {
-        await book(answer.usage, answer.cost, provider: answer.provider.text, model: model)
+    var recordsResponse: Bool { journal?.recordsPrompts == true }
+
+    /// Nil while the lease lasts.
+    var endOfLease: Problem? { isLeased(cluster.state.task(key)) ? nil : Self.ended }
+
+    private func isLeased(_ task: TaskView?) -> Bool {
+        task?.record.job(ofStep: holder.step)?.lease.sha256 == holder.leaseSha256
     }
 
-    func book(_ stream: RoutedStream) async {
-        await book(stream.usage, stream.cost, provider: stream.provider.text, model: stream.model)
+    // MARK: The budget
+
+    /// Reserves the highest estimate that the budget covers, and waits while other calls have reserved too much.
+    /// - Returns: the most that the call may cost, or 0 if the budget covers no estimate.
+    private mutating func reserve(oneOf estimates: [UInt64], for timeout: Duration) async throws(Problem) -> UInt64 {
+        var command = BudgetReserved()
+        command.holder = holder
+        command.id = .random(in: 1 ... .max)
+        command.timeoutMilliseconds = UInt32(clamping: Int((timeout + Self.bookingTime) / .milliseconds(1)))
+        let deadline = ContinuousClock.now + timeout
+        while ContinuousClock.now < deadline, !Task.isCancelled {
+            guard let task = cluster.state.task(key), let left = task.budgetLeft else { throw Self.ended }
+            command.microUsd = estimates.filter { $0 <= left }.max() ?? estimates.min() ?? 1
+            switch try await propose(command) {
+            case .done(count: 0): return 0
+            case .done:
+                reservation = command.id
+                start = .now
+                let state = cluster.state
+                guard let now = state.task(key), let rest = now.budgetLeft else { return command.microUsd }
+                return command.microUsd + rest - min(rest, state.reservedBudget(of: now.record))
+            case .rejected(.stale):
+                _ = await cluster.waitForTask(key, milliseconds: Self.reservationPollMilliseconds) {
+                    $0?.revision != task.revision
+                }
+            case .rejected(.fenced): throw Self.ended
+            case .rejected(let rejection): throw Problem(rejection)
+            case .task, .replayed: throw Problem(.internal)
+            }
+        }
+        throw Problem(.rateLimited, "other model calls of the task have reserved the rest of its budget_usd")
     }
 
-    /// Books what failed attempts have cost. Returns a problem if the task's budget was the cause.
+    /// In a task of its own, so that a reservation is not made without the caller knowing.
+    private func propose(_ command: BudgetReserved) async throws(Problem) -> Outcome {
+        try await Problem.offLoop {
+            do throws(RequestError) {
+                return try await cluster.propose(.budgetReserved(command), tenant: key.tenant, act: nil)
+            } catch {
+                throw Problem(write: error)
+            }
+        }
+    }
+
+    /// Cancels `work` when the lease ends.
+    fileprivate func whileLeased<Value: Sendable, Failure: Error>(
+        _ work: @escaping @Sendable () async throws(Failure) -> Value
+    ) async throws(Failure) -> Value {
+        let result = await withTaskGroup(of: Result<Value, Failure>?.self) { group in
+            group.addTask {
+                do throws(Failure) {
+                    return .success(try await work())
+                } catch {
+                    return .failure(error)
+                }
+            }
+            group.addTask {
+                while !Task.isCancelled, endOfLease == nil {
+                    _ = await cluster.waitForTask(key, milliseconds: Self.leaseWatchMilliseconds) { !isLeased($0) }
+                }
+                return nil
+            }
+            var result: Result<Value, Failure>?
+            for await next in group {
+                group.cancelAll()
+                result = result ?? next
+            }
+            return result
+        }
+        guard let result else { preconditionFailure("the work has a result, also when it is cancelled") }
+        return try result.get()
+    }
+
+    // MARK: Booking
+
+    func book<Value>(_ answer: RoutedAnswer<Value>, model: String, response: ChatCompletion?) async {
+        var call = ModelCall(answer.attempts, since: start)
+        call.provider = answer.provider.text
+        call.model = model
+        call.usage = answer.usage
+        call.cost = answer.cost
+        await book(call, response: response)
+    }
+
+    /// - Parameter interruption: why the stream did not reach its end.
+    func book(_ stream: RoutedStream, response: ChatCompletion?, interruption: String?) async {
+        var call = ModelCall(stream.attempts, since: start)
+        call.provider = stream.provider.text
+        call.model = stream.model
+        call.usage = stream.usage
+        call.cost = stream.cost
+        call.status = interruption == nil ? .completed : .interrupted
+        call.error = interruption
+        await book(call, response: response)
+    }
+
+    /// Books what failed attempts have cost. Returns a problem if the task's budget or the end of the lease was the cause.
     func book(_ error: RoutingError) async -> Problem? {
-        let usage = error.attempts.compactMap(\.usage).reduce(TokenUsage(input: 0, output: 0), +)
-        await book(usage, error.attempts.reduce(.zero) { $0 + $1.cost }, provider: "", model: "")
-        guard limitsCall, case .overBudget = error else { return nil }
-        return Self.exhausted
+        var problem = endOfLease
+        if limitsCall, case .overBudget = error { problem = Self.exhausted }
+        var call = ModelCall(error.attempts, since: start)
+        call.usage = error.attempts.compactMap(\.usage).reduce(TokenUsage(input: 0, output: 0), +)
+        call.cost = error.attempts.reduce(.zero) { $0 + $1.cost }
+        call.status = Task.isCancelled || endOfLease != nil ? .interrupted : .failed
+        call.error = problem?.detail ?? error.attempts.last.map { $0.errorText ?? $0.outcomeName } ?? "no provider was called"
+        await book(call, response: nil)
+        return problem
     }
 
     /// The response waits for the commit, so that the worker's next call sees the cost.
-    private func book(_ tokens: TokenUsage, _ cost: MicroUSD, provider: String, model: String) async {
-        guard tokens.input + tokens.output > 0 || cost > .zero else { return }
+    private func book(_ call: ModelCall, response: ChatCompletion?) async {
+        var call = call
+        call.response = response.map { ChatMessage(.assistant, $0.refusal ?? $0.text, toolCalls: $0.toolCalls) }
+        journal?.record(call, prompt: prompt)
+        guard call.usage.input + call.usage.output > 0 || call.cost > .zero || reservation != 0 else { return }
         var command = UsageReported()
-        (command.taskID, command.step, command.isCurrent) = (key.id, step, true)
-        (command.usage.provider, command.usage.model) = (provider, model.cut(toBytes: Limits.version1.nameBytes))
-        (command.usage.inputTokens, command.usage.outputTokens) = (
-            UInt64(clamping: tokens.input), UInt64(clamping: tokens.output)
-        )
-        command.usage.costMicroUsd = UInt64(clamping: cost.amount)
+        command.taskID = key.id
+        command.step = holder.step
+        command.isCurrent = true
+        command.reservation = reservation
+        command.usage.provider = call.provider
+        command.usage.model = call.model.cut(toBytes: Limits.version1.nameBytes)
+        command.usage.inputTokens = UInt64(clamping: call.usage.input)
+        command.usage.outputTokens = UInt64(clamping: call.usage.output)
+        command.usage.costMicroUsd = UInt64(clamping: call.cost.amount)
         // In a task of its own: the call is paid for even if its client has gone.
         await Task { [command] in _ = try? await cluster.propose(.usageReported(command), tenant: key.tenant, act: nil)
         }.value
+    }
+}
+
+extension TaskMeter? {
+    /// Runs `work`, and with a meter cancels it when the lease ends.
+    func whileLeased<Value: Sendable, Failure: Error>(
+        _ work: @escaping @Sendable () async throws(Failure) -> Value
+    ) async throws(Failure) -> Value {
+        guard let meter = self else { return try await work() }
+        return try await meter.whileLeased(work)
     }
 }
 

@@ -13,11 +13,16 @@ import Workers
 extension WorkRoutes {
     static let defaultLeaseSeconds: Int64 = 3
     static let longestLeaseSeconds: Int64 = Int64(Limits.version1.leaseMilliseconds / 1_000)
+    /// The size of a claim's response with protocol 2, apart from the fields that every job needs.
+    private static let claimResponseBytes = 256 << 10
+    /// The slowest link on which a worker gets a response before its leases expire.
+    private static let downloadBytesPerSecond = 500_000
+    private static let longestPreparation = Duration.seconds(60)
 
     private var waiters: ClaimWaiters { workers.waiters }
 
     func claim(_ call: Call) async throws(Problem) -> Answer {
-        var fields = try fields(of: call, known: ["queues", "worker", "max", "lease_seconds"])
+        var fields = try fields(of: call, known: ["queues", "worker", "agents", "max", "lease_seconds", "protocol"])
         fields.require("queues")
         var command = JobsClaimed()
         command.queues = fields.queues() ?? []
@@ -25,15 +30,21 @@ extension WorkRoutes {
         let seconds = fields.integer("lease_seconds", 2...Self.longestLeaseSeconds) ?? Self.defaultLeaseSeconds
         command.timeoutMilliseconds = UInt32(seconds) * 1_000
         let limit = Int(fields.integer("max", 1...Int64(Limits.version1.jobsPerClaim)) ?? 1)
+        command.agents = fields.texts("agents", 1...Limits.version1.identifierBytes, atMost: Limits.version1.agents) ?? []
+        command.isProtocolTwo = fields.integer("protocol", 1...2) == 2
         try fields.check()
+        if command.isProtocolTwo || !command.agents.isEmpty, !cluster.state.keepsJournal {
+            try await newest().require(version: ClusterState.journalSince, for: "a claim with agents or protocol 2")
+        }
         for queue in command.queues { try require(queue, call.caller) }
         let deadline = ContinuousClock.now + .seconds(try call.wait(limits: limits) ?? 0)
-        let worker = WorkerPresence.Worker(tenant: call.tenant, name: command.worker, queues: command.queues)
+        let worker = WorkerPresence.Worker(
+            tenant: call.tenant, name: command.worker, queues: command.queues, agents: command.agents)
         workers.presence.claimBegins(worker)
         defer { workers.presence.claimEnds(worker) }
-        let queues = command.queues.map { ClaimWaiters.Queue(tenant: call.tenant, name: $0) }
+        let request = ClaimWaiters.Request(command, tenant: call.tenant, limit: limit)
         repeat {
-            let share = await share(of: queues, limit: limit, until: deadline, call)
+            let share = await share(for: request, until: deadline, call)
             guard !share.isEmpty else { break }
             // Another node may have been faster.
             let jobs = try await lease(share, with: command, call)
@@ -48,17 +59,17 @@ extension WorkRoutes {
     }
 
     private func share(
-        of queues: [ClaimWaiters.Queue], limit: Int, until deadline: ContinuousClock.Instant, _ call: Call
+        for request: ClaimWaiters.Request, until deadline: ContinuousClock.Instant, _ call: Call
     ) async -> ClaimWaiters.Share {
-        let share = waiters.reserve(queues, limit: limit)
+        let share = waiters.reserve(request)
         guard share.isEmpty else { return share }
         guard ContinuousClock.now < deadline else {
             // A claim that does not wait still gets a step that was acknowledged by another node.
             _ = try? await cluster.newest()
-            return waiters.reserve(queues, limit: limit)
+            return waiters.reserve(request)
         }
         return await context.waits.run(limit: limits.waiters) { [waiters] in
-            await waiters.wait(queues, limit: limit, until: deadline)
+            await waiters.wait(request, until: deadline)
         } ?? [:]
     }
 
@@ -81,17 +92,47 @@ extension WorkRoutes {
             }
         }
         let state = cluster.state
+        let leases = secrets.map(\.id)
+        var preparing: Task<Void, Never>?
+        defer { preparing?.cancel() }
         var documents: [[UInt8]] = []
+        var bytes = 0
         for secret in secrets {
             guard let job = state.job(leased: secret.id) else { continue }
             let token = LeaseToken(secret, for: job, at: state.revision)
+            var document = JobDocument(job, lease: token, in: state, tasks)
+            if preparing == nil, document.mayBeLarge { preparing = workers.leases.hold(leases, for: Self.longestPreparation) }
             do throws(Problem) {
-                documents.append(try await JobDocument(job, lease: token, in: state, tasks).encoded())
+                let room = claim.isProtocolTwo ? Self.claimResponseBytes - bytes : nil
+                try await document.load(in: state, tasks, values, within: room)
+                documents.append(document.encoded())
+                bytes += documents[documents.count - 1].count
             } catch {
-                await postpone(token, because: error, call)
+                await giveUp(job, token, because: error, call)
             }
         }
+        let seconds = bytes / Self.downloadBytesPerSecond
+        if seconds > 0 { workers.leases.hold(leases, for: .seconds(seconds + 1)) }
         return documents
+    }
+
+    /// `POST /api/v1/work/job`
+    func readJob(_ call: Call) async throws(Problem) -> Answer {
+        var fields = try fields(of: call, known: ["lease"])
+        let text = fields.requiredText("lease", Self.leaseBytes)
+        try fields.check()
+        let (token, job) = try await lease(text, call)
+        let state = cluster.state
+        var document = JobDocument(job, lease: token, in: state, tasks)
+        try await document.load(in: state, tasks, values, within: nil)
+        return .json(document.encoded())
+    }
+
+    private func giveUp(_ job: JobView, _ token: LeaseToken, because problem: Problem, _ call: Call) async {
+        guard problem.code == .valueLost else { return await postpone(token, because: problem, call) }
+        let failure = WorkerOutcome.error(
+            message: "an input of the step cannot be read: \(problem.detail ?? "")", mayRetry: false, retryMilliseconds: nil)
+        _ = try? await propose(.jobReported(await report(failure, on: job, token)), call)
     }
 
     /// Puts back a job whose inputs cannot be read now, without counting an attempt.

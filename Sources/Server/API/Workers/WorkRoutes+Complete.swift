@@ -5,6 +5,7 @@ import ClusterState
 import FoundationEssentials
 import JSON
 import Orchestration
+import Storage
 import SwiftProtobuf
 import Telemetry
 import TextEncoding
@@ -12,26 +13,27 @@ import Workers
 
 extension WorkRoutes {
     private enum Completion {
-        case outcome(WorkerOutcome)
+        case result(WorkerResult)
+        case failure(WorkerOutcome, traceback: String?, forgotten: [String])
+        case release
         case approval(ApprovalRequested)
     }
 
     static let outputBytes: Int = 1 << 20
-    /// Of a string result that also serves as the task's output.
-    private static let copiedOutputBytes: Int = 16 << 10
 
     func complete(_ call: Call) async throws(Problem) -> Answer {
-        let known = ["lease", "result", "summary", "output", "quality", "error", "approval", "release"]
-        let body = try JSONNode.object(call.body, fields: known, limits)
+        let known = ["lease", "result", "summary", "output", "quality", "error", "approval", "release", "lines"]
+        let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["result"])
         var fields = BodyFields(body)
         let text = fields.requiredText("lease", Self.leaseBytes)
         try fields.check()
         let completion = try completion(body, call)
+        let lines = try logLines(body["lines"])
         do throws(Problem) {
             let (token, job) = try await lease(text, call)
-            let (command, label) = await command(completion, on: job, token)
-            _ = try await propose(command, under: token, call)
-            reports.with(job.record.queue, label).increment()
+            record(lines, of: job)
+            let outcome = try await commit(completion, on: job, token, call)
+            reports.with(job.record.queue, outcome).increment()
         } catch {
             guard error.code == .staleLease, isRepeated(text, call) else { throw error }
         }
@@ -46,24 +48,71 @@ extension WorkRoutes {
         return cluster.state.executions(of: key).contains { $0.record?.endedLease == Data(token.id.bytes) }
     }
 
-    private func command(_ completion: Completion, on job: JobView, _ token: LeaseToken) async -> (
-        Command.OneOf_Body, label: String
-    ) {
+    /// - Returns: the outcome, for the metric.
+    private func commit(_ completion: Completion, on job: JobView, _ token: LeaseToken, _ call: Call)
+        async throws(Problem) -> String
+    {
+        var command: JobReported
         switch completion {
         case .approval(var request):
             request.holder = token.holder
-            return (.approvalRequested(request), "approval")
-        case .outcome(let outcome):
-            var command = JobReported()
-            command.leaseSha256 = Data(token.id.bytes)
-            let now = UInt64(clamping: clock().microsecondsSince1970)
-            command.report = await outcome.report(on: job, in: cluster.state, wallTime: now)
-            let code = command.report.outcomeCode
-            let label =
-                command.report.sparesAttempt
-                ? "released" : code == .retry ? "retry" : code == .failed ? "failed" : "completed"
-            return (.jobReported(command), label)
+            _ = try await propose(.approvalRequested(request), under: token, call)
+            return "approval"
+        case .result(let result):
+            try await commit(result, on: job, token, call)
+            return "completed"
+        case .release:
+            command = await report(.release, on: job, token)
+        case .failure(let failure, let traceback, let forgotten):
+            if let traceback {
+                stepJournal(of: job)?.record(traceback: traceback, ofAttemptClaimedAt: job.record.lease.claimedWall)
+            }
+            command = await report(failure, on: job, token)
+            if job.record.lease.isProtocolTwo { command.forgotten = forgotten }
         }
+        _ = try await propose(.jobReported(command), under: token, call)
+        return command.report.sparesAttempt ? "released" : command.report.outcomeCode == .retry ? "retry" : "failed"
+    }
+
+    /// The value stays in the result if it fits there, and otherwise goes to the file store.
+    private func commit(_ result: WorkerResult, on job: JobView, _ token: LeaseToken, _ call: Call) async throws(Problem) {
+        let limit = job.task.record.resultLimitBytes
+        func fitting(_ candidates: [WorkerOutcome]) async -> JobReported? {
+            for candidate in candidates {
+                let command = await report(candidate, on: job, token)
+                let payload = command.report.result
+                if payload.length <= limit, payload.inlineBytes.count <= WorkerResult.commandBytes { return command }
+            }
+            return nil
+        }
+        if let command = await fitting(result.inline(within: limit)) {
+            _ = try await propose(.jobReported(command), under: token, call)
+            return
+        }
+        let tooLarge = Problem(
+            .tooLarge,
+            "the limit for a result (cluster setting result_limit_bytes) is \(limit) bytes; "
+                + (job.record.lease.isProtocolTwo
+                    ? "shorten its summary and output" : "store large data elsewhere and pass a reference"))
+        // A client of the same age as a worker of protocol 1 would take a value in a file for null.
+        guard job.record.lease.isProtocolTwo else { throw tooLarge }
+        let file = try await values.offLoop { try await $0.store(result: result.data, of: job.task) }
+        do throws(Problem) {
+            guard let command = await fitting(result.outcomes(file: file)) else { throw tooLarge }
+            _ = try await propose(.jobReported(command), under: token, call)
+        } catch {
+            // After a server error the command may still take effect.
+            if error.code.status < 500 { await values.discard(file.id) }
+            throw error
+        }
+    }
+
+    func report(_ outcome: WorkerOutcome, on job: JobView, _ token: LeaseToken) async -> JobReported {
+        var command = JobReported()
+        command.leaseSha256 = Data(token.id.bytes)
+        let now = UInt64(clamping: clock().microsecondsSince1970)
+        command.report = await outcome.report(on: job, in: cluster.state, wallTime: now)
+        return command
     }
 
     private func completion(_ body: JSONNode, _ call: Call) throws(Problem) -> Completion {
@@ -72,7 +121,7 @@ extension WorkRoutes {
         guard others.count + (isResult ? 1 : 0) == 1 else {
             throw .invalid(others.first ?? "result", "give exactly one of result, error, approval and release")
         }
-        if let error = body["error"] { return .outcome(try failure(error)) }
+        if let error = body["error"] { return try failure(error) }
         if let approval = body["approval"] { return .approval(try request(approval, call)) }
         var fields = BodyFields(body)
         if fields.flag("release") == false { fields.refuse("release", "must be true") }
@@ -80,24 +129,36 @@ extension WorkRoutes {
         let output = fields.text("output", 0...Self.outputBytes)
         let quality = fields.number("quality", 0...1) ?? 1
         try fields.check()
-        guard isResult else { return .outcome(.release) }
-        let text =
-            output.map(redact) ?? body["result"]?.stringValue.map { redact($0).cut(toBytes: Self.copiedOutputBytes) }
-            ?? ""
-        let headline = summary.map(redact) ?? AgentResult.summary(of: text)
-        return .outcome(
-            .result(
-                data: body["result"].map { redacted($0, in: call.body) } ?? Array("null".utf8),
-                summary: headline.isEmpty ? "Completed by a worker." : headline, output: text, quality: quality))
+        guard isResult else { return .release }
+        let value = body["result"].map { call.body[$0.range] } ?? ArraySlice("null".utf8)
+        try Self.checkSize(of: value, "a result")
+        let text = body["result"]?.stringValue.map { journal.policy.redacted($0, cutTo: WorkerResult.copiedOutputBytes) }
+        return .result(
+            WorkerResult(
+                data: journal.policy.redacted(json: Array(value)), summary: summary.map(redact), output: output.map(redact),
+                text: text?.storable, quality: quality))
     }
 
-    private func failure(_ error: JSONNode) throws(Problem) -> WorkerOutcome {
-        var fields = try error.fields(["message", "retry", "retry_after_seconds"], at: "error")
+    static func checkSize(of value: ArraySlice<UInt8>, _ subject: String) throws(Problem) {
+        let limit = Limits.version1.valueBytes
+        guard value.count > limit else { return }
+        throw Problem(
+            .tooLarge,
+            "the limit for \(subject) is \(limit >> 20) MiB, and this one has \(value.count) bytes; "
+                + "store large data elsewhere and pass a reference")
+    }
+
+    private func failure(_ error: JSONNode) throws(Problem) -> Completion {
+        var fields = try error.fields(["message", "retry", "retry_after_seconds", "traceback", "forget"], at: "error")
         let message = fields.requiredText("message", 1...Self.outputBytes)
         let (mayRetry, seconds) = (fields.flag("retry") ?? true, fields.number("retry_after_seconds", 0...86_400))
+        let traceback = fields.text("traceback", 0...Self.outputBytes)
+        let bounds = Limits.version1
+        let forgotten = fields.texts("forget", 1...bounds.checkpointNameBytes, atMost: bounds.forgottenErrors)
         try fields.check(within: "error")
-        return .error(
+        let failure = WorkerOutcome.error(
             message: redact(message), mayRetry: mayRetry, retryMilliseconds: seconds.map { UInt64($0 * 1_000) })
+        return .failure(failure, traceback: traceback, forgotten: forgotten ?? [])
     }
 
     private func request(_ approval: JSONNode, _ call: Call) throws(Problem) -> ApprovalRequested {
@@ -115,24 +176,5 @@ extension WorkRoutes {
         request.details = Payload(bytes: approval["details"].map { Array(call.body[$0.range]) } ?? Array("{}".utf8))
         try fields.check(within: "approval")
         return request
-    }
-
-    /// A value as the worker wrote it, except for the strings that the privacy policy changes.
-    private func redacted(_ value: JSONNode, in text: [UInt8]) -> [UInt8] {
-        var (result, copied) = ([UInt8](), value.range.lowerBound)
-        func visit(_ node: JSONNode) {
-            switch node.value {
-            case .string(let original):
-                let safe = redact(original)
-                guard safe != original else { return }
-                result += text[copied..<node.range.lowerBound] + JSONValue.string(safe).written()
-                copied = node.range.upperBound
-            case .array(let elements): for element in elements { visit(element) }
-            case .object(let members): for member in members { visit(member.value) }
-            case .null, .bool, .integer, .number: break
-            }
-        }
-        visit(value)
-        return result + text[copied..<value.range.upperBound]
     }
 }

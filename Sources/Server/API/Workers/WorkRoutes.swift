@@ -4,33 +4,40 @@ import ClusterState
 import FoundationEssentials
 import HTTPTypes
 import JSON
-import Orchestration
+package import Orchestration
 import RaftServer
+package import Storage
 import SwiftProtobuf
 import Telemetry
 package import Workers
 
-/// The four calls of a worker. Leases are in the replicated state, so any node serves any call.
+/// The calls of a worker. Leases are in the replicated state, so any node serves any call.
 package struct WorkRoutes: RouteGroup, RequestHandler {
     private static let prefix: String = "/api/v1/work/"
     static let leaseBytes: ClosedRange<Int> = 1...256
     static let leasesPerHeartbeat: Int = 1_024
+    /// The largest value, with the other fields of its call.
+    private static let valueBodyBytes = Int(Limits.version1.valueBytes) + (2 << 20)
+    private static let smallBodyBytes = 256 << 10
 
     package let context: APIContext
     let workers: WorkerService
     let tasks: TaskReader
-    /// Removes from a result what the privacy policy does not let the cluster store.
-    let redact: @Sendable (String) -> String
+    let files: FileStore
+    let values: ValueStore
+    let journal: JournalRecorder
     let reports: CounterFamily
-    private let checkpoints: Counter
+    let checkpoints: Counter
 
     package init(
-        _ context: APIContext, workers: WorkerService, tasks: TaskReader, redact: @escaping @Sendable (String) -> String
+        _ context: APIContext, workers: WorkerService, tasks: TaskReader, files: FileStore, journal: JournalRecorder
     ) {
         self.context = context
         self.workers = workers
         self.tasks = tasks
-        self.redact = redact
+        self.files = files
+        self.journal = journal
+        values = ValueStore(files: files, vault: journal.policy.vault)
         reports = context.registry.counters(
             "amas_worker_reports_total", help: "Leases that workers ended through this node, by outcome.",
             labels: ["queue", .known("outcome", ["completed", "failed", "retry", "released", "approval"])])
@@ -38,21 +45,30 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             "amas_worker_checkpoints_total", help: "Checkpoints that workers stored through this node.")
     }
 
+    /// Removes from a result what the privacy policy does not let the cluster store.
+    var redact: @Sendable (String) -> String { journal.policy.redact }
+
     package var schemas: [NamedSchema] { Schemas.work }
 
     package var routes: [Route] {
         let stale = Route.Response(409, "The lease has ended: stop working on the step.", schema: "Problem")
-        // These calls are as frequent as steps.
-        let traits = RouteTraits(rateLimit: .exempt, log: .failures, endsWithClient: true)
+        let lost = Route.Response(410, "The file store has lost a value: fail the step.", schema: "Problem")
         func route(
             _ name: String, _ operation: String, _ summary: String, headers: [String] = [], body: String,
-            _ responses: [Route.Response], _ handler: @escaping Route.Handler
+            isLarge: Bool = false, _ responses: [Route.Response], _ handler: @escaping Route.Handler
         ) -> Route {
-            Route(
+            // These calls are as frequent as steps.
+            let traits = RouteTraits(
+                bodyBytes: isLarge ? max(Self.valueBodyBytes, limits.bodyBytes) : nil, rateLimit: .exempt, log: .failures,
+                endsWithClient: true)
+            return Route(
                 method: .post, path: Self.prefix + name, access: .needs(.workQueues), traits: traits,
                 operation: operation,
-                summary: summary, headers: headers, body: .json(schema: body, isOptional: false), responses: responses,
-                handler: handler)
+                summary: summary, headers: headers, body: .json(schema: body, isOptional: false), responses: responses
+            ) { call throws(Problem) in
+                guard call.body.count > Self.smallBodyBytes else { return try await handler(call) }
+                return try await Problem.offLoop { try await handler(call) }
+            }
         }
         return [
             route(
@@ -66,14 +82,33 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
                 ], heartbeat),
             route(
                 "checkpoint", "checkpoint_work", "Store a value under a name. The first value of a name is kept.",
-                body: "WorkCheckpoint", [.init(200, "The value that the name has.", schema: "Checkpoint"), stale],
+                body: "WorkCheckpoint", isLarge: true,
+                [.init(200, "The value that the name has, or with protocol 2 `stored`.", schema: "Checkpoint"), stale],
                 checkpoint),
             route(
                 "complete", "complete_work",
                 "End a lease with a result, an error, an approval request or a release. Safe to repeat.",
-                body: "WorkCompletion", [.init(204, "Committed."), stale], complete),
+                body: "WorkCompletion", isLarge: true, [.init(204, "Committed."), stale], complete),
+            route(
+                "job", "read_job", "Get a leased step with its parameters and inputs.", body: "WorkLease",
+                [.init(200, "The step.", schema: "Job"), stale, lost], readJob),
+            route(
+                "checkpoints", "list_checkpoints", "List the checkpoints and approvals of a leased step.",
+                body: "WorkCursor", [.init(200, "A page of checkpoints.", schema: "CheckpointPage"), stale],
+                listCheckpoints),
+            route(
+                "value", "read_value", "Get the value of one checkpoint.", body: "WorkName",
+                [.init(200, "The value.", schema: "AnyValue"), Self.missing, stale, lost], readValue),
+            route(
+                "upload", "download_upload", "Download an upload that the leased step's task names.", body: "WorkUpload",
+                [.init(200, "The bytes of the upload."), Self.missing, stale], download),
+            route(
+                "log", "log_work", "Add log lines to the task's journal. Safe to repeat.", body: "WorkLog", isLarge: true,
+                [.init(204, "Recorded."), stale], log),
         ]
     }
+
+    private static let missing = Route.Response(404, "The step has nothing of that name.", schema: "Problem")
 
     // MARK: Heartbeats
 
@@ -125,37 +160,6 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
         if cluster.isFenced { throw Problem(.noQuorum, "this node has no contact with a leader; try another node") }
     }
 
-    // MARK: Checkpoints
-
-    private func checkpoint(_ call: Call) async throws(Problem) -> Answer {
-        var limits = self.limits
-        limits.jsonValues = limits.bodyBytes
-        let body = try JSONNode.object(call.body, fields: ["lease", "name", "value"], limits, takesNUL: true)
-        var fields = BodyFields(body)
-        let text = fields.requiredText("lease", Self.leaseBytes)
-        let name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
-        fields.require("value")
-        try fields.check()
-        let (token, job) = try await lease(text, call)
-        var value = Array(call.body[body["value"]?.range ?? 0..<0])
-        let command = CheckpointSaved.with {
-            ($0.holder, $0.name, $0.value) = (token.holder, name, Payload(bytes: value))
-        }
-        if try await propose(.checkpointSaved(command), under: token, call) == .done(count: 1) {
-            checkpoints.increment()
-        } else {
-            let state = cluster.state
-            guard let first = state.checkpoint(name, of: job.task.key, step: token.step)?.value else {
-                throw stale(token, call)
-            }
-            value = try await state.bytes(of: first)
-        }
-        return .json { json in
-            json.field("name", name)
-            json.field("value", raw: value)
-        }
-    }
-
     // MARK: Leases
 
     /// The job that a lease holds.
@@ -183,7 +187,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             "this key is not for the queue \(queue); create one with amas keys create TITLE --queue \(queue)")
     }
 
-    private func stale(_ token: LeaseToken, _ call: Call) -> Problem {
+    func stale(_ token: LeaseToken, _ call: Call) -> Problem {
         let status = TaskKey(tenant: call.tenant, id: token.taskID).flatMap { cluster.state.task($0)?.status }
         let reason =
             switch status {
@@ -214,8 +218,10 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             let subject =
                 if case .jobReported = body {
                     "a result (cluster setting result_limit_bytes)"
+                } else if limit == Limits.version1.checkpointBytes {
+                    "one checkpoint of protocol 1, or the details of an approval request,"
                 } else {
-                    limit == Limits.version1.checkpointBytes ? "one checkpoint" : "all checkpoints of a task"
+                    "all checkpoints of a task"
                 }
             throw Problem(
                 .tooLarge, "the limit for \(subject) is \(limit) bytes; store large data elsewhere and pass a reference"

@@ -112,8 +112,8 @@ extension RequestHandler {
 
 extension JSONNode {
     /// Reads a request body that may have only these fields.
-    package static func object(_ text: [UInt8], fields: [String], _ limits: APILimits, takesNUL: Bool = false) throws(Problem) -> JSONNode {
-        let (node, members) = try JSONNode.body(text, limits, takesNUL: takesNUL)
+    package static func object(_ text: [UInt8], fields: [String], _ limits: APILimits, opaque: [String] = []) throws(Problem) -> JSONNode {
+        let (node, members) = try JSONNode.body(text, limits, opaque: opaque)
         let known =
             fields.isEmpty ? "this request accepts no fields" : "valid fields: \(fields.joined(separator: ", "))"
         let unknown = members.filter { !fields.contains($0.name) }
@@ -134,9 +134,9 @@ extension JSONNode {
     }
 
     /// Reads what a client has sent, which must be an object.
-    package static func body(_ text: [UInt8], _ limits: APILimits, takesNUL: Bool = false) throws(Problem) -> (node: JSONNode, members: [JSONMember]) {
+    package static func body(_ text: [UInt8], _ limits: APILimits, opaque: [String] = []) throws(Problem) -> (node: JSONNode, members: [JSONMember]) {
         var bounds = limits.json
-        bounds.takesNUL = takesNUL
+        bounds.opaqueMembers = opaque
         let node: JSONNode
         do throws(JSONError) {
             node = try JSONReader.read(text, limits: bounds)

@@ -55,7 +55,7 @@ extension Command.OneOf_Body {
             .projectionRewound, .probeEnded, .keyLimited, .keyDisabled, .spendingReported, .membersFounded, .userPut,
             .userRemoved, .credentialPut, .credentialsRemoved, .audited, .modelCheckpoint, .commitPinned,
             .retentionAdvanced, .tasksExpired, .jobsClaimed, .jobReported, .leasesExpired, .checkpointSaved,
-            .approvalRequested:
+            .approvalRequested, .budgetReserved, .checkpointsRestored:
             ""
         }
     }

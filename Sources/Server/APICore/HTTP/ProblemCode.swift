@@ -13,6 +13,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
     case archived
     case staleLease = "stale_lease"
     case membersRefused = "members_refused"
+    case valueLost = "value_lost"
     case preconditionFailed = "precondition_failed"
     case tooLarge = "too_large"
     case headersTooLarge = "headers_too_large"
@@ -47,6 +48,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .methodNotAllowed: 405
         case .requestTimeout: 408
         case .wrongState, .archived, .staleLease, .membersRefused: 409
+        case .valueLost: 410
         case .preconditionFailed: 412
         case .tooLarge: 413
         case .unsupportedMediaType: 415
@@ -77,6 +79,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .wrongState: "The current state does not allow this operation"
         case .archived: "The task is finished and has left the live state"
         case .staleLease: "The lease has ended"
+        case .valueLost: "The file store has lost the value"
         case .membersRefused: "The membership change was rejected"
         case .preconditionFailed: "The resource has changed since it was read"
         case .tooLarge: "The request is too large"
@@ -110,7 +113,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .noQuorum, .notReady, .outcomeUnknown, .readTimeout, .policyUnavailable: true
         case .badRequest, .malformedJSON, .invalid, .unauthenticated, .loginTooOld, .forbidden, .notFound,
             .methodNotAllowed, .requestTimeout, .wrongState, .archived, .membersRefused, .preconditionFailed, .tooLarge,
-            .headersTooLarge, .staleLease,
+            .headersTooLarge, .staleLease, .valueLost,
             .unsupportedMediaType, .expectationFailed, .idempotencyConflict, .upgradeRequired, .internal,
             .outcomeForgotten, .overloaded, .storeUnavailable, .modelNotFound, .contextLengthExceeded,
             .contentPolicyViolation, .insufficientQuota, .rateLimited, .noProviderAvailable, .providersFailed:
@@ -126,7 +129,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .storeUnavailable, .noProviderAvailable: 5
         case .badRequest, .malformedJSON, .invalid, .unauthenticated, .loginTooOld, .forbidden, .notFound,
             .methodNotAllowed, .requestTimeout, .wrongState, .archived, .membersRefused, .preconditionFailed, .tooLarge,
-            .headersTooLarge, .staleLease,
+            .headersTooLarge, .staleLease, .valueLost,
             .unsupportedMediaType, .expectationFailed, .idempotencyConflict, .upgradeRequired, .internal,
             .outcomeForgotten, .modelNotFound, .contextLengthExceeded, .contentPolicyViolation, .insufficientQuota,
             .rateLimited:

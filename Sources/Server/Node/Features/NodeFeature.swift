@@ -39,6 +39,7 @@ enum NodeFeatures {
         MCPFeature.self,
         LearningFeature.self,
         WorkersFeature.self,
+        JournalFeature.self,
         DatabaseFeature.self,
     ]
 }

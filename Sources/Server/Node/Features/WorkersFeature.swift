@@ -11,7 +11,7 @@ struct WorkersFeature: NodeFeature {
 
     init(_ settings: NoSettings, on node: NodeParts, api: BaseAPI) {
         routeGroups = [
-            WorkRoutes(api.context, workers: node.workers, tasks: api.tasks, redact: node.redactResult),
+            WorkRoutes(api.context, workers: node.workers, tasks: api.tasks, files: node.files, journal: node.journal),
             QueueRoutes(api.context, presence: node.workers.presence),
         ]
         duties = [node.workers.leases.duty]

@@ -95,6 +95,7 @@ public struct LocalNode: Sendable {
                 "listen": .string("127.0.0.1:\(port)"), "api_key_file": .string(keyFile), "balancer_milliseconds": 0,
                 "trusted_proxies": [],
             ],
+            "journal": ["record_prompts": .bool(!isTemporary)],
             "inputs": ["scratch_directory": .string(directory)],
             "admin": ["password_file": .string(passwordFile)],
             "postgres": ["url": .string(postgresURL ?? "")],

@@ -41,6 +41,7 @@ final class NodeParts: Sendable {
     let automation: Automation
     let mcp: MCPServers
     let workers: WorkerService
+    let journal: JournalRecorder
     let learner = Learner()
 
     init(
@@ -56,8 +57,14 @@ final class NodeParts: Sendable {
             lookup: configuration.domainSources.hostLookup)
         traces = NodeTraces(configuration, client: egress, registry: registry, logger: logger)
         providers = Self.providers(configuration, cluster: cluster, client: egress, registry: registry, logger: logger)
-        let stores = try NodeStores(configuration, cluster: cluster, registry: registry, logger: logger)
+        vault = SecretVault(keyringFile: configuration.keyringFile)
+        var policy = configuration[JournalSettings.self].policy
+        policy.redact = configuration.privacy.redactor(for: .storedOutput).redactDocument
+        policy.vault = vault
+        let stores = try NodeStores(configuration, cluster: cluster, journal: policy, registry: registry, logger: logger)
         self.stores = stores
+        journal = JournalRecorder(
+            policy: policy, store: stores?.history.journal, state: { cluster.state }, registry: registry, logger: logger)
 
         let caching = configuration[CacheSettings.self]
         redis = try CommandFailure.reporting {
@@ -68,7 +75,6 @@ final class NodeParts: Sendable {
 
         let disk = DiskFiles(directory: "\(configuration.dataFolder)/files") { cluster.state.members.count <= 1 }
         files = FileStore(stores?.files ?? disk, limits: configuration.inputs.files)
-        vault = SecretVault(keyringFile: configuration.keyringFile)
         accounts = try NodeAccounts(configuration, cluster: cluster, client: egress, logger: logger)
         automation = Automation(
             log: ClusterAutomationLog(cluster), vault: vault, client: egress,
@@ -80,16 +86,14 @@ final class NodeParts: Sendable {
         workers = WorkerService(cluster: cluster, registry: registry, logger: logger)
     }
 
-    /// Removes from a result what the privacy policy does not let the cluster store.
-    var redactResult: @Sendable (String) -> String { configuration.privacy.redactor(for: .storedOutput).redactDocument }
-
     func makeExecutor() -> Executor {
         let fetcher = InputFetcher(
             scratch: configuration.scratch, files: files, client: egress, tools: agents.tools,
             limits: configuration.inputs.fetches, registry: registry)
         var runner = agents.runner(
             asking: providers.router, inputs: InputServices(fetcher: fetcher, files: files, vault: vault),
-            redact: redactResult)
+            redact: journal.policy.redact)
+        runner.journal = journal
         runner.actions = automation.perform
         runner.remoteTools = MCPTools(
             mcp, state: { [cluster] in cluster.state },
@@ -106,7 +110,7 @@ final class NodeParts: Sendable {
             policy: accounts.policy, registry: registry, tracer: traces.tracer, logger: logger)
         var services = APIServices(
             accounts: accounts.access, catalog: agents.catalog, workspace: agents.workspace, router: providers.router,
-            automation: automation, workers: workers.presence)
+            automation: automation, workers: workers.presence, journal: journal)
         services.catalogue = configuration.catalogue
         services.store = stores?.history.tasks
         services.history = stores?.history

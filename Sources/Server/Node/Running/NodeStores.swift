@@ -18,7 +18,8 @@ struct NodeStores {
 
     /// Nil for a node without PostgreSQL.
     init?(
-        _ configuration: NodeConfiguration, cluster: Cluster, registry: MetricsRegistry, logger: Logger
+        _ configuration: NodeConfiguration, cluster: Cluster, journal: JournalPolicy, registry: MetricsRegistry,
+        logger: Logger
     ) throws(CommandFailure) {
         guard let url = configuration.postgres else { return nil }
         let settings = try Self.settings(url)
@@ -30,7 +31,7 @@ struct NodeStores {
         let writing = PostgresPool(configuration: settings, connections: 1, logger: logger, observer: metrics)
         metrics.register([("queries", reading), ("projection", writing)])
         projector = Projector(
-            cluster: cluster, projection: TaskProjection(pool: writing, logger: logger),
+            cluster: cluster, projection: TaskProjection(pool: writing, logger: logger, journal: journal),
             prepare: { [owner] (version) async throws(StorageError) in
                 if let owner {
                     try await StorageSchema.migrate(as: owner, for: writing, machineVersion: version, logger: logger)

@@ -17,6 +17,8 @@ public struct AgentContext: Sendable {
     /// Makes the model loop durable; nil outside a cluster.
     public var checkpoints: (any CheckpointLog)?
     public var remoteTools = RemoteTools()
+    /// Called after each tool call that a model has requested. Must not block.
+    public var recordToolCall: @Sendable (FinishedToolCall) -> Void = { _ in }
     /// Takes out of the result's texts what may not be kept.
     public var redact: @Sendable (String) -> String
 

@@ -63,6 +63,10 @@ extension AgentResult {
             "output": ["type": "string"],
             "summary": ["type": "string"],
             "data": ["description": "The JSON value that a worker returned."],
+            "data_file": [
+                "type": "object", "required": ["id", "bytes", "sha256"],
+                "description": "Present if the value is too large for `data`. GET /api/v1/tasks/{task_id}/data returns it.",
+            ],
             "findings": ["type": "array", "items": Finding.schema],
             "findings_list": [
                 "type": "object", "required": ["id", "count"],

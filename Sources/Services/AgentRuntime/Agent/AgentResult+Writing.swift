@@ -17,6 +17,15 @@ extension AgentResult {
         json.field("cost_usd", number: Double(costMicroUSD) / 1_000_000)
         if let coverage { json.field("coverage", object: coverage.write) }
         if let data { json.field("data", raw: data) }
+        if let dataFile {
+            json.field(
+                "data_file",
+                object: { json in
+                    json.field("bytes", dataFile.bytes)
+                    json.field("id", dataFile.id)
+                    json.field("sha256", dataFile.sha256)
+                })
+        }
         json.field("duration_seconds", number: durationSeconds)
         json.field(
             "finding_counts",

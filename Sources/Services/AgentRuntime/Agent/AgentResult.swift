@@ -49,6 +49,8 @@ public struct AgentResult: Sendable, Hashable, Decodable {
     public var storedList: StoredList?
     /// The JSON value that a worker returned. A decoded result does not have it.
     public var data: [UInt8]?
+    /// Where that value is stored, if it is too large for the result. A decoded result does not have it.
+    public var dataFile: DataFile?
     /// Set where `findings` was cut.
     var uncutFindings: [Finding]?
 
@@ -68,6 +70,21 @@ extension AgentResult {
         public var count: Int
 
         public init(id: String, count: Int) { (self.id, self.count) = (id, count) }
+    }
+}
+
+extension AgentResult {
+    /// A worker's value in the file store.
+    public struct DataFile: Sendable, Hashable, Decodable {
+        public var id: String
+        public var bytes: Int
+        public var sha256: String
+
+        public init(id: String, bytes: Int, sha256: String) {
+            self.id = id
+            self.bytes = bytes
+            self.sha256 = sha256
+        }
     }
 }
 

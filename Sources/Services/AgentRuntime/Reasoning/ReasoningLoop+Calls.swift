@@ -18,6 +18,7 @@ extension ReasoningLoop {
     /// - Parameter name: of the call's checkpoint.
     func result(of call: ReasoningCall, named name: String) async throws(AgentError) -> CallResult {
         if let saved = try await context.checkpoints?.read(name, as: CallResult.self) { return saved }
+        let start = ContinuousClock.now
         let result: CallResult
         if let tool = context.remoteTools.tools.first(where: { $0.modelName == call.tool }) {
             result = try await self.result(of: call, to: tool, named: name)
@@ -29,6 +30,10 @@ extension ReasoningLoop {
                 text: "There is no such tool. There are: \(names.joined(separator: ", ")).",
                 flag: "unknown_tool_requested")
         }
+        context.recordToolCall(
+            FinishedToolCall(
+                name: result.run?.name.rawValue ?? call.tool, arguments: call.arguments, result: result.text,
+                error: result.run.map(\.error) ?? result.text, duration: ContinuousClock.now - start))
         try await save(name, result)
         return result
     }

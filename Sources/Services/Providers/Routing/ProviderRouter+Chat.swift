@@ -97,9 +97,7 @@ extension ProviderRouter {
     private func call(
         _ request: ChatRequest, _ options: RoutingOptions, _ kind: ProviderGate.CallKind
     ) throws(RoutingError) -> RoutedCall {
-        let output = request.maximumOutputTokens ?? request.answerTokens ?? limits.estimatedOutputTokens
-        var call = RoutedCall(
-            options: options, kind: kind, estimate: TokenUsage(input: request.estimatedTokens, output: output))
+        var call = RoutedCall(options: options, kind: kind, estimate: estimatedUsage(of: request))
         let images = request.images
         guard !images.isEmpty else { return call }
         let isInline = images.allSatisfy { $0.url.hasPrefix("data:") }

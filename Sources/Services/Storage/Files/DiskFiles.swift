@@ -59,6 +59,13 @@ public final class DiskFiles: FileBackend {
 
     public func discard(_ id: String) async throws(StorageError) { try await remove(id, ifExpiredAt: .max) }
 
+    public func discardValues(ofTask id: String, tenant: String) async throws(StorageError) {
+        let files = try await withIndex {
+            $0.values.filter { [.checkpoint, .result].contains($0.kind) && $0.tenant == tenant && $0.name == id }
+        }
+        for file in files { try await discard(file.id) }
+    }
+
     public func remove(_ id: String, ifExpiredAt time: Int64) async throws(StorageError) {
         try await withIndex { [self] index in
             guard let file = index[id], file.expiresAt <= time else { return }
@@ -84,14 +91,14 @@ public final class DiskFiles: FileBackend {
     }
 
     public func uploads(tenant: String, owner: String) async throws(StorageError) -> [StoredFile] {
-        try await all(tenant, owner).filter { $0.sha256 != nil }.sorted {
+        try await all(tenant, owner).filter { $0.kind == .upload && $0.sha256 != nil }.sorted {
             ($0.createdAt, $1.id) > ($1.createdAt, $0.id)
         }
     }
 
     public func usage(tenant: String, owner: String) async throws(StorageError) -> (bytes: Int, uploads: Int) {
-        let uploads = try await all(tenant, owner)
-        return (uploads.reduce(0) { $0 + $1.bytes }, uploads.count)
+        let files = try await all(tenant, owner)
+        return (files.reduce(0) { $0 + $1.bytes }, files.count { $0.kind == .upload })
     }
 
     public func expired(at time: Int64, limit: Int) async throws(StorageError) -> [String] {
@@ -99,7 +106,9 @@ public final class DiskFiles: FileBackend {
     }
 
     private func all(_ tenant: String, _ owner: String) async throws(StorageError) -> [StoredFile] {
-        try await withIndex { $0.values.filter { $0.kind == .upload && $0.tenant == tenant && $0.owner == owner } }
+        try await withIndex {
+            $0.values.filter { $0.kind.countsTowardsQuota && $0.tenant == tenant && $0.owner == owner }
+        }
     }
 
     private static func isOpen(_ file: StoredFile, in index: Index) -> Bool {

@@ -2,6 +2,10 @@
 public struct StoredFile: Sendable, Equatable, Codable {
     public enum Kind: String, Sendable, Codable {
         case upload, findings
+        /// A worker's large values. The file's name is the ID of its task.
+        case checkpoint, result
+
+        var countsTowardsQuota: Bool { self != .findings }
     }
 
     public var id: String
@@ -29,6 +33,8 @@ public protocol FileBackend: Sendable {
     func keep(_ id: String, until time: Int64) async throws(StorageError) -> Bool
     /// The file is gone for readers and for the quota. Its bytes may stay until `remove`.
     func discard(_ id: String) async throws(StorageError)
+    /// Discards the checkpoints and results of a task.
+    func discardValues(ofTask id: String, tenant: String) async throws(StorageError)
     func remove(_ id: String, ifExpiredAt time: Int64) async throws(StorageError)
 
     func file(_ id: String) async throws(StorageError) -> StoredFile?
@@ -36,7 +42,7 @@ public protocol FileBackend: Sendable {
     func chunk(at start: Int, of id: String) async throws(StorageError) -> [UInt8]?
     /// Complete uploads, newest first.
     func uploads(tenant: String, owner: String) async throws(StorageError) -> [StoredFile]
-    /// Includes uploads in progress.
+    /// Includes uploads in progress. The bytes include checkpoints and results.
     func usage(tenant: String, owner: String) async throws(StorageError) -> (bytes: Int, uploads: Int)
     func expired(at time: Int64, limit: Int) async throws(StorageError) -> [String]
 }

@@ -1,4 +1,4 @@
-import ClusterState
+public import ClusterState
 public import Telemetry
 import TextEncoding
 
@@ -30,6 +30,10 @@ public struct FileStore: Sendable {
     static let chunkBytes: Int = 1 << 20
     /// An incomplete file is removed if it does not grow for this long.
     private static let stallTimeout = Duration.seconds(3_600)
+    /// A checkpoint lasts longer while the state names it, and while its task can be resumed.
+    private static let checkpointLifetime = Duration.seconds(3_600)
+    /// A result is deleted with its task.
+    private static let resultLifetime = Duration.seconds(100 * 365 * 86_400)
     private static let removalBatch: Int = 500
 
     public let limits: FileLimits
@@ -64,6 +68,12 @@ public struct FileStore: Sendable {
 
     public func discard(_ id: String) async throws(FileStoreError) {
         try await call { backend throws(StorageError) in try await backend.discard(id) }
+    }
+
+    public func discardValues(of task: TaskKey) async throws(FileStoreError) {
+        try await call { backend throws(StorageError) in
+            try await backend.discardValues(ofTask: task.id, tenant: task.tenant)
+        }
     }
 
     /// Removes one batch of expired files, and restarts the lifetime of those in use.
@@ -126,13 +136,22 @@ extension FileStore {
                 }
             }
             file.sha256 = digest.text
-            file.expiresAt = time(in: kind == .upload ? limits.uploadLifetime : limits.findingsLifetime)
+            file.expiresAt = time(in: lifetime(of: kind))
             try await requireOpen(call { backend throws(StorageError) in try await backend.complete(file) })
             return file
         } catch {
             // In a task of its own, because this one may be cancelled. If it fails, the file expires.
             await Task { try? await discard(id) }.value
             throw error
+        }
+    }
+
+    private func lifetime(of kind: StoredFile.Kind) -> Duration {
+        switch kind {
+        case .upload: limits.uploadLifetime
+        case .findings: limits.findingsLifetime
+        case .checkpoint: Self.checkpointLifetime
+        case .result: Self.resultLifetime
         }
     }
 
@@ -144,13 +163,15 @@ extension FileStore {
     }
 
     private func requireRoom(for bytes: Int, in file: StoredFile, isNew: Bool) async throws(FileStoreError) {
-        guard file.kind == .upload else { return }
-        guard bytes <= limits.uploadBytes - file.bytes else { throw .tooLarge(limit: limits.uploadBytes) }
+        // The size of a worker's value is known, and checked, before its first chunk.
+        let isUpload = file.kind == .upload
+        guard isUpload || isNew && file.kind.countsTowardsQuota else { return }
+        guard !isUpload || bytes <= limits.uploadBytes - file.bytes else { throw .tooLarge(limit: limits.uploadBytes) }
         let usage = try await call { backend throws(StorageError) in
             try await backend.usage(tenant: file.tenant, owner: file.owner)
         }
         guard usage.bytes + bytes <= limits.quotaBytes else { throw .overQuota(limit: limits.quotaBytes) }
-        guard !isNew || usage.uploads < limits.uploadsPerUser else {
+        guard !isNew || !isUpload || usage.uploads < limits.uploadsPerUser else {
             throw .tooManyUploads(limit: limits.uploadsPerUser)
         }
     }

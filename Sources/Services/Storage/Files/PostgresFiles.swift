@@ -56,6 +56,9 @@ public struct PostgresFiles: FileBackend {
             "UPDATE files SET sha256 = NULL, bytes = 0, expires_at = 'epoch' WHERE file_id = $1", [.text(id)])
     }
 
+    /// The projector deletes them with the task.
+    public func discardValues(ofTask id: String, tenant: String) async throws(StorageError) {}
+
     public func remove(_ id: String, ifExpiredAt time: Int64) async throws(StorageError) {
         _ = try await rows(
             "DELETE FROM files WHERE file_id = $1 AND expires_at <= $2", [.text(id), .time(time)],
@@ -85,8 +88,8 @@ public struct PostgresFiles: FileBackend {
     public func usage(tenant: String, owner: String) async throws(StorageError) -> (bytes: Int, uploads: Int) {
         try await rows(
             """
-            SELECT coalesce(sum(bytes), 0)::bigint AS bytes, count(*) AS uploads FROM files
-            WHERE kind = 'upload' AND tenant = $1 AND owner = $2 AND expires_at > 'epoch'
+            SELECT coalesce(sum(bytes), 0)::bigint AS bytes, count(*) FILTER (WHERE kind = 'upload') AS uploads
+            FROM files WHERE kind <> 'findings' AND tenant = $1 AND owner = $2 AND expires_at > 'epoch'
             """, [.text(tenant), .text(owner)]
         ).decoded { row throws(PostgresError) -> (bytes: Int, uploads: Int) in
             (try row.decode("bytes"), try row.decode("uploads"))

@@ -23,7 +23,11 @@ struct BatchPlan {
     /// because it may need several round trips.
     private var isSeparate = false
 
-    init(_ items: [OutboxItem], of state: ClusterState, limits: StorageLimits) throws(PayloadError) {
+    var journal = JournalBatch()
+
+    init(
+        _ items: [OutboxItem], of state: ClusterState, limits: StorageLimits, journal policy: JournalPolicy = JournalPolicy()
+    ) throws(PayloadError) {
         precondition(
             zip(items, items.dropFirst()).allSatisfy { $0.revision <= $1.revision },
             "the watermark claims everything before the last item, so items come in the outbox's order")
@@ -37,14 +41,16 @@ struct BatchPlan {
                 let archive =
                     keepsArchives && view.status.isTerminal
                     ? TaskRow.Archive(view, spec: try state.inlined(view.spec)) : nil
-                let size = task.contentBytes + (archive?.spec.count ?? 0)
+                let finished = try JournalBatch.FinishedTask(view, in: state, policy: policy)
+                let size = task.contentBytes + (archive?.spec.count ?? 0) + (finished?.bytes ?? 0)
                 let count = 1 + task.executions.count
                 let isWithin =
                     entries.count < limits.batchTasks && bytes + size <= limits.batchBytes
-                    && statements + count <= limits.batchStatements
+                    && statements + count <= limits.batchStatements - (state.keepsJournal ? JournalBatch.statements : 0)
                 guard entries.isEmpty || isWithin else { return }
                 bytes += size
                 statements += count
+                if let finished { journal.add(finished) }
                 entries.append(Entry(item: item, task: task, archive: archive))
             } else if let deletion = state.deletion(item.key) {
                 deletions.append((item, deletion.deletedBy))
@@ -97,7 +103,8 @@ struct BatchPlan {
                 entry.task.executions.map { ExecutionRow.row($0, of: entry.task.key, entry.task.revision.stored) }
             }
             let tasks = TaskRow.statement(entries.map { ($0.task, $0.archive) })
-            return [[tasks] + (executions.isEmpty ? [] : [ExecutionRow.statement(executions)]) + deleting]
+            let rest = journal.statements.map(\.statement) + deleting
+            return [[tasks] + (executions.isEmpty ? [] : [ExecutionRow.statement(executions)]) + rest]
         }
         var parts: [[PostgresStatement]] = [[]]
         var partBytes = 0
@@ -123,6 +130,7 @@ struct BatchPlan {
                     bytes: execution.result?.count ?? 0)
             }
         }
+        for (statement, bytes) in journal.statements { add(statement, bytes: bytes) }
         for statement in deleting { add(statement, bytes: 0) }
         return parts
     }

@@ -15,8 +15,12 @@ public struct TaskProjection: Sendable {
     let pool: PostgresPool
     private let logger: Logger
     let limits: StorageLimits
+    private let journal: JournalPolicy
 
-    public init(pool: PostgresPool, logger: Logger, limits: StorageLimits = StorageLimits()) {
+    public init(
+        pool: PostgresPool, logger: Logger, limits: StorageLimits = StorageLimits(), journal: JournalPolicy = JournalPolicy()
+    ) {
+        self.journal = journal
         self.pool = pool
         self.logger = logger
         self.limits = limits
@@ -102,13 +106,18 @@ public struct TaskProjection: Sendable {
         }
         let limits = limits
         let planned = await state.reading { state in
-            Result { () throws(PayloadError) in try BatchPlan(items, of: state, limits: limits) }
+            Result { () throws(PayloadError) in try BatchPlan(items, of: state, limits: limits, journal: journal) }
         }
         var plan: BatchPlan
         do throws(PayloadError) {
             plan = try planned.get()
         } catch {
             throw StorageError(error)
+        }
+        for (key, problem) in await plan.journal.seal(with: journal.vault) {
+            logger.error(
+                "cannot keep the checkpoints of a failed task for a resume",
+                metadata: ["task_id": "\(key.id)", "reason": "\(problem)"])
         }
         while true {
             do throws(PostgresError) {

@@ -41,7 +41,7 @@ extension StoredTask {
     }
 
     /// The bytes of a payload; nil if it is empty, or was never what it says.
-    fileprivate static func content(
+    static func content(
         _ payload: Payload, of state: ClusterState, within reach: PayloadReach
     ) throws(PayloadError) -> [UInt8]? {
         if payload.isEmpty { return nil }

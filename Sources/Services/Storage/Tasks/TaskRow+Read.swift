@@ -163,7 +163,7 @@ extension PostgresRow {
         return WallTime(microsecondsSince1970: time.microsecondsSinceUnixEpoch)
     }
 
-    fileprivate func optionalTime(_ column: String) throws(PostgresError) -> WallTime? {
+    func optionalTime(_ column: String) throws(PostgresError) -> WallTime? {
         let time: PostgresTimestamp? = try decode(column)
         return time.map { WallTime(microsecondsSince1970: $0.microsecondsSinceUnixEpoch) }
     }

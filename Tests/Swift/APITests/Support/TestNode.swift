@@ -73,16 +73,22 @@ final class TestNode: Sendable {
             owners: Owners(accounts: accounts, policy: others.policy), publicURL: "https://amas.example", registry: registry,
             logger: logger, clock: clock.now)
         workers = WorkerService(cluster: cluster, registry: registry, logger: logger)
+        var journalPolicy = JournalPolicy()
+        journalPolicy.vault = vault
+        journalPolicy.recordsPrompts = true
+        let journal = JournalRecorder(
+            policy: journalPolicy, store: nil, state: { cluster.state }, registry: registry, logger: logger)
         var services = APIServices(
             accounts: accounts, catalog: .builtIn(), workspace: try Workspace(roots: [folder.path]), router: router,
-            automation: automation, workers: workers.presence)
+            automation: automation, workers: workers.presence, journal: journal)
         services.catalogue = [CatalogueProvider(id: "far", tier: 3, dialect: "cohere_chat", model: "m")]
         services.store = store
         services.history = history
         services.cache = TieredCache(TieredCache.Settings(), redis: nil, registry: registry, logger: logger)
         var fileLimits = FileLimits()
         fileLimits.uploadBytes = 2 << 20
-        services.files = FileStore(DiskFiles(directory: folder.path + "/.amas") { true }, limits: fileLimits)
+        let files = FileStore(DiskFiles(directory: folder.path + "/.amas") { true }, limits: fileLimits)
+        services.files = files
         if others.allowsLoopback { services.egress = { client.policy } }
         services.paths = others.paths
         services.dashboard = dashboard
@@ -99,7 +105,7 @@ final class TestNode: Sendable {
                 MCPEndpoint(routes: api.routes, authorizer: api.authorizer, workers: workers.presence),
                 FeedbackRoutes(context, submission: api.submission, history: history),
                 ModelRoutes(context, learner: services.learner, store: history?.learning, sizes: api.sizes),
-                WorkRoutes(context, workers: workers, tasks: api.tasks, redact: { $0 }),
+                WorkRoutes(context, workers: workers, tasks: api.tasks, files: files, journal: journal),
                 QueueRoutes(context, presence: workers.presence),
             ], health: { [] })
     }

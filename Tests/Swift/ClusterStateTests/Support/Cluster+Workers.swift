@@ -9,12 +9,13 @@ extension Cluster {
     }
 
     /// Nil if no step waits.
-    mutating func claim(_ queue: String = "q") throws -> StepHolder? {
+    mutating func claim(_ queue: String = "q", _ change: (inout JobsClaimed) -> Void = { _ in }) throws -> StepHolder? {
         let digest = [state.index.rawValue, 0, 0, 1].withUnsafeBytes { Data($0) }
         try request(
             .jobsClaimed(
                 .with {
                     ($0.queues, $0.worker, $0.timeoutMilliseconds, $0.leaseSha256) = ([queue], "w", 3_000, [digest])
+                    change(&$0)
                 }))
         return StateHash(bytes: digest).flatMap(state.job).map { job in
             .with { ($0.taskID, $0.step, $0.leaseSha256) = (job.task.key.id, job.record.step, digest) }

@@ -19,11 +19,13 @@ extension CommandGenerator {
     /// Workers claim, store checkpoints, request approvals, report and die. Executors store checkpoints too.
     mutating func workerCommand(_ state: ClusterState) -> Command.OneOf_Body {
         let job = Array(state.leasedJobs).randomElement(using: &random)
+        if state.keepsJournal, random.chance(25), let command = journalCommand(state, job) { return command }
         if random.chance(job == nil ? 70 : 15) {
             var claim = JobsClaimed()
             (claim.queues, claim.worker) = (random.chance(70) ? ["q0", "q1"] : ["q0"], "w")
             claim.timeoutMilliseconds = random.chance(98) ? 3_000 : 0
             claim.leaseSha256 = (0..<random.below(4)).map { _ in lease(random.below(200)) }
+            claim.isProtocolTwo = state.keepsJournal && random.chance(70)
             return .jobsClaimed(claim)
         }
         var holder = StepHolder()
@@ -57,6 +59,47 @@ extension CommandGenerator {
             (report.sparesAttempt, report.retryMilliseconds) = (random.chance(30), UInt64(random.below(3) * 50_000))
             if random.chance(60) { report.finish = random.chance(50) ? .resultOfStep(holder.step) : .failed }
             return .jobReported(.with { ($0.leaseSha256, $0.report) = (holder.leaseSha256, report) })
+        }
+    }
+
+    /// Workers store and forget errors and reserve budget; users resume tasks, and the leader restores them.
+    private mutating func journalCommand(_ state: ClusterState, _ job: JobView?) -> Command.OneOf_Body? {
+        let name = "c\(random.below(4))"
+        if let task = state.restoringTasks.first(where: { _ in true }) {
+            var command = CheckpointsRestored()
+            (command.taskID, command.attempt) = (task.key.id, task.record.attempt)
+            (command.part, command.isLast) = (task.record.restore.nextPart, random.chance(60))
+            command.problem = random.chance(20) ? "lost" : ""
+            if random.chance(10) { command.data = Data([UInt8(random.below(256))]) }
+            return .checkpointsRestored(command)
+        }
+        guard let job, random.chance(60) else {
+            var command = execution(state)
+            let failed = state.tasks(tenant: "default", limit: 1) { $0.record.isResumable }.tasks.first
+            if let failed, random.chance(70) { command.taskID = failed.key.id }
+            command.resumption.from = random.chance(30) ? name : ""
+            return .executeTask(command)
+        }
+        let holder = StepHolder.with {
+            ($0.taskID, $0.step, $0.leaseSha256) = (job.task.key.id, job.record.step, job.record.lease.sha256)
+        }
+        switch random.below(4) {
+        case 0:
+            let (id, amount) = (UInt64(random.below(3)), UInt64(random.below(10)))
+            return .budgetReserved(.with { ($0.holder, $0.id, $0.microUsd) = (holder, id, amount) })
+        case 1:
+            var command = JobReported()
+            (command.leaseSha256, command.forgotten) = (holder.leaseSha256, [name])
+            (command.report.taskID, command.report.step) = (holder.taskID, holder.step)
+            (command.report.outcomeCode, command.report.finish) = (random.chance(50) ? .retry : .failed, .failed)
+            return .jobReported(command)
+        default:
+            var command = CheckpointSaved()
+            (command.holder, command.name) = (holder, name)
+            command.details.contentCode = random.chance(60) ? .error : .pending
+            command.details.call = random.chance(50) ? "call" : ""
+            if command.details.contentCode == .error { command.value = payload(40) }
+            return .checkpointSaved(command)
         }
     }
 

@@ -357,7 +357,7 @@ struct CommandGenerator {
         return command
     }
 
-    private mutating func execution(_ state: ClusterState) -> ExecuteTask {
+    mutating func execution(_ state: ClusterState) -> ExecuteTask {
         var command = ExecuteTask()
         command.taskID = taskID(anyTask(state) { $0.isTerminal || $0 == .pending })
         let mayProve = state.machineVersion >= Command.evidenceSince || random.chance(2)

@@ -50,6 +50,8 @@ enum Invariants {
         compare("queue", kept.queue.elementsEqual(right.queue))
         compare("to workers", kept.toWorkers.elementsEqual(right.toWorkers))
         compare("waiting jobs", kept.jobs.waiting.elementsEqual(right.jobs.waiting))
+        compare("job classes", kept.jobs.waitingCounts.elementsEqual(right.jobs.waitingCounts) { $0 == $1 })
+        compare("restoring", kept.restoring.elementsEqual(right.restoring))
         compare("leases", kept.jobs.leases.elementsEqual(right.jobs.leases) { $0.key == $1.key && $0.value == $1.value })
         compare("job counts", kept.jobs.counts.elementsEqual(right.jobs.counts) { $0.key == $1.key && $0.value == $1.value })
         compare("job resumptions", kept.timers.jobResumptions.elementsEqual(right.timers.jobResumptions))
@@ -106,7 +108,8 @@ enum Invariants {
             let record = row.record
             let isWaiting =
                 record.status == .pending && record.routeCode != .withWorkers
-                && (record.held || !record.unmet.isEmpty || record.resumeAt != 0 || !record.awaitedPermit.isEmpty)
+                && (record.held || !record.unmet.isEmpty || record.resumeAt != 0 || !record.awaitedPermit.isEmpty
+                    || record.isRestoring)
             let places = [
                 queued.contains(key), onNode.contains(key), isWaiting, record.status == .waitingApproval,
                 record.status.isTerminal, record.routeCode == .withWorkers && !record.jobs.isEmpty,
@@ -118,14 +121,16 @@ enum Invariants {
                 (state.tables.specs.rows[key]?.footprint ?? 0) + (state.tables.results.rows[key]?.footprint ?? 0))
             for (place, checkpoint) in state.checkpointRows(of: key, step: nil) {
                 bytes += Int(checkpoint.footprint)
-                if record.status.isTerminal || state.currentStep(place.step, of: key, record)?.step.status.isSettled == true {
+                let isSettled = state.currentStep(place.step, of: key, record)?.step.status.isSettled == true
+                if state.keepsJournal ? record.isRetained && !record.isResumable : record.status.isTerminal || isSettled {
                     problems.append("\(key) keeps a checkpoint of a step that has ended")
                 }
             }
             if Set(record.jobs.map(\.step)).count != record.jobs.count { problems.append("\(key) offers a step twice") }
             for job in record.jobs {
                 let status = state.currentStep(job.step, of: key, record)?.step.status
-                if job.claims > 0 ? status != .running : status?.isSettled == true {
+                let isResumed = status == .interrupted && !job.hasLease
+                if job.claims > 0 && !isResumed ? status != .running : status?.isSettled == true {
                     problems.append("\(key) offers a step that is \(status?.name ?? "pending")")
                 }
             }

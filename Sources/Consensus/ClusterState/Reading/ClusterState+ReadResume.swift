@@ -1,0 +1,71 @@
+import FoundationEssentials
+import SwiftProtobuf
+
+extension ClusterState {
+    /// A part ends before the row that would take it past this.
+    private static var resumePartBytes: Int { 512 << 10 }
+    /// What a command needs besides its part.
+    private static var resumeCommandBytes: Int { 1_024 }
+
+    /// The resumed tasks that wait for their checkpoints.
+    public var restoringTasks: some Sequence<TaskView> { indexes.restoring.lazy.compactMap { task($0) } }
+    public var restoringCount: Int { indexes.restoring.count }
+
+    /// The encoded `ResumePart`s of a resumable task. Blocks on the disk: see `reading`.
+    /// - Returns: nil if the result of a step is too large for one command.
+    public func resumeParts(of task: TaskView) throws(PayloadError) -> [[UInt8]]? {
+        var head = ResumePart()
+        head.head.runAttempt = task.record.runAttempt
+        head.head.lastSequence = task.record.lastSequence
+        head.head.startedWall = task.record.startedWall
+        head.head.approvals = task.record.approvals
+        head.head.effects = task.record.effects
+        head.head.pins = task.record.pins
+        // Encoded messages can be concatenated, so each row is encoded by itself to learn its size.
+        var rows = [head]
+        for step in steps(of: task.key) {
+            guard let record = step.record, let attempt = step.attempt else { continue }
+            var row = ResumeStep()
+            row.step = step.ordinal
+            row.attempt = attempt
+            row.record = record
+            if record.hasResult { row.record.result = try inlined(record.result) }
+            rows.append(.with { $0.steps = [row] })
+        }
+        for step in steps(of: task.key) where step.status != .completed {
+            for checkpoint in checkpoints(of: task.key, step: step.ordinal) {
+                var row = ResumeCheckpoint()
+                row.step = step.ordinal
+                row.isApproval = checkpoint.isApproval
+                row.name = checkpoint.name
+                row.record = checkpoint.record
+                row.record.value = try inlined(checkpoint.record.value)
+                rows.append(.with { $0.checkpoints = [row] })
+            }
+        }
+        let parts = Self.packed(rows)
+        return parts.allSatisfy { $0.count + Self.resumeCommandBytes <= limits.commandBytes } ? parts : nil
+    }
+
+    private static func packed(_ rows: [ResumePart]) -> [[UInt8]] {
+        var parts: [[UInt8]] = []
+        for row in rows {
+            var encoder = CanonicalEncoder()
+            encoder.append(row)
+            if let size = parts.last?.count, size + encoder.bytes.count <= resumePartBytes {
+                parts[parts.count - 1] += encoder.bytes
+            } else {
+                parts.append(encoder.bytes)
+            }
+        }
+        return parts
+    }
+}
+
+extension ResumePart {
+    /// Nil if the bytes are not a part that this build knows.
+    public init?(stored bytes: [UInt8]) {
+        guard let part: ResumePart = CanonicalDecoder.read(bytes[...]) else { return nil }
+        self = part
+    }
+}

@@ -1,0 +1,71 @@
+import ClusterState
+import Storage
+
+/// The journal entries that a node has recorded and PostgreSQL does not have yet.
+struct JournalBuffer: Sendable {
+    struct Item: Sendable {
+        /// Rises in the order of recording.
+        let number: UInt64
+        let task: TaskKey
+        let entry: JournalEntry
+        /// For a gap: the entries that it stands for.
+        var dropped = 0
+    }
+
+    private let limitBytes: Int
+    private var tasks: [TaskKey: [Item]] = [:]
+    private var lastNumber: UInt64 = 0
+    private(set) var bytes = 0
+
+    init(limitBytes: Int) { self.limitBytes = limitBytes }
+
+    var isEmpty: Bool { tasks.isEmpty }
+
+    func entries(of task: TaskKey) -> [JournalEntry] { tasks[task]?.map(\.entry) ?? [] }
+
+    /// - Returns: how many entries were dropped to stay within the limit.
+    mutating func add(_ entry: JournalEntry, to task: TaskKey) -> Int {
+        lastNumber += 1
+        tasks[task, default: []].append(Item(number: lastNumber, task: task, entry: entry))
+        bytes += entry.bytes
+        return bytes > limitBytes ? dropOldest(bytes: limitBytes / 4) : 0
+    }
+
+    /// The oldest items, up to the one that takes them past a size.
+    func oldest(bytes limit: Int) -> [Item] {
+        var taken = 0
+        return tasks.values.joined().sorted { $0.number < $1.number }.prefix { item in
+            defer { taken += item.entry.bytes }
+            return taken < limit
+        }
+    }
+
+    /// - Parameter items: what `oldest` has returned.
+    mutating func remove(_ items: [Item]) {
+        guard let last = items.last?.number else { return }
+        for task in Set(items.map(\.task)) {
+            let count = tasks[task]?.prefix { $0.number <= last }.count ?? 0
+            bytes -= tasks[task]?.prefix(count).reduce(0) { $0 + $1.entry.bytes } ?? 0
+            tasks[task]?.removeFirst(count)
+            if tasks[task]?.isEmpty == true { tasks[task] = nil }
+        }
+    }
+
+    /// Leaves one gap for each task that loses entries. Gaps give way too once they fill half of the buffer.
+    private mutating func dropOldest(bytes amount: Int) -> Int {
+        let items = oldest(bytes: amount)
+        let gapBytes = tasks.values.joined().reduce(0) { $0 + ($1.dropped > 0 ? $1.entry.bytes : 0) }
+        remove(items)
+        for (task, lost) in Dictionary(grouping: items, by: \.task) {
+            guard gapBytes < limitBytes / 2 || lost.contains(where: { $0.dropped == 0 }) else { continue }
+            let count = lost.reduce(0) { $0 + max(1, $1.dropped) }
+            let first = lost.first { $0.entry.kind != .message } ?? lost[0]
+            let position = JournalEntry.Position(first.entry.position.startedAt, id: "gap.buffer.\(first.number)")
+            let gap = JournalEntry.gap(at: position, count: count, reason: "a node's buffer was full without PostgreSQL")
+            lastNumber += 1
+            tasks[task, default: []].append(Item(number: lastNumber, task: task, entry: gap, dropped: count))
+            bytes += gap.bytes
+        }
+        return items.count { $0.dropped == 0 }
+    }
+}

@@ -1,0 +1,40 @@
+import AgentRuntime
+package import Providers
+
+/// A finished call to a model, for the journal.
+package struct ModelCall: Sendable {
+    package enum Status: String, Sendable {
+        case completed, failed, interrupted
+    }
+
+    let duration: Duration
+    let attempts: [AgentRuntime.ProviderAttempt]
+    package var status = Status.completed
+    package var provider = ""
+    package var model = ""
+    package var usage = TokenUsage(input: 0, output: 0)
+    package var cost = MicroUSD.zero
+    package var error: String?
+    package var response: ChatMessage?
+
+    package init(_ attempts: [Providers.ProviderAttempt], since start: ContinuousClock.Instant) {
+        duration = ContinuousClock.now - start
+        self.attempts = ProviderReasoner.attempts(attempts)
+    }
+
+    init(_ outcome: ReasoningOutcome, since start: ContinuousClock.Instant) {
+        duration = ContinuousClock.now - start
+        attempts = outcome.attempts
+        usage = TokenUsage(input: outcome.tokens.input, output: outcome.tokens.output)
+        cost = MicroUSD(outcome.costMicroUSD)
+        guard let answer = outcome.answer else {
+            status = Task.isCancelled ? .interrupted : .failed
+            error = outcome.refusal ?? outcome.attempts.last.map { $0.error ?? $0.outcome }
+            return
+        }
+        provider = answer.provider
+        model = answer.model
+        let calls = answer.calls.map { ToolCall(id: $0.id, name: $0.tool, arguments: $0.arguments) }
+        response = ChatMessage(.assistant, answer.text, toolCalls: calls)
+    }
+}

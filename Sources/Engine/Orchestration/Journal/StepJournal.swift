@@ -1,0 +1,150 @@
+import AgentRuntime
+import ClusterState
+import JSON
+package import Providers
+package import Storage
+package import Telemetry
+import TextEncoding
+
+/// Records what one attempt at a step does. All content passes the privacy policy here.
+public struct StepJournal: Sendable {
+    package static let logMessageBytes = 16 << 10
+    private static let messageBytes = 256 << 10
+    private static let textBytes = 64 << 10
+    private static let nameBytes = 256
+    private static let errorBytes = 2_000
+
+    let recorder: JournalRecorder
+    let task: TaskKey
+    let step: UInt32
+    let attempt: UInt32
+
+    private var policy: JournalPolicy { recorder.policy }
+    package var recordsPrompts: Bool { policy.recordsPrompts }
+
+    /// - Parameter prompt: evaluated only if prompts are recorded.
+    package func record(_ call: ModelCall, prompt: @autoclosure () -> [ChatMessage]) {
+        var attempts = call.attempts
+        for place in attempts.indices { attempts[place].error = attempts[place].error.map(policy.redact) }
+        var entry = finished(.modelCall, name: call.model, status: call.status.rawValue, after: call.duration) { json in
+            json.field("provider", call.provider.isEmpty ? nil : call.provider)
+            json.field(
+                "tokens",
+                object: { json in
+                    json.field("input", call.usage.input)
+                    json.field("output", call.usage.output)
+                })
+            json.field("cost_usd", decimal: UInt64(clamping: call.cost.amount), digits: 6)
+            json.field("provider_attempts", raw: try? AgentJSON.encode(attempts))
+            json.field("error", call.error.map { policy.redacted($0, cutTo: Self.errorBytes) })
+        }
+        if recordsPrompts {
+            let messages = prompt().map(id(of:))
+            entry.setContent { json in
+                json.field("prompt", strings: messages)
+                guard let response = call.response else { return }
+                json.field("response", object: { write(response, to: &$0) })
+            }
+        }
+        recorder.record(entry, of: task)
+    }
+
+    func record(_ call: FinishedToolCall) {
+        let status = call.error == nil ? "completed" : "failed"
+        var entry = finished(.toolCall, name: call.name, status: status, after: call.duration) { _ in }
+        entry.setContent { json in
+            let arguments = call.arguments.utf8.count <= Self.textBytes ? JSONValue.read(Array(call.arguments.utf8)) : nil
+            if let arguments {
+                json.field("arguments", raw: policy.redacted(json: arguments.written()))
+            } else {
+                json.field("arguments", policy.redacted(call.arguments, cutTo: Self.textBytes))
+            }
+            json.field("result", policy.redacted(call.result, cutTo: Self.textBytes))
+            if let error = call.error { json.field("error", policy.redacted(error, cutTo: Self.errorBytes)) }
+        }
+        recorder.record(entry, of: task)
+    }
+
+    /// A line of a worker's log.
+    package struct LogLine: Sendable {
+        package var number: UInt64 = 0
+        package var time = WallTime(microsecondsSince1970: 0)
+        package var level: String?
+        package var logger: String?
+        package var checkpoint: String?
+        package var message = ""
+        /// How many lines the worker discarded before this one.
+        package var dropped = 0
+
+        package init() {}
+    }
+
+    /// Recording a line again changes nothing.
+    package func record(_ line: LogLine) {
+        let id = "\(step).\(attempt).\(Hexadecimal.text(line.number))"
+        if line.dropped > 0 {
+            let position = JournalEntry.Position(line.time, id: "gap.\(id)")
+            recorder.record(.gap(at: position, count: line.dropped, reason: "the worker discarded log lines"), of: task)
+        }
+        var entry = JournalEntry(
+            .log, at: JournalEntry.Position(line.time, id: "log.\(id)"), until: line.time, step: step,
+            JournalEntry.Summary(attempt: attempt, name: line.logger)
+        ) { json in
+            json.field("level", line.level)
+            json.field("checkpoint", line.checkpoint)
+        }
+        entry.setContent { $0.field("message", policy.redacted(line.message, cutTo: Self.logMessageBytes)) }
+        recorder.record(entry, of: task)
+    }
+
+    package func record(traceback: String, ofAttemptClaimedAt wall: UInt64) {
+        let position = StateJournal.position(ofAttempt: attempt, step: step, claimedWall: wall).supplement
+        let text = policy.redacted(traceback, cutTo: Self.textBytes)
+        recorder.record(JournalEntry(.supplement, at: position) { $0.field("traceback", text) }, of: task)
+    }
+
+    /// Shows the value of a checkpoint that went to the file store.
+    package func record(value: [UInt8], ofCheckpointAt position: JournalEntry.Position) {
+        var entry = JournalEntry(.supplement, at: position.supplement) { _ in }
+        entry.content = policy.content(ofValue: value)
+        recorder.record(entry, of: task)
+    }
+
+    private func finished(
+        _ kind: JournalEntry.Kind, name: String, status: String, after duration: Duration, more: (inout JSONWriter) -> Void
+    ) -> JournalEntry {
+        let end = WallTime.system()
+        let start = WallTime(microsecondsSince1970: end.microsecondsSince1970 - Int64(duration / .microseconds(1)))
+        let id = "\(kind.rawValue).\(Hexadecimal.text(UInt64.random(in: .min ... .max)))"
+        let summary = JournalEntry.Summary(
+            attempt: attempt, name: name.isEmpty ? nil : name.cut(toBytes: Self.nameBytes), status: status)
+        return JournalEntry(kind, at: JournalEntry.Position(start, id: id), until: end, step: step, summary, more: more)
+    }
+
+    /// A conversation repeats its messages in every call, so each is stored once, under the digest of what is stored.
+    private func id(of message: ChatMessage) -> String {
+        recorder.record(message: message, of: task) {
+            let content = JSONWriter.document { json in json.object { write(message, to: &$0) } }
+            var digest = StreamDigest()
+            digest.update(content)
+            var entry = JournalEntry(.message, at: JournalEntry.Position(message: String(digest.text.prefix(24)))) { _ in }
+            entry.content = content
+            return entry
+        }
+    }
+
+    private func write(_ message: ChatMessage, to json: inout JSONWriter) {
+        json.field("role", message.role.rawValue)
+        json.field("text", policy.redacted(message.text, cutTo: Self.messageBytes))
+        if let id = message.toolCallID { json.field("tool_call_id", id.cut(toBytes: Self.nameBytes)) }
+        guard !message.toolCalls.isEmpty else { return }
+        json.name("tool_calls")
+        json.array(of: message.toolCalls) { json, call in
+            json.object { json in
+                json.field("id", call.id.cut(toBytes: Self.nameBytes))
+                json.field("name", call.name.cut(toBytes: Self.nameBytes))
+                json.field("arguments", policy.redacted(call.arguments, cutTo: Self.textBytes))
+            }
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package import AgentRuntime
+import TextEncoding
+
+/// What a worker has returned, after redaction, and the forms in which a step's result can hold it.
+package struct WorkerResult: Sendable {
+    /// How much of a string also serves as the task's output.
+    package static let copiedOutputBytes = 16 << 10
+    /// The encoded bytes of a result that leave room for the rest of its command.
+    package static let commandBytes = 1_000 << 10
+    private static let shortOutputBytes = 1 << 10
+    private static let inlineBytes: UInt64 = 1 << 20
+
+    /// JSON.
+    package let data: [UInt8]
+    private let summary: String?
+    private let output: String?
+    /// The start of the value, if that is a string.
+    private let text: String?
+    private let quality: Double
+
+    package init(data: [UInt8], summary: String?, output: String?, text: String?, quality: Double) {
+        self.data = data
+        self.summary = summary
+        self.output = output
+        self.text = text
+        self.quality = quality
+    }
+
+    /// The forms with the value in `data`, the fullest first. None if the value alone is too large.
+    package func inline(within limit: UInt64) -> [WorkerOutcome] {
+        data.count <= min(limit, Self.inlineBytes) ? outcomes(file: nil) : []
+    }
+
+    /// The fullest first: an output that only repeats the value gives way to the value.
+    package func outcomes(file: AgentResult.DataFile?) -> [WorkerOutcome] {
+        let copies = text.map { [$0, $0.cut(toBytes: Self.shortOutputBytes), ""] } ?? [""]
+        let headline = summary ?? AgentResult.summary(of: output ?? text ?? "")
+        return (output.map { [$0] } ?? copies).map { output in
+            .result(
+                data: file == nil ? data : Array("null".utf8), file: file,
+                summary: headline.isEmpty ? "Completed by a worker." : headline, output: output, quality: quality)
+        }
+    }
+}

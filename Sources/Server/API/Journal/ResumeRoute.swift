@@ -1,0 +1,122 @@
+import APICore
+import Access
+import ClusterState
+import HTTPTypes
+import JSON
+import Orchestration
+import Secrets
+import Storage
+import SwiftProtobuf
+import Telemetry
+
+/// Continues a failed task from its checkpoints.
+struct ResumeRoute: RouteGroup, RequestHandler {
+    let context: APIContext
+    private let commands: TaskCommands
+    private let journal: JournalRecorder
+    private let resumes: Counter
+
+    init(_ context: APIContext, commands: TaskCommands, journal: JournalRecorder) {
+        self.context = context
+        self.commands = commands
+        self.journal = journal
+        resumes = context.registry.counter("amas_tasks_resumed_total", help: "Failed tasks resumed through this node.")
+    }
+
+    var schemas: [NamedSchema] {
+        let fields: [String: JSONValue] = [
+            "from": Schemas.text(1...Limits.version1.checkpointNameBytes), "step": Schemas.text(1...limits.stepIDBytes),
+        ]
+        return [("Resumption", Schemas.object(fields, isClosed: true))]
+    }
+
+    var routes: [Route] {
+        [
+            Route(
+                method: .post, path: "/api/v1/tasks/{task_id}/resume", access: .needsForTask(.executeTasks),
+                operation: "resume_task",
+                summary: "Continue a failed task or a dead letter from its checkpoints, with the same idempotency keys.",
+                headers: ["Idempotency-Key"], body: .json(schema: "Resumption", isOptional: true),
+                responses: [
+                    .init(202, "The task will run.", schema: "Task"),
+                    .init(409, "The task has not failed, or its checkpoints are no longer kept.", schema: "Problem"),
+                ], handler: resume)
+        ]
+    }
+
+    private func resume(_ call: Call) async throws(Problem) -> Answer {
+        let key = try key(call)
+        var fields = try fields(of: call, known: ["from", "step"])
+        var command = ExecuteTask()
+        command.resumption.from = fields.text("from", 1...Limits.version1.checkpointNameBytes) ?? ""
+        let step = fields.text("step", 1...limits.stepIDBytes)
+        try fields.check()
+        let state = try await newest()
+        try state.require(version: ClusterState.journalSince, for: "resuming a task")
+        let task = try await commands.tasks.document(key, state, isStrong: true)
+        if !command.resumption.from.isEmpty { command.resumption.step = try ordinal(ofStep: step, in: task) }
+        command.taskID = key.id
+        command.requestedBy = call.caller.name
+        if let idempotency = try idempotency(call) { command.idempotency = idempotency }
+        let live = state.task(key)?.record
+        if live == nil || live?.hasRestore == true && task.status.isTerminal {
+            try await checkStoredParts(of: task, command.resumption, in: state)
+        }
+        do throws(Problem) {
+            let accepted = try await commands.propose(Provable(.execute(command)), call)
+            if !accepted.isReplayed { resumes.increment() }
+            return try await commands.triggered(accepted)
+        } catch {
+            if error.code == .wrongState { throw Self.notResumable(cluster.state.task(key)?.status ?? task.status) }
+            throw error.fields.contains { $0.field == "from" } ? Self.unknownCheckpoint : error
+        }
+    }
+
+    private func ordinal(ofStep id: String?, in task: StoredTask) throws(Problem) -> UInt32 {
+        if id == nil, task.plan.count == 1 { return 0 }
+        guard let place = task.plan.firstIndex(where: { $0.id == id }) else {
+            throw .invalid("step", "must name the step of the checkpoint: \(task.plan.map(\.id).joined(separator: ", "))")
+        }
+        return UInt32(place)
+    }
+
+    /// Apply cannot check the checkpoints that only PostgreSQL has.
+    private func checkStoredParts(of task: StoredTask, _ resumption: Resumption, in state: ClusterState)
+        async throws(Problem)
+    {
+        guard let store = journal.store, let identity = ClusterIdentity(state) else { throw Self.notResumable(task.status) }
+        try await Problem.offLoop { [vault = journal.policy.vault] in
+            let parts: [[UInt8]]
+            do throws(JournalStore.ResumeError) {
+                parts = try await store.resumeParts(of: task.key, in: identity, vault: vault, includesExpired: false)
+            } catch {
+                switch error {
+                case .store(let cause): throw Problem(cause)
+                case .missing: throw Self.notResumable(task.status)
+                case .sealed(let cause): throw Problem(.wrongState, "the task's checkpoints cannot be opened: \(cause)")
+                }
+            }
+            guard !resumption.from.isEmpty else { return }
+            let isKnown = parts.lazy.compactMap(ResumePart.init(stored:)).flatMap(\.checkpoints).contains { row in
+                row.step == resumption.step && !row.isApproval && row.record.sequence > 0
+                    && row.name.utf8.elementsEqual(resumption.from.utf8)
+            }
+            guard isKnown else { throw Self.unknownCheckpoint }
+        }
+    }
+
+    private static let unknownCheckpoint = Problem.invalid(
+        "from",
+        "must be a checkpoint of a step that has not completed, stored since state machine version "
+            + "\(ClusterState.journalSince); the task's journal lists them")
+
+    private static func notResumable(_ status: TaskStatus) -> Problem {
+        guard status == .failed else {
+            return Problem(.wrongState, "only a failed task can be resumed, and this one is \(status.name)")
+        }
+        return Problem(
+            .wrongState,
+            "the task's checkpoints are no longer kept (journal.resume_days), or it failed before state machine version "
+                + "\(ClusterState.journalSince); execute starts it again and repeats its effects")
+    }
+}

@@ -1,0 +1,220 @@
+import APICore
+import Access
+import ClusterState
+import FoundationEssentials
+import JSON
+import Orchestration
+import Storage
+import SwiftProtobuf
+import Telemetry
+import Workers
+
+extension WorkRoutes {
+    /// A page ends with the checkpoint that takes it past this.
+    private static let checkpointPageBytes = 1 << 20
+    /// A larger value is fetched by itself, when the replay reaches it.
+    private static let listedValueBytes: UInt64 = 256 << 10
+
+    // MARK: Storing
+
+    /// `POST /api/v1/work/checkpoint`
+    func checkpoint(_ call: Call) async throws(Problem) -> Answer {
+        let known = ["lease", "name", "value", "error", "pending", "call", "started", "ended"]
+        let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value", "error"])
+        var fields = BodyFields(body)
+        let text = fields.requiredText("lease", Self.leaseBytes)
+        var command = CheckpointSaved()
+        command.name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
+        var details = Self.details(of: body, &fields)
+        let times = (started: fields.secondsOfLease("started"), ended: fields.secondsOfLease("ended"))
+        try fields.check()
+        let (token, job) = try await lease(text, call)
+        command.holder = token.holder
+        let content = (body["value"] ?? body["error"]).map { call.body[$0.range] } ?? []
+        try Self.checkSize(of: content, "one checkpoint")
+        guard job.record.lease.isProtocolTwo else {
+            guard details == CheckpointDetails() else { throw .invalid("value", "is all that protocol 1 can store") }
+            return try await storeEchoing(Array(content), as: command, of: job, token, call)
+        }
+        details.startedWall = times.started.map(job.wall) ?? 0
+        details.endedWall = times.ended.map(job.wall) ?? 0
+        command.details = details
+        let isStored = try await store(Array(content), as: command, of: job, token, call)
+        return .json { json in
+            json.field("name", command.name)
+            json.field("value", raw: nil)
+            json.field("stored", isStored)
+        }
+    }
+
+    private static func details(of body: JSONNode, _ fields: inout BodyFields) -> CheckpointDetails {
+        var details = CheckpointDetails()
+        details.call = fields.text("call", 0...Limits.version1.callBytes) ?? ""
+        if let error = body["error"] {
+            details.contentCode = .error
+            let limit = Limits.version1.noteValueBytes
+            if case .object = error.value, error.range.count <= limit {
+            } else {
+                fields.refuse("error", "must be an object of at most \(limit) bytes")
+            }
+        }
+        if let isPending = fields.flag("pending") {
+            details.contentCode = .pending
+            if !isPending { fields.refuse("pending", "must be true") }
+        }
+        switch ["value", "error", "pending"].count(where: { body[$0] != nil }) {
+        case 0: fields.require("value")
+        case 1: break
+        default: fields.refuse("value", "give exactly one of value, error and pending")
+        }
+        return details
+    }
+
+    /// Protocol 1: the response has the first value of the name.
+    private func storeEchoing(
+        _ value: [UInt8], as command: CheckpointSaved, of job: JobView, _ token: LeaseToken, _ call: Call
+    ) async throws(Problem) -> Answer {
+        var (command, value) = (command, value)
+        guard value.count <= Limits.version1.checkpointBytes else {
+            throw Problem(
+                .tooLarge,
+                "the limit for one checkpoint is \(Limits.version1.checkpointBytes) bytes with protocol 1; "
+                    + "store large data elsewhere and pass a reference")
+        }
+        command.value = Payload(bytes: value)
+        if try await !save(command, token, call) {
+            let state = cluster.state
+            guard let first = state.checkpoint(command.name, of: job.task.key, step: token.step)?.value else {
+                throw stale(token, call)
+            }
+            value = try await state.bytes(of: first)
+        }
+        return .json { json in
+            json.field("name", command.name)
+            json.field("value", raw: value)
+        }
+    }
+
+    /// - Returns: whether the name now has this content.
+    private func store(_ content: [UInt8], as command: CheckpointSaved, of job: JobView, _ token: LeaseToken, _ call: Call)
+        async throws(Problem) -> Bool
+    {
+        var command = command
+        let file = command.details.contentCode == .value ? try await file(for: content, of: job.task) : nil
+        if let file {
+            command.details.file = file
+        } else if !content.isEmpty {
+            command.value = Payload(bytes: content)
+        }
+        let isNew: Bool
+        do throws(Problem) {
+            isNew = try await save(command, token, call)
+        } catch {
+            // After a server error the command may still take effect.
+            if let file, error.code.status < 500 { await values.discard(file.id) }
+            throw error
+        }
+        if isNew, file == nil { return true }
+        if let file, !isNew { await values.discard(file.id) }
+        guard let stored = cluster.state.checkpoint(command.name, of: job.task.key, step: token.step) else {
+            throw stale(token, call)
+        }
+        if isNew {
+            stepJournal(of: job)?.record(value: content, ofCheckpointAt: StateJournal.position(of: stored, step: token.step))
+            return true
+        }
+        // A repeated reservation finds its own call, also if that has been filled since.
+        if command.details.contentCode == .pending { return stored.details.call == command.details.call }
+        let digest = stored.details.hasFile ? stored.details.file.sha256 : stored.value.sha256
+        return stored.details.contentCode == command.details.contentCode && digest == (file?.sha256 ?? command.value.sha256)
+    }
+
+    /// Nil if the value goes into the log.
+    private func file(for value: [UInt8], of task: TaskView) async throws(Problem) -> ValueFile? {
+        guard ValueStore.needsFile(checkpointOf: value.count, in: task.record) else { return nil }
+        return try await values.offLoop { store -> ValueFile? in
+            do {
+                return try await store.store(checkpoint: value, of: task)
+            } catch ValueStore.Failure.store(.noSharedStore) where value.count <= Limits.version1.checkpointBytes {
+                return nil
+            }
+        }
+    }
+
+    /// - Returns: false if the name was taken.
+    private func save(_ command: CheckpointSaved, _ token: LeaseToken, _ call: Call) async throws(Problem) -> Bool {
+        guard try await propose(.checkpointSaved(command), under: token, call) == .done(count: 1) else { return false }
+        checkpoints.increment()
+        return true
+    }
+
+    // MARK: Reading
+
+    /// `POST /api/v1/work/checkpoints`
+    func listCheckpoints(_ call: Call) async throws(Problem) -> Answer {
+        var fields = try fields(of: call, known: ["lease", "cursor"])
+        let text = fields.requiredText("lease", Self.leaseBytes)
+        let cursor = fields.text("cursor", 1...Limits.version1.checkpointNameBytes)
+        try fields.check()
+        let (token, job) = try await lease(text, call)
+        let state = cluster.state
+        var approvals: [(view: CheckpointView, json: [UInt8])] = []
+        for view in cursor == nil ? state.approvalRequests(of: job.task.key, step: token.step) : []
+        where !view.record.approvedBy.isEmpty {
+            approvals.append((view, try await state.bytes(of: view.record.value)))
+        }
+        var page: [(view: CheckpointView, json: [UInt8]?)] = []
+        var bytes = 0
+        var next: String?
+        for view in state.checkpoints(of: job.task.key, step: token.step, after: cursor ?? "") {
+            guard bytes < Self.checkpointPageBytes else {
+                next = page.last?.view.name
+                break
+            }
+            let value = view.record.value
+            let isListed = !value.isEmpty && value.length <= Self.listedValueBytes
+            page.append((view, isListed ? try await state.bytes(of: value) : nil))
+            bytes += view.name.utf8.count + view.record.details.call.utf8.count + (isListed ? Int(value.length) : 0) + 64
+        }
+        return .json { json in
+            json.name("checkpoints")
+            json.array(of: page) { json, element in json.object { element.view.write(content: element.json, to: &$0) } }
+            json.approvals(approvals, withSequence: true)
+            json.field("next_cursor", next)
+        }
+    }
+
+    /// `POST /api/v1/work/value`
+    func readValue(_ call: Call) async throws(Problem) -> Answer {
+        var fields = try fields(of: call, known: ["lease", "name"])
+        let text = fields.requiredText("lease", Self.leaseBytes)
+        let name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
+        try fields.check()
+        let (token, job) = try await lease(text, call)
+        // Another node may have stored it a moment ago.
+        let state = try await newest()
+        guard let stored = state.checkpoint(name, of: job.task.key, step: token.step), stored.details.contentCode == .value
+        else {
+            guard token.job(in: state) != nil else { throw stale(token, call) }
+            throw Problem(.notFound, "the step has no value under this name")
+        }
+        guard stored.details.hasFile else { return .json(try await state.bytes(of: stored.value)) }
+        return .json(try await values.offLoop { try await $0.checkpoint(stored.details.file, of: job.task.key) })
+    }
+}
+
+extension CheckpointView {
+    /// - Parameter content: nil if it is too large for a page.
+    fileprivate func write(content: [UInt8]?, to json: inout JSONWriter) {
+        let details = record.details
+        json.field("name", name)
+        json.field("call", details.call.isEmpty ? nil : details.call)
+        json.field("sequence", record.sequence)
+        switch details.contentCode {
+        case .value where content == nil: json.field("value_bytes", max(record.value.length, details.file.length))
+        case .value: json.field("value", raw: content)
+        case .error: json.field("error", raw: content)
+        case .pending, .UNRECOGNIZED: json.field("pending", true)
+        }
+    }
+}

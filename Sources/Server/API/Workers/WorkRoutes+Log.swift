@@ -1,0 +1,65 @@
+import APICore
+import ClusterState
+import JSON
+import Orchestration
+import SwiftProtobuf
+import Telemetry
+
+extension WorkRoutes {
+    static let linesPerCall = 1_000
+    static let linesPerLease = 100_000
+
+    /// A line whose time is still relative to the claim.
+    typealias ReportedLine = (line: StepJournal.LogLine, seconds: Double)
+
+    /// `POST /api/v1/work/log`
+    func log(_ call: Call) async throws(Problem) -> Answer {
+        let body = try JSONNode.object(call.body, fields: ["lease", "lines"], limits)
+        var fields = BodyFields(body)
+        let text = fields.requiredText("lease", Self.leaseBytes)
+        fields.require("lines")
+        try fields.check()
+        let lines = try logLines(body["lines"])
+        let (_, job) = try await lease(text, call)
+        try cluster.state.require(version: ClusterState.journalSince, for: "the journal")
+        record(lines, of: job)
+        return Answer(status: 204)
+    }
+
+    func stepJournal(of job: JobView) -> StepJournal? {
+        journal.journal(ofStep: job.record.step, attempt: job.record.claims, of: job.task.key)
+    }
+
+    func record(_ lines: [ReportedLine], of job: JobView) {
+        guard !lines.isEmpty, let journal = stepJournal(of: job) else { return }
+        for (var line, seconds) in lines {
+            line.time = WallTime(unsigned: job.wall(after: seconds))
+            journal.record(line)
+        }
+    }
+
+    func logLines(_ node: JSONNode?) throws(Problem) -> [ReportedLine] {
+        guard let node else { return [] }
+        guard case .array(let elements) = node.value, elements.count <= Self.linesPerCall else {
+            throw .invalid("lines", "must be an array of at most \(Self.linesPerCall) objects")
+        }
+        let names = 0...Limits.version1.checkpointNameBytes
+        var lines: [ReportedLine] = []
+        for (place, element) in elements.enumerated() {
+            let known = ["number", "at", "level", "logger", "checkpoint", "message", "dropped"]
+            var fields = try element.fields(known, at: "lines[\(place)]")
+            for name in ["number", "at", "message"] { fields.require(name) }
+            var line = StepJournal.LogLine()
+            line.number = UInt64(fields.integer("number", 1...Int64(Self.linesPerLease)) ?? 0)
+            line.level = fields.text("level", names)
+            line.logger = fields.text("logger", names)
+            line.checkpoint = fields.text("checkpoint", names)
+            line.message = fields.text("message", 0...Self.outputBytes) ?? ""
+            line.dropped = Int(fields.integer("dropped", 0...Int64(Int32.max)) ?? 0)
+            let seconds = fields.secondsOfLease("at") ?? 0
+            try fields.check(within: "lines[\(place)]")
+            lines.append((line, seconds))
+        }
+        return lines
+    }
+}

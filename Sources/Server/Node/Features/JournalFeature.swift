@@ -1,0 +1,39 @@
+import API
+import Orchestration
+import Storage
+
+/// The settings under `journal`.
+struct JournalSettings: SettingGroup {
+    static let all: [Setting] = [
+        Setting(
+            key: "journal.record_prompts", kind: .flag, standard: "false",
+            meaning: "Store the prompts and responses of agents' model calls in the journal, after redaction."),
+        Setting(
+            key: "journal.resume_days", kind: .integer(14...3_650), standard: "\(JournalPolicy().resumeDays)",
+            meaning: "How long PostgreSQL keeps the unredacted checkpoints of a failed task, so that it can be resumed."),
+    ]
+
+    private(set) var policy = JournalPolicy()
+
+    init(_ reader: inout SettingReader, files: SettingFiles) {
+        policy.recordsPrompts = reader.flag("journal.record_prompts")
+        policy.resumeDays = reader.integer("journal.resume_days")
+    }
+
+    var description: [String] {
+        ["journal:", "  record_prompts: \(policy.recordsPrompts)", "  resume_days: \(policy.resumeDays)"]
+    }
+}
+
+/// Writes journal entries to PostgreSQL, and reads the checkpoints of resumed tasks from it.
+struct JournalFeature: NodeFeature {
+    let duties: [LeaderDuty]
+    let services: [BackgroundService]
+
+    init(_ settings: JournalSettings, on node: NodeParts, api: BaseAPI) {
+        let journal = node.journal
+        let restorer = journal.store.map { CheckpointRestorer(cluster: node.cluster, store: $0, policy: journal.policy) }
+        duties = restorer?.duties ?? []
+        services = [BackgroundService(from: .beforeListening, journal.run)]
+    }
+}

@@ -1,0 +1,120 @@
+import ClusterState
+import Postgres
+import Secrets
+import Telemetry
+
+/// What the projection of finished tasks writes besides their rows: the journal, and what a resume needs.
+struct JournalBatch: Sendable {
+    struct FinishedTask: Sendable {
+        let key: TaskKey
+        let completedAt: WallTime
+        var entries: [JournalEntry] = []
+        /// Whether what PostgreSQL may keep for an earlier resume, or in the file store, has to be replaced.
+        var replacesValues: Bool
+        /// Empty if the task cannot be resumed.
+        var parts: [SealedBytes] = []
+        var resumableUntil: WallTime
+
+        /// Nil if there is nothing to write.
+        init?(_ task: TaskView, in state: ClusterState, policy: JournalPolicy) throws(PayloadError) {
+            let record = task.record
+            guard state.keepsJournal, task.status.isTerminal else { return nil }
+            // A task that failed while it was being restored keeps what PostgreSQL has.
+            let keepsStoredParts = record.isResumable && record.hasRestore
+            replacesValues =
+                !keepsStoredParts && (record.isResumable || record.attempt > 1 || record.checkpointFileBytes > 0)
+            guard replacesValues || record.checkpoints > 0 || record.notes > 0 else { return nil }
+            key = task.key
+            completedAt = WallTime(stored: record.completedWall)
+            resumableUntil = WallTime(stored: min(record.completedWall, 1 << 60) + UInt64(policy.resumeDays) * day)
+            let journal = StateJournal(task, in: state, policy: policy)
+            for row in journal.rows { entries.append(try journal.entry(row, in: state)) }
+            guard record.isResumable, replacesValues else { return }
+            parts = try state.resumeParts(of: task)?.map { SealedBytes(keyID: "", bytes: $0) } ?? []
+        }
+
+        var bytes: Int { entries.reduce(0) { $0 + $1.bytes } + parts.reduce(0) { $0 + $1.bytes.count } }
+    }
+
+    /// The most statements that a batch of several tasks adds.
+    static let statements = 12
+    /// A statement ends with the part that takes it past this.
+    private static let statementBytes = 2 << 20
+
+    private static let resumeRows = RowSet(columns: [
+        "tenant": .text, "task_id": .text, "part": .int8, "key_id": .text, "data": .bytea, "expires_at": .timestamptz,
+    ])
+    private static let endedRows = RowSet(columns: [
+        "tenant": .text, "task_id": .text, "completed_at": .timestamptz, "expires_at": .timestamptz,
+    ])
+
+    private var tasks: [FinishedTask] = []
+
+    mutating func add(_ task: FinishedTask) { tasks.append(task) }
+
+    /// A task whose parts cannot be sealed gets none, so that nothing is stored in the clear by mistake.
+    mutating func seal(with vault: SecretVault?) async -> [(task: TaskKey, problem: SecretError)] {
+        guard let vault else { return [] }
+        var failures: [(task: TaskKey, problem: SecretError)] = []
+        for place in tasks.indices where !tasks[place].parts.isEmpty {
+            let task = tasks[place]
+            var sealed: [SealedBytes] = []
+            do throws(SecretError) {
+                for (number, part) in task.parts.enumerated() {
+                    let context = JournalStore.context(ofPart: number, of: task.parts.count, task.key)
+                    sealed.append(try await vault.seal(part.bytes, context: context))
+                }
+            } catch {
+                sealed = []
+                failures.append((task.key, error))
+            }
+            tasks[place].parts = sealed
+        }
+        return failures
+    }
+
+    var statements: [(statement: PostgresStatement, bytes: Int)] {
+        let entries = tasks.flatMap { task in task.entries.map { (task: task.key, entry: $0) } }
+        let replaced = tasks.filter(\.replacesValues)
+        return JournalSQL.writing(entries) + (replaced.isEmpty ? [] : replacing(replaced) + storingParts(of: replaced))
+    }
+
+    /// Deletes the parts of an earlier failure, and lets large checkpoints last a day longer than the new parts.
+    private func replacing(_ tasks: [FinishedTask]) -> [(statement: PostgresStatement, bytes: Int)] {
+        let rows: [[PostgresValue]] = tasks.map { task in
+            let later = WallTime(stored: UInt64(task.resumableUntil.microsecondsSince1970) + day)
+            return [
+                .text(task.key.tenant.storable), .text(task.key.id), .timestamptz(task.completedAt),
+                .timestamptz(task.parts.isEmpty ? task.completedAt : later),
+            ]
+        }
+        let source = Self.endedRows.source
+        return [
+            "DELETE FROM task_resumes p USING \(source) WHERE p.tenant = r.tenant AND p.task_id = r.task_id",
+            """
+            UPDATE files f SET expires_at = r.expires_at FROM \(source)
+            WHERE f.kind = 'checkpoint' AND f.tenant = r.tenant AND f.name = r.task_id AND f.sha256 IS NOT NULL
+                AND (r.expires_at > r.completed_at OR f.created_at <= r.completed_at)
+            """,
+        ].map { (PostgresStatement($0, Self.endedRows.values(rows)), 0) }
+    }
+
+    private func storingParts(of tasks: [FinishedTask]) -> [(statement: PostgresStatement, bytes: Int)] {
+        var groups: [(rows: [[PostgresValue]], bytes: Int)] = []
+        for task in tasks {
+            for (number, part) in task.parts.enumerated() {
+                if groups.last.map({ $0.bytes >= Self.statementBytes }) ?? true { groups.append(([], 0)) }
+                groups[groups.count - 1].rows.append([
+                    .text(task.key.tenant.storable), .text(task.key.id), .int8(Int64(number)), .text(part.keyID),
+                    .bytea(part.bytes), .timestamptz(task.resumableUntil),
+                ])
+                groups[groups.count - 1].bytes += part.bytes.count
+            }
+        }
+        let sql = "INSERT INTO task_resumes SELECT * FROM \(Self.resumeRows.source)"
+        return groups.map { (PostgresStatement(sql, Self.resumeRows.values($0.rows)), $0.bytes) }
+    }
+}
+
+/// In microseconds.
+private let day: UInt64 = 86_400_000_000

@@ -1,0 +1,112 @@
+public import ClusterState
+public import Postgres
+public import Secrets
+
+/// The tables `task_journal` and `task_resumes`, outside the task projection.
+public struct JournalStore: Sendable {
+    public enum ResumeError: Error, Sendable {
+        case store(StorageError)
+        /// Nothing is stored for the task, or it has expired.
+        case missing
+        case sealed(SecretError)
+    }
+
+    private static let timeout = Duration.seconds(5)
+    private static let partsTimeout = Duration.seconds(30)
+    private static let expiryBatch = 100
+
+    private let pool: PostgresPool
+
+    public init(pool: PostgresPool) { self.pool = pool }
+
+    /// Safe to repeat. Leaves nothing about a task that was deleted.
+    public func write(_ entries: [(task: TaskKey, entry: JournalEntry)], in state: ClusterState)
+        async throws(StorageError)
+    {
+        guard let cluster = ClusterIdentity(state) else { throw .unavailable(reason: "the cluster is bootstrapping") }
+        // The database's owner is checked only after a statement has run, so a read comes before the write.
+        _ = try await pool.rows(PostgresStatement("SELECT"), of: cluster, operation: "journal_write", timeout: Self.timeout)
+        let writes = JournalSQL.writing(entries).map(\.statement)
+        let statements = DeletionSQL.guarding(writes, about: Array(Set(entries.map(\.task))), in: state)
+        do throws(PostgresError) {
+            _ = try await pool.pipeline(statements, operation: "journal_write", timeout: Self.partsTimeout)
+        } catch {
+            throw StorageError(error)
+        }
+    }
+
+    /// In the journal's order: up to `limit + 1` entries, or those up to the one that fills a page.
+    public func entries(_ query: JournalQuery, of task: TaskKey, in cluster: ClusterIdentity) async throws(StorageError)
+        -> [JournalEntry]
+    {
+        try await entries(JournalSQL.reading(query, of: task), cluster)
+    }
+
+    /// The entries that exist at these positions, up to the one that takes them past `bytes`.
+    public func entries(at positions: [JournalEntry.Position], bytes: Int, of task: TaskKey, in cluster: ClusterIdentity)
+        async throws(StorageError) -> [JournalEntry]
+    {
+        try await entries(JournalSQL.reading(positions, of: task, bytes: bytes), cluster)
+    }
+
+    private func entries(_ statement: PostgresStatement, _ cluster: ClusterIdentity) async throws(StorageError)
+        -> [JournalEntry]
+    {
+        try await pool.rows(statement, of: cluster, operation: "journal_read", timeout: Self.timeout)
+            .decoded(JournalSQL.entry).compactMap(\.self)
+    }
+
+    // MARK: Resuming
+
+    /// Binds a sealed part to its task and its place.
+    static func context(ofPart number: Int, of count: Int, _ task: TaskKey) -> String {
+        "resume\0\(task.tenant)\0\(task.id)\0\(number)/\(count)"
+    }
+
+    /// The encoded `ResumePart`s of a task, in order.
+    /// - Parameter includesExpired: for a resume that was accepted before they expired.
+    public func resumeParts(
+        of task: TaskKey, in cluster: ClusterIdentity, vault: SecretVault?, includesExpired: Bool
+    ) async throws(ResumeError) -> [[UInt8]] {
+        let statement = PostgresStatement(
+            """
+            SELECT key_id, data FROM task_resumes WHERE tenant = $1 AND task_id = $2 AND ($3 OR expires_at > now())
+            ORDER BY part
+            """, [.text(task.tenant.storable), .text(task.id), .bool(includesExpired)])
+        let sealed: [SealedBytes]
+        do throws(StorageError) {
+            sealed = try await pool.rows(statement, of: cluster, operation: "resume_read", timeout: Self.partsTimeout)
+                .decoded { row throws(PostgresError) in
+                    SealedBytes(keyID: try row.decode("key_id"), bytes: try row.decode("data"))
+                }
+        } catch {
+            throw .store(error)
+        }
+        guard !sealed.isEmpty else { throw .missing }
+        var parts: [[UInt8]] = []
+        do throws(SecretError) {
+            for (number, part) in sealed.enumerated() {
+                let context = Self.context(ofPart: number, of: sealed.count, task)
+                parts.append(try await vault?.open(part, context: context) ?? part.bytes)
+            }
+        } catch {
+            throw .sealed(error)
+        }
+        return parts
+    }
+
+    /// Deletes the parts of some tasks that can no longer be resumed, and returns how many parts.
+    public func removeExpiredParts(of cluster: ClusterIdentity) async throws(StorageError) -> Int {
+        var sql = BoundSQL()
+        let isOurs = cluster.ownsDatabase(&sql)
+        // The hour lets a resume finish that was accepted just in time.
+        let statement = PostgresStatement(
+            """
+            DELETE FROM task_resumes WHERE \(isOurs) AND expires_at < now() AND (tenant, task_id) IN (
+                SELECT tenant, task_id FROM task_resumes WHERE expires_at < now() - interval '1 hour'
+                ORDER BY expires_at LIMIT \(Self.expiryBatch))
+            RETURNING part
+            """, sql.values)
+        return try await pool.rows(statement, of: cluster, operation: "retention", timeout: Self.partsTimeout).count
+    }
+}

@@ -1,0 +1,32 @@
+import JSON
+import Testing
+
+@Suite("JSON that stays text")
+struct OpaqueTextTests {
+    private func read(_ text: String) throws -> JSONNode {
+        var limits = JSONLimits(stringBytes: 8, values: 4)
+        limits.opaqueMembers = ["value"]
+        return try JSONReader.read(Array(text.utf8), limits: limits)
+    }
+
+    @Test("an opaque member is checked, and the limits apply only around it")
+    func opaque() throws {
+        let text = #"{"value":[1,2,3,{"a":"a long \u0000 text"}],"name":"n"}"#
+        let node = try read(text)
+        #expect(node["value"]?.range == 9..<(text.utf8.count - 12) && node["name"]?.stringValue == "n")
+        for invalid in [#"{"value":[1,]}"#, #"{"value":1,"name":"a long text"}"#, #"{"name":{"value":"a long text"}}"#] {
+            #expect(throws: JSONError.self) { try read(invalid) }
+        }
+    }
+
+    @Test(
+        "only the strings that change are rewritten",
+        arguments: [
+            (#"{"a" : [1.50, "b\/", "a"], "c": "\u0061"}"#, #"{"a" : [1.50, "b\/", "\"x\""], "c": "\"x\""}"#),
+            (#""a""#, #""\"x\"""#), (#"["\"a", "a"#, #"["\"a", "a"#),
+        ])
+    func replacing(text: String, expected: String) {
+        let result = RawJSON.replacingStrings(in: Array(text.utf8)) { $0 == "a" ? #""x""# : $0 }
+        #expect(String(decoding: result, as: UTF8.self) == expected)
+    }
+}
