@@ -40,7 +40,8 @@ def _name(attempt: Attempt, call: Call) -> None:
     level = call.branch.level
     try:
         with attempt.lease.lock:
-            level.approvals = level.approvals or Matcher(level, attempt.history.requests)
+            # Asking a user again is harmless, unlike running a checkpoint again.
+            level.approvals = level.approvals or Matcher(level, attempt.history.requests, guesses_across_branches=False)
             level.approvals.begin(call)
             if not call.name:
                 level.approvals.resolve(call, may_wait=False)

@@ -64,6 +64,8 @@ class Branch:
         self.is_interrupted: bool = False
         # True once a call has run again that had no value. The later calls may differ from the stored ones.
         self.has_diverged: bool = False
+        # The call that waits for other branches: for its name, or for its turn to return.
+        self.waiting: Call | None = None
         self.counts: dict[Hashable, int] = {}
 
     def count(self, key: Hashable) -> int:

@@ -54,10 +54,8 @@ class CaughtErrors:
             return raised.sequence < last_sequence or self._last_start > raised.at
         if any(_follows(raised, branch, started) for branch, started in self._progress.items()):
             return True
-        # A fallback that has failed may still have had its effect. Another try of the same call is no fallback.
-        return any(
-            _follows(raised, call.branch, call.started) and not _is_same_work(call, raised.call) for call in effects
-        )
+        # A fallback or a second try that has failed may still have had its effect, so only its own key is safe.
+        return any(_follows(raised, call.branch, call.started) for call in effects)
 
 
 def _follows(raised: _Raised, branch: Branch, started: int) -> bool:
@@ -72,11 +70,6 @@ def _follows(raised: _Raised, branch: Branch, started: int) -> bool:
 def _spawned(branch: Branch) -> list[Branch]:
     """The branch and its ancestors, without those that are only the inside of a checkpoint."""
     return [outer for outer in branch.lineage() if outer.path]
-
-
-def _is_same_work(first: Call, second: Call) -> bool:
-    is_same_name = first.identity.base == second.identity.base
-    return is_same_name and first.identity.digests.content == second.identity.digests.content
 
 
 def _causes(final: BaseException) -> set[int]:

@@ -39,11 +39,12 @@ class AmbiguousCall(Exception):
 class Matcher:
     """Serves one level. The caller holds the attempt's lock."""
 
-    def __init__(self, level: Level, names: Names) -> None:
+    def __init__(self, level: Level, names: Names, guesses_across_branches: bool = True) -> None:
         # True once a call has matched out of order, after which the position does not determine a call's name.
         self.is_reordered: bool = False
         self._level: Level = level
         self._names: Names = names
+        self._guesses_across_branches: bool = guesses_across_branches
         self._uses: Counter[str] = Counter()
         self._by_base: defaultdict[str, list[Entry]] = defaultdict(list)
         # The entries that no call has taken, by name and path.
@@ -109,7 +110,7 @@ class Matcher:
                 return self._take(call, exact)
             if not exact.is_pending and not own.is_pending:
                 raise AmbiguousCall(call, own)
-        if may_wait and self._has_rivals(call.branch):
+        if may_wait and self._is_contested(own, call):
             return False
         return self._take(call, own, is_guess=True)
 
@@ -128,7 +129,7 @@ class Matcher:
         is_only = self._is_only(slot)
         if slot.is_pending and call.branch.has_diverged and not is_only:
             return self._allocate(call)
-        if may_wait and self._has_rivals(call.branch):
+        if may_wait and self._is_contested(slot, call):
             return False
         if is_only or slot.is_pending or _identity(slot).digests.plain in (call.identity.digests.plain, MUTATED):
             return self._take(call, slot, is_guess=True)
@@ -136,6 +137,8 @@ class Matcher:
 
     def _resolve_unmatched(self, call: Call, may_wait: bool) -> bool:
         """The call is new, unless it has stored a checkpoint under a path that its branch no longer has."""
+        if not self._guesses_across_branches:
+            return self._allocate(call)
         entries = self._by_base[call.identity.base]
         may_be_only = call.is_first_of_name and self._is_only(entries[0])
         free = self._free[call.identity.base]
@@ -161,7 +164,9 @@ class Matcher:
         entries = self._index.get(key, ())
         if self._free[call.identity.base].keys() <= {call.branch.path}:
             return []
-        return [entry for entry in entries if not entry.taken_by and _identity(entry).path != call.branch.path]
+        others = (entry for entry in entries if not entry.taken_by and _identity(entry).path != call.branch.path)
+        # A name that another branch has reserved and left is no evidence for a call without data.
+        return [entry for entry in others if call.has_data or not entry.is_pending or self._is_only(entry)]
 
     def _is_only(self, entry: Entry) -> bool:
         stored = _identity(entry)
@@ -184,12 +189,16 @@ class Matcher:
         ancestor = self._level.branches[path]
         return not ancestor.is_finished and ancestor not in asking.lineage()
 
-    def _has_rivals(self, branch: Branch) -> bool:
-        """Whether a branch that runs the same code could have been given this one's work."""
-        others = list(self._level.branches.values())
-        return branch.path == UNKNOWN or any(
-            other.shape == branch.shape and other is not branch and not other.is_finished for other in others
-        )
+    def _is_contested(self, entry: Entry, call: Call) -> bool:
+        """Whether a branch that runs the same code may yet arrive with the entry's arguments, or has arrived."""
+        stored = _identity(entry)
+        key = _exact_key if stored.digests.content == call.identity.digests.content else _arguments_key
+        for other in list(self._level.branches.values()):
+            if other.shape == call.branch.shape and other is not call.branch and not other.is_finished:
+                waiting = other.waiting
+                if not waiting or (not waiting.name and key(waiting.identity) == key(stored)):
+                    return True
+        return call.branch.path == UNKNOWN
 
     def _take(self, call: Call, entry: Entry, is_guess: bool = False) -> bool:
         stored = _identity(entry)

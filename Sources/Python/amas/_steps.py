@@ -22,6 +22,8 @@ Value = TypeVar("Value")
 Outcome = tuple[object, BaseException | None]
 # How long a call waits for other branches to show whether a stored checkpoint is theirs.
 MATCH_SECONDS: float = 2
+# The same, for a name whose earlier call has waited in vain.
+LATER_MATCH_SECONDS: float = 0.1
 # How much later than in its first run a cancelled checkpoint may be cancelled in a replay.
 CANCEL_MARGIN_SECONDS: float = 10
 CANCELLED: str = "CancelledError"
@@ -33,8 +35,7 @@ class Steps:
         self._attempt: Attempt = attempt
         # Makes the blocking calls of async checkpoints. It is not the loop's executor, which agents can fill.
         self._executor: Executor = executor
-        # The names for which waiting for other branches has not helped.
-        self._impatient: set[str] = set()
+        self._match_seconds: dict[str, float] = {}
 
     def begin(self, call: Call) -> None:
         if not call.options.name:
@@ -59,6 +60,7 @@ class Steps:
             else:
                 outcome = self._execute(call, function)
             if (order := _order_of(call)) and call.identity.ticket and may_block:
+                call.branch.waiting = call
                 order.wait(call.identity.ticket, yields=bool(entry and call.branch.path))
         finally:
             _pass_turn(call)
@@ -73,6 +75,7 @@ class Steps:
             else:
                 outcome = await self._supervise(call, function)
             if (order := _order_of(call)) and call.identity.ticket:
+                call.branch.waiting = call
                 await order.wait_async(call.identity.ticket)
         finally:
             _pass_turn(call)
@@ -82,21 +85,24 @@ class Steps:
 
     def _match(self, call: Call, may_wait: bool) -> Iterator[float]:
         """Yields delays until the call has its name."""
-        deadline = time.monotonic() + MATCH_SECONDS
+        deadline = time.monotonic() + self._match_seconds.get(call.options.name, MATCH_SECONDS)
         delay = POLL_SECONDS / 8
         while not call.name:
             self._attempt.check()
             if time.monotonic() > deadline:
-                self._impatient.add(call.options.name)
+                self._match_seconds[call.options.name] = LATER_MATCH_SECONDS
+                may_wait = False
             try:
                 with self._attempt.lease.lock:
                     if matcher := call.branch.level.checkpoints:
-                        matcher.resolve(call, may_wait and call.options.name not in self._impatient)
+                        matcher.resolve(call, may_wait)
             except AmbiguousCall as error:
                 self._attempt.suspend(NonRetryableError(str(error)))
             if not call.name:
+                call.branch.waiting = call
                 yield delay
                 delay = min(2 * delay, 8 * POLL_SECONDS)
+        call.branch.waiting = None
         if call.entry:
             call.identity = call.identity._replace(ticket=_ticket(call.entry))
 
@@ -306,6 +312,7 @@ def _order_of(call: Call) -> Order | None:
 def _pass_turn(call: Call) -> None:
     with call.branch.level.attempt.lease.lock:
         call.has_returned = True
+        call.branch.waiting = None
         call.arguments = None
     if call.identity.ticket and call.branch.level.order:
         call.branch.level.order.finish(call.identity.ticket)
