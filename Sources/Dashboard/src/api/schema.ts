@@ -1,11 +1,6 @@
 // Generated from /openapi.json by ./cluster/dashboard --types. Do not edit.
 
 export interface Schemas {
-  "ErrorGroup": { count: number; id: string; last_failed_at: string; message: string; pattern: string; reason: string; sample_task_ids: Array<string>; task_type: string };
-  "ErrorGroupList": { failed_tasks: number; groups: Array<Schemas["ErrorGroup"]>; partial: boolean; total: number; truncated: boolean };
-  "Journal": { complete: boolean; entries: Array<Schemas["JournalEntry"]>; messages: Record<string, Schemas["JournalMessage"]>; next_cursor: string | null; now: string; shows_content: boolean };
-  "JournalEntry": { id: string; kind: "attempt" | "checkpoint" | "approval" | "model_call" | "tool_call" | "log" | "resume" | "gap"; step: string | null; attempt: number | null; name: string | null; status: string | null; started_at: string; ended_at: string | null; duration_seconds: number | null; error: string | null; worker?: string | null; node?: string | null; traceback?: string; value?: unknown; value_preview?: string; value_bytes?: number; replayed?: boolean; subject?: string | null; decided_by?: string | null; reason?: string | null; details?: Record<string, unknown>; provider?: string | null; tokens?: { input: number; output: number }; cost_usd?: number; provider_attempts?: Schemas["Execution"]["provider_attempts"]; prompt?: Array<string>; response?: Schemas["JournalMessage"]; arguments?: unknown; result?: unknown; level?: string | null; checkpoint?: string | null; message?: string; resumed_by?: string; discarded?: number; count?: number };
-  "JournalMessage": { role: string; text: string; tool_call_id?: string; tool_calls?: Array<{ arguments: string; id: string; name: string }> };
   "APIKey": {
     "created_at"?: string;
     "expires_at"?: string | null;
@@ -108,6 +103,7 @@ export interface Schemas {
     "next_cursor": string | null;
     "total": number;
   };
+  "AnyValue": unknown;
   "AuditList": {
     "next_cursor": string | null;
     "partial"?: boolean;
@@ -260,7 +256,27 @@ export interface Schemas {
   };
   "Checkpoint": {
     "name": string;
+    "stored"?: boolean;
     "value": unknown;
+  };
+  "CheckpointPage": {
+    "approvals": Record<string, {
+      "approved_by": string;
+      "details": Record<string, unknown>;
+      "reason": string;
+      "sequence"?: number;
+      "subject": string;
+    }>;
+    "checkpoints": Array<{
+      "call": string | null;
+      "error"?: Record<string, unknown>;
+      "name": string;
+      "pending"?: boolean;
+      "sequence": number;
+      "value"?: unknown;
+      "value_bytes"?: number;
+    }>;
+    "next_cursor": string | null;
   };
   "Cluster": {
     "alarms": Array<{
@@ -444,6 +460,23 @@ export interface Schemas {
       "prompt_tokens"?: number;
       "total_tokens"?: number;
     };
+  };
+  "ErrorGroup": {
+    "count": number;
+    "id": string;
+    "last_failed_at": string;
+    "message": string;
+    "pattern": string;
+    "reason": string;
+    "sample_task_ids": Array<string>;
+    "task_type": string;
+  };
+  "ErrorGroupList": {
+    "failed_tasks": number;
+    "groups": Array<Schemas["ErrorGroup"]>;
+    "partial": boolean;
+    "total": number;
+    "truncated": boolean;
   };
   "Event": {
     "channel": string;
@@ -673,6 +706,7 @@ export interface Schemas {
       "approved_by": string;
       "details": Record<string, unknown>;
       "reason": string;
+      "sequence"?: number;
       "subject": string;
     }>;
     "attempt": number;
@@ -680,7 +714,9 @@ export interface Schemas {
     "checkpoints": Record<string, unknown>;
     "created_by": string;
     "deadline": string | null;
+    "deferred": boolean;
     "description": string;
+    "has_checkpoints": boolean;
     "idempotency_key": string;
     "inputs": Record<string, unknown>;
     "lease": string;
@@ -698,6 +734,74 @@ export interface Schemas {
   };
   "Jobs": {
     "jobs": Array<Schemas["Job"]>;
+  };
+  "Journal": {
+    "complete": boolean;
+    "entries": Array<Schemas["JournalEntry"]>;
+    "messages": Record<string, Schemas["JournalMessage"]>;
+    "next_cursor": string | null;
+    "now": string;
+    "shows_content": boolean;
+  };
+  "JournalEntry": {
+    "arguments"?: unknown;
+    "attempt": number | null;
+    "checkpoint"?: string | null;
+    "cost_usd"?: number;
+    "count"?: number;
+    "decided_by"?: string | null;
+    "details"?: Record<string, unknown>;
+    "discarded"?: number;
+    "duration_seconds": number | null;
+    "ended_at": string | null;
+    "error": string | null;
+    "id": string;
+    "kind": "attempt" | "checkpoint" | "approval" | "log" | "resume" | "gap" | "model_call" | "tool_call";
+    "level"?: string | null;
+    "message"?: string;
+    "name": string | null;
+    "node"?: string | null;
+    "prompt"?: Array<string>;
+    "provider"?: string | null;
+    "provider_attempts"?: Array<{
+      "cost_usd"?: number;
+      "elapsed_ms": number;
+      "error"?: string;
+      "outcome": string;
+      "provider": string;
+      "tokens"?: {
+        "input": number;
+        "output": number;
+      };
+    }>;
+    "reason"?: string | null;
+    "replayed"?: boolean;
+    "response"?: Schemas["JournalMessage"];
+    "result"?: unknown;
+    "resumed_by"?: string;
+    "started_at": string;
+    "status": string | null;
+    "step": string | null;
+    "subject"?: string | null;
+    "tokens"?: {
+      "input": number;
+      "output": number;
+    };
+    "traceback"?: string;
+    "value"?: unknown;
+    "value_bytes"?: number;
+    "value_preview"?: string;
+    "worker"?: string | null;
+  };
+  "JournalMessage": {
+    "role": string;
+    "text": string;
+    "tool_call_id"?: string;
+    "tool_calls"?: Array<{
+      "arguments": string;
+      "id": string;
+      "name": string;
+    }>;
   };
   "KeySet": {
     "keys": Array<Record<string, unknown>>;
@@ -1184,6 +1288,10 @@ export interface Schemas {
     "model"?: string | null;
     "stream"?: boolean | null;
   };
+  "Resumption": {
+    "from"?: string;
+    "step"?: string;
+  };
   "Role": {
     "permissions": Array<string>;
     "reaches_all_tasks": boolean;
@@ -1566,24 +1674,49 @@ export interface Schemas {
     "task_ids": Array<string>;
     "until": string | null;
   };
-  "WorkCheckpoint": {
-    "lease": string;
-    "name": string;
-    "value": unknown;
-  };
+  "WorkCheckpoint": unknown | unknown | unknown;
   "WorkClaim": {
+    "agents"?: Array<string>;
     "lease_seconds"?: number;
     "max"?: number;
+    "protocol"?: number;
     "queues": Array<string>;
     "worker": string;
   };
   "WorkCompletion": unknown | unknown | unknown | unknown | unknown | unknown | unknown;
+  "WorkCursor": {
+    "cursor"?: string;
+    "lease": string;
+  };
   "WorkHeartbeat": {
     "leases": Array<{
       "lease": string;
       "message"?: string;
       "percent"?: number;
     }>;
+  };
+  "WorkLease": {
+    "lease": string;
+  };
+  "WorkLog": {
+    "lease": string;
+    "lines": Array<{
+      "at": number;
+      "checkpoint"?: string;
+      "dropped"?: number;
+      "level"?: string;
+      "logger"?: string;
+      "message": string;
+      "number": number;
+    }>;
+  };
+  "WorkName": {
+    "lease": string;
+    "name": string;
+  };
+  "WorkUpload": {
+    "lease": string;
+    "upload_id": string;
   };
   "Worker": {
     "name": string;
@@ -1604,10 +1737,6 @@ export interface Schemas {
 }
 
 export interface Operations {
-  "GET /api/v1/error-groups": { options: { query?: { error?: string; failed_after?: string; consistency?: "strong" | "session" | "stale" } }; response: Schemas["ErrorGroupList"] };
-  "GET /api/v1/tasks/{task_id}/data": { options: { path: { task_id: string | number }; query?: { step?: string; consistency?: "strong" | "session" | "stale" } }; response: unknown };
-  "GET /api/v1/tasks/{task_id}/journal": { options: { path: { task_id: string | number }; query?: { limit?: number; cursor?: string; kind?: string; since?: string; consistency?: "strong" | "session" | "stale" } }; response: Schemas["Journal"] };
-  "POST /api/v1/tasks/{task_id}/resume": { options: { path: { task_id: string | number }; idempotencyKey?: string; body?: { from?: string; step?: string } }; response: Schemas["Task"] };
   "DELETE /api/v1/agents/{agent_id}": {
     "options": {
       "path": {
@@ -1902,6 +2031,26 @@ export interface Operations {
     };
     "response": Schemas["Delivery"];
   };
+  "GET /api/v1/error-groups": {
+    "options": {
+      "query"?: {
+        "task_type"?: string;
+        "created_by"?: string;
+        "agent"?: string;
+        "priority"?: number;
+        "created_after"?: string;
+        "created_before"?: string;
+        "q"?: string;
+        "error"?: string;
+        "error_group"?: string;
+        "failed_after"?: string;
+        "failed_before"?: string;
+        "limit"?: number;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["ErrorGroupList"];
+  };
   "GET /api/v1/health": {
     "options": Record<string, unknown>;
     "response": Schemas["Health"];
@@ -2099,6 +2248,10 @@ export interface Operations {
         "created_after"?: string;
         "created_before"?: string;
         "q"?: string;
+        "error"?: string;
+        "error_group"?: string;
+        "failed_after"?: string;
+        "failed_before"?: string;
         "sort"?: "-created_at";
         "detail"?: "full" | "summary";
         "counts"?: boolean;
@@ -2133,6 +2286,18 @@ export interface Operations {
       };
     };
     "response": Schemas["DeliveryList"];
+  };
+  "GET /api/v1/tasks/{task_id}/data": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "step"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["AnyValue"];
   };
   "GET /api/v1/tasks/{task_id}/events": {
     "options": {
@@ -2187,6 +2352,21 @@ export interface Operations {
       };
     };
     "response": Schemas["FindingList"];
+  };
+  "GET /api/v1/tasks/{task_id}/journal": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "cursor"?: string;
+        "kind"?: string;
+        "since"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["Journal"];
   };
   "GET /api/v1/tasks/{task_id}/progress": {
     "options": {
@@ -2750,6 +2930,16 @@ export interface Operations {
     };
     "response": Schemas["Task"];
   };
+  "POST /api/v1/tasks/{task_id}/resume": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body"?: Schemas["Resumption"];
+    };
+    "response": Schemas["Task"];
+  };
   "POST /api/v1/uploads": {
     "options": {
       "query"?: {
@@ -2773,6 +2963,12 @@ export interface Operations {
     };
     "response": Schemas["Checkpoint"];
   };
+  "POST /api/v1/work/checkpoints": {
+    "options": {
+      "body": Schemas["WorkCursor"];
+    };
+    "response": Schemas["CheckpointPage"];
+  };
   "POST /api/v1/work/claim": {
     "options": {
       "body": Schemas["WorkClaim"];
@@ -2790,6 +2986,30 @@ export interface Operations {
       "body": Schemas["WorkHeartbeat"];
     };
     "response": null;
+  };
+  "POST /api/v1/work/job": {
+    "options": {
+      "body": Schemas["WorkLease"];
+    };
+    "response": Schemas["Job"];
+  };
+  "POST /api/v1/work/log": {
+    "options": {
+      "body": Schemas["WorkLog"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/work/upload": {
+    "options": {
+      "body": Schemas["WorkUpload"];
+    };
+    "response": null;
+  };
+  "POST /api/v1/work/value": {
+    "options": {
+      "body": Schemas["WorkName"];
+    };
+    "response": Schemas["AnyValue"];
   };
   "PUT /api/v1/secrets/{secret_name}": {
     "options": {

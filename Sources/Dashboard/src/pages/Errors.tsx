@@ -10,7 +10,7 @@ import { Page } from "../components/Layout";
 import { Table } from "../components/Table";
 import { TextFilter } from "../components/TextFilter";
 import { Time } from "../components/Values";
-import { count, plural } from "../format";
+import { count, plural, words } from "../format";
 import { Link, navigate, taskPath, useLocation, withQuery } from "../router";
 import { type Bulk, BulkDialog, failedTasks } from "./BulkDialog";
 
@@ -49,9 +49,9 @@ export function Errors(): ReactElement {
     { pollSeconds: 10, throttleSeconds: 1 },
   );
   return (
-    <Page title="Errors" subtitle="Failed tasks, grouped by type and error. Numbers and IDs are shown as #.">
+    <Page title="Errors" subtitle="Failed tasks, grouped by error, reason and type. Numbers and IDs are shown as #.">
       <div className="filters">
-        <TextFilter name="error" label="Error contains" placeholder="KeyError" />
+        <TextFilter name="error" label="Error contains" placeholder="Any text" />
         <Field label="Failed">
           <select value={range} onChange={({ target }) => navigate(withQuery({ range: target.value }))}>
             {ranges.map(({ id, label }) => (
@@ -82,10 +82,13 @@ export function Errors(): ReactElement {
                         <Link className="strong clamp" to={`/tasks?${new URLSearchParams(tasksOf(group, filters))}`}>
                           {group.pattern || failureText({ reason: group.reason })}
                         </Link>
-                        <span className="muted small clamp">Newest: {failureText(group)}</span>
+                        {group.message !== group.pattern && (
+                          <span className="muted small clamp">Newest: {group.message}</span>
+                        )}
                       </>
                     ),
                   },
+                  { header: "Reason", cell: (group) => words(group.reason) },
                   { header: "Type", cell: (group) => group.task_type },
                   { header: "Tasks", kind: "number", cell: (group) => count(group.count) },
                   {

@@ -52,7 +52,7 @@ export function Tasks(): ReactElement {
   const failed = listsFailures ? (list.data?.total ?? 0) : 0;
   const actions = (
     <>
-      {failed > 0 && may("task:execute") && (
+      {failed > 1 && may("task:execute") && (
         <button
           type="button"
           onClick={() => setBulk({ action: "Resume", size: failed, targets: () => failedTasks(filters) })}

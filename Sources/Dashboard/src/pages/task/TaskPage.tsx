@@ -106,7 +106,7 @@ export function TaskPage({ id }: { id: string }): ReactElement {
             <Loaded resource={progress}>
               {(current) => (
                 <>
-                  <Jobs steps={current.steps} />
+                  {!isFinished(task.status) && <Jobs steps={current.steps} />}
                   <Card title="Timeline" note={queueNote(task, current)}>
                     <ErrorBoundary>
                       <Timeline task={task} progress={current} executions={executions} />
@@ -130,7 +130,8 @@ export function TaskPage({ id }: { id: string }): ReactElement {
 /** Only the first run starts waiting at the task's creation. */
 function queueNote({ created_at, started_at }: Task, progress: Progress): string | undefined {
   if (!started_at || progress.first_attempt > 1) return undefined;
-  return `Started ${duration((Date.parse(started_at) - Date.parse(created_at)) / 1000)} after its creation.`;
+  const seconds = (Date.parse(started_at) - Date.parse(created_at)) / 1000;
+  return seconds < 1 ? undefined : `Started ${duration(seconds)} after its creation.`;
 }
 
 /** A task that only workers run is assigned to no node. */

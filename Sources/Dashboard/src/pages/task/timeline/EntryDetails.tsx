@@ -32,7 +32,7 @@ function attemptFacts({ entry, journal, executions }: Props): Record<string, Rea
   const hasCalls = journal.entries.some(({ kind, step }) => kind === "model_call" && step === entry.step);
   return {
     Traceback: text("traceback", entry.traceback),
-    Agent: entry.name,
+    Agent: entry.name !== entry.step && entry.name,
     Worker: entry.worker,
     Node: entry.node,
     Summary: entry.node && execution?.summary,

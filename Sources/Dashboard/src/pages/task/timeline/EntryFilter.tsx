@@ -1,5 +1,6 @@
 import type { ReactElement } from "react";
 import type { Entry, Journal } from "../../../api/journal";
+import type { Task } from "../../../api/resources";
 import { count } from "../../../format";
 import { isProblem } from "./describe";
 
@@ -8,7 +9,13 @@ export interface Filter {
   text: string;
 }
 
-export const noFilter: Filter = { view: "All", text: "" };
+/** With more entries, the timeline would push a completed task's result off the screen. */
+const entriesAboveResult = 12;
+
+export function initialFilter(task: Task, journal: Journal): Filter {
+  const isOutline = task.status === "completed" && journal.entries.length > entriesAboveResult;
+  return { view: isOutline ? "Attempts" : "All", text: "" };
+}
 
 const views: Record<string, (entry: Entry) => boolean> = {
   All: () => true,
@@ -71,7 +78,7 @@ export function EntryFilter({ entries, filter, onChange }: Props): ReactElement 
         aria-label="Find in the timeline"
         placeholder="Find in the timeline"
         value={filter.text}
-        onChange={({ target }) => onChange({ ...filter, text: target.value })}
+        onChange={({ target }) => onChange({ view: filter.text ? filter.view : "All", text: target.value })}
       />
     </div>
   );

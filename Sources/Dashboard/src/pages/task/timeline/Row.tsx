@@ -7,6 +7,8 @@ import { type Description, levelTone, statusOf } from "./describe";
 interface Props {
   entry: Entry;
   description: Description;
+  /** Whether to name the step of an entry inside an attempt. The entries of parallel steps are interleaved. */
+  showsStep: boolean;
   axis: Axis;
   /** The end of an entry that has not ended. */
   openEnd: number;
@@ -19,7 +21,7 @@ interface Props {
 const kindsInsideAttempts: Array<Entry["kind"]> = ["checkpoint", "model_call", "tool_call", "log"];
 const kindsWithoutDuration: Array<Entry["kind"]> = ["log", "resume", "gap"];
 
-export function Row({ entry, description, axis, openEnd, startsOpen, details }: Props): ReactElement {
+export function Row({ entry, description, showsStep, axis, openEnd, startsOpen, details }: Props): ReactElement {
   const [choice, setChoice] = useState<boolean>();
   const isOpen = choice ?? startsOpen;
   const { start, end } = interval(entry, openEnd);
@@ -38,7 +40,11 @@ export function Row({ entry, description, axis, openEnd, startsOpen, details }: 
           </time>
           <span className={`what ${isInside ? "inside" : ""} ${hasBar ? "" : "wide"}`}>
             <span className="line">
-              <span className="kind">{description.label}</span> <span className="title">{description.title}</span>
+              <span className="kind">
+                {showsStep && isInside && `${entry.step} · `}
+                {description.label}
+              </span>{" "}
+              <span className="title">{description.title}</span>
             </span>
             {description.note && (
               <span className={`line small ${entry.status === "failed" ? "error" : "muted"}`}>{description.note}</span>

@@ -8,7 +8,7 @@ import { ResumeFromButton } from "../Resume";
 import { timeAxis } from "./axis";
 import { describeEntry } from "./describe";
 import { EntryDetails } from "./EntryDetails";
-import { EntryFilter, filtered, noFilter } from "./EntryFilter";
+import { EntryFilter, filtered, initialFilter } from "./EntryFilter";
 import { nextAttempts, timelineEntries } from "./entries";
 import { Row } from "./Row";
 
@@ -49,7 +49,7 @@ export function Timeline(props: Props): ReactElement {
 
 function Entries({ task, progress, executions = [], journal }: Props & { journal: Journal }): ReactElement {
   const now = useNow();
-  const [filter, setFilter] = useState(noFilter);
+  const [filter, setFilter] = useState(() => initialFilter(task, journal));
   const [unfolded, setUnfolded] = useState({ first: firstRows, last: lastRows });
   const entries = useMemo(() => timelineEntries(journal.entries, progress), [journal, progress]);
   const matching = useMemo(() => filtered(entries, journal.messages, filter), [entries, journal, filter]);
@@ -58,11 +58,13 @@ function Entries({ task, progress, executions = [], journal }: Props & { journal
   const axis = useMemo(() => timeAxis(entries, openEnd), [entries, openEnd]);
   if (entries.length === 0) return <Empty>No step has started.</Empty>;
 
+  const hasSeveralSteps = entries.some(({ step }) => step && step !== entries[0]?.step);
   const row = (entry: Entry): ReactElement => (
     <Row
       key={entry.id}
       entry={entry}
       description={describeEntry(entry, next.get(entry))}
+      showsStep={hasSeveralSteps}
       axis={axis}
       openEnd={openEnd}
       startsOpen={task.status === "failed" && !!entry.traceback && !next.has(entry)}
@@ -108,7 +110,9 @@ function Entries({ task, progress, executions = [], journal }: Props & { journal
   ].filter(Boolean);
   return (
     <>
-      {entries.length >= filteredFromEntries && <EntryFilter entries={entries} filter={filter} onChange={setFilter} />}
+      {(entries.length >= filteredFromEntries || matching.length < entries.length) && (
+        <EntryFilter entries={entries} filter={filter} onChange={setFilter} />
+      )}
       {rows.length ? <ol className="timeline">{rows}</ol> : <Empty>No entry matches.</Empty>}
       {notes.length > 0 && <p className="muted small">{notes.join(" ")}</p>}
     </>
