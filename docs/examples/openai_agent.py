@@ -14,9 +14,6 @@ from agents import Agent, FunctionTool, ModelResponse, OpenAIResponsesModel, Run
 from agents.tool_context import ToolContext
 from openai import AsyncOpenAI
 from openai.types.responses import ResponseOutputItem
-from pydantic import TypeAdapter
-
-OUTPUT = TypeAdapter(list[ResponseOutputItem])
 
 
 class DurableModel(OpenAIResponsesModel):
@@ -27,11 +24,11 @@ class DurableModel(OpenAIResponsesModel):
     async def get_response(self, *args: Any, **kwargs: Any) -> ModelResponse:
         call_model = super().get_response
 
-        async def turn() -> list[Any]:
+        async def turn() -> list[ResponseOutputItem]:
             response = await call_model(*args, **kwargs)
-            return [item.model_dump(mode="json", exclude_unset=True) for item in response.output]
+            return list(response.output)
 
-        output = OUTPUT.validate_python(await self.ctx.astep("turn", turn))
+        output = await self.ctx.astep("turn", turn)
         return ModelResponse(output=output, usage=Usage(), response_id=None)
 
 

@@ -12,8 +12,9 @@ from pathlib import Path
 import amas
 import pytest
 from harness import Cluster, free_port_range, running_cluster, unique
+from memory_cluster import MemoryCluster, MemoryTask
 from receiver import Receiver
-from support import create_agent
+from support import TIMEOUT, create_agent
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -62,6 +63,42 @@ def serve(cluster: Cluster) -> Iterator[Callable[..., str]]:
 
 
 @pytest.fixture
+def memory(monkeypatch: pytest.MonkeyPatch) -> MemoryCluster:
+    cluster = MemoryCluster()
+    monkeypatch.setattr(amas.worker, "Transport", lambda *_: cluster)
+    return cluster
+
+
+@pytest.fixture
+def serve_in_memory(memory: MemoryCluster) -> Iterator[Callable[..., str]]:
+    """Like `serve`, for one agent in each test."""
+    with contextlib.ExitStack() as stack:
+
+        def start(function: Callable, **options: object) -> str:
+            worker = amas.Worker("memory", grace_seconds=0, **options)
+            worker.agent("agent")(function)
+            threading.Thread(target=worker.run, daemon=True).start()
+            stack.callback(worker.stop)
+            return "agent"
+
+        yield start
+
+
+@pytest.fixture
+def run_in_memory(memory: MemoryCluster, serve_in_memory: Callable[..., str]) -> Callable[..., MemoryTask]:
+    """Runs a task to its end. The first call starts the worker, with its function and options."""
+
+    def run(function: Callable, parameters: dict | None = None, **options: object) -> MemoryTask:
+        task = memory.submit(
+            memory.tasks[0].agent if memory.tasks else serve_in_memory(function, **options), parameters
+        )
+        assert task.finished.wait(TIMEOUT)
+        return task
+
+    return run
+
+
+@pytest.fixture
 def spawn(cluster: Cluster) -> Iterator[Callable[..., subprocess.Popen]]:
     """Starts a worker process, and kills it after the test."""
     with contextlib.ExitStack() as stack:
@@ -96,9 +133,10 @@ class Fleet:
     def __init__(self, cluster: Cluster, receiver: Receiver, spawn: Callable[..., subprocess.Popen]) -> None:
         self.queue = unique("fleet_")
         self.five_steps, self.long_step = f"{self.queue}_five", f"{self.queue}_long"
+        self.in_tasks, self.in_threads = f"{self.queue}_tasks", f"{self.queue}_threads"
         self.processes: dict[int, subprocess.Popen] = {}
         self._spawn, self._receiver = spawn, receiver
-        for agent in self.five_steps, self.long_step:
+        for agent in self.five_steps, self.long_step, self.in_tasks, self.in_threads:
             create_agent(cluster, agent, self.queue)
 
     def start(self, slots: int = 8, grace: int = 600, **options: object) -> subprocess.Popen:

@@ -1,12 +1,15 @@
 """A worker process whose agents report every computation. usage: drill_worker.py QUEUE RECEIVER SLOTS GRACE"""
 
+import asyncio
 import json
 import logging
 import os
+import random
 import sys
 import time
 import urllib.request
 import uuid
+from concurrent.futures import ThreadPoolExecutor
 
 import amas
 
@@ -32,6 +35,39 @@ def effect(ctx: amas.Context, step: str, seconds: float = 0) -> str:
 @worker.agent(f"{queue}_five")
 def five_steps(ctx: amas.Context) -> list[str]:
     return [ctx.step("effect", effect, ctx, str(number), 0.1) for number in range(5)]
+
+
+def fail_until_resumed(ctx: amas.Context) -> None:
+    if ctx.parameters.get("fails") and post("/poll", {"task": ctx.task_id}) != 200:
+        raise amas.NonRetryableError("waiting for a resume")
+
+
+@worker.agent(f"{queue}_tasks")
+async def in_tasks(ctx: amas.Context) -> list[str]:
+    """The five effects of `five_steps`, in two branches whose order varies."""
+
+    async def branch(steps: str) -> list[str]:
+        values = []
+        for step in steps:
+            await asyncio.sleep(random.random() / 10)
+            values.append(await ctx.astep("effect", asyncio.to_thread, effect, ctx, step, 0.1))
+        return values
+
+    first, second = await asyncio.gather(branch("01"), branch("23"))
+    await ctx.astep("gate", asyncio.to_thread, fail_until_resumed, ctx)
+    return first + second + await branch("4")
+
+
+@worker.agent(f"{queue}_threads")
+def in_threads(ctx: amas.Context) -> list[str]:
+    def branch(steps: str) -> list[str]:
+        time.sleep(random.random() / 10)
+        return [ctx.step("effect", effect, ctx, step, 0.1) for step in steps]
+
+    with ThreadPoolExecutor(2) as pool:
+        first, second = pool.map(branch, ["01", "23"])
+    ctx.step("gate", fail_until_resumed, ctx)
+    return first + second + branch("4")
 
 
 @worker.agent(f"{queue}_long")

@@ -34,7 +34,7 @@ class Receiver(ThreadingHTTPServer):
         self.calls: list[dict] = []
         # What remains after de-duplication by idempotency key.
         self.effects: dict[str, tuple[str, str]] = {}
-        # Tasks whose long step may end.
+        # Tasks whose long step may end, or that may pass their gate.
         self.may_finish: set[str] = set()
 
     def handle_error(self, *args: object) -> None:

@@ -6,6 +6,7 @@ import os
 import signal
 from collections.abc import Iterator
 
+import amas
 from harness import NODES, PASSWORD, Cluster, Failure, eventually, request, unique
 
 # Only turns a hang into a failure.
@@ -26,6 +27,21 @@ def awaited_approval(cluster: Cluster, task_id: str) -> dict:
         return [approval for approval in approvals if approval and approval["state"] == "awaited"]
 
     return eventually(read, "an approval request")[0]
+
+
+def approve_until_finished(client: amas.Client, task_id: str) -> amas.Task:
+    def poll() -> amas.Task | None:
+        task = client.get(task_id)
+        if task.status == "waiting_approval":
+            client.approve(task_id)
+        return task if task.finished else None
+
+    return eventually(poll, f"{task_id} to finish", TIMEOUT)
+
+
+def fail_once(ctx: amas.Context) -> None:
+    if ctx.attempt == 1:
+        raise amas.RetryLater("once", seconds=0)
 
 
 def create_agent(cluster: Cluster, name: str, queue: str) -> None:

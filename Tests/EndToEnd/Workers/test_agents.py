@@ -8,12 +8,7 @@ import time
 import amas
 import pytest
 from harness import eventually, unique
-from support import TIMEOUT, awaited_approval, create_agent, progress
-
-
-def fail_once(ctx):
-    if ctx.attempt == 1:
-        raise amas.RetryLater("once", seconds=0)
+from support import TIMEOUT, awaited_approval, fail_once, progress
 
 
 def test_a_replay_returns_what_the_first_run_returned(client, serve):
@@ -90,11 +85,10 @@ FAILURES = {
     "exit in async code": (lambda ctx: leave(), 2, "SystemExit: 3"),
     "not retryable": (lambda ctx: throw(amas.NonRetryableError("no such \0\ud800 order")), 1, "no such ?? order"),
     "lease in message": (lambda ctx: throw(amas.NonRetryableError(f"key {ctx.api_key}")), 1, "key [lease]"),
-    "result is no JSON": (lambda ctx: {1, 2}, 1, "the result cannot be stored as JSON"),
+    "result is no JSON": (lambda ctx: object(), 1, "the result cannot be stored as JSON"),
     "NaN": (lambda ctx: ctx.step("ratio", float, "nan"), 1, "checkpoint 'ratio' cannot be stored as JSON"),
-    "large result": (lambda ctx: list(range(30_000)), 1, "result_limit_bytes"),
-    "huge result": (lambda ctx: "x" * (2 << 20), 1, "the result is too large"),
-    "large checkpoint": (lambda ctx: ctx.step("page", lambda: "x" * (901 << 10)), 1, "limit for one checkpoint"),
+    "huge result": (lambda ctx: "x" * (32 << 20), 1, "the result is too large"),
+    "huge checkpoint": (lambda ctx: ctx.step("page", lambda: "x" * (32 << 20)), 1, "the limit is 32 MiB"),
     "long name": (lambda ctx: ctx.step("n" * 257, pytest.fail), 1, "1 to 256 bytes"),
     "async in step": (lambda ctx: ctx.step("wait", asyncio.sleep, 0), 1, "use await ctx.astep"),
     "long subject": (lambda ctx: ctx.request_approval("a", "s" * 5000), 1, "the approval request was rejected"),
@@ -113,22 +107,6 @@ def test_failures_become_step_errors(client, serve, function, attempts, message)
         client.run(serve(agent), max_attempts=2, timeout=TIMEOUT)
     assert message in failure.value.task.error
     assert seen == list(range(1, attempts + 1))
-
-
-def test_a_checkpoint_at_the_limit_is_replayed(client, serve):
-    def agent(ctx):
-        text = ctx.step("page", lambda: str(ctx.attempt) * ((900 << 10) - 2))
-        fail_once(ctx)
-        return text.count("1")
-
-    assert client.run(serve(agent), timeout=TIMEOUT).data == (900 << 10) - 2
-
-
-def test_an_unknown_agent_is_a_retryable_error(cluster, client, serve):
-    create_agent(cluster, other := unique("other_"), serve(lambda ctx: None))
-    task = client.wait(client.submit(other, max_attempts=1).id, timeout=TIMEOUT)
-    assert task["error_details"]["reason"] == "max_attempts"
-    assert f"has no agent {other}" in task.error
 
 
 def test_an_approval_covers_its_details_and_cannot_be_swallowed(cluster, client, serve):

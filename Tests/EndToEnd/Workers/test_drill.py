@@ -17,6 +17,8 @@ ROUNDS = (FAULTS * 4)[:20] if IS_FULL else [("kill", "worker"), ("pause", "assig
 TASKS_PER_ROUND = 50 if IS_FULL else 20
 # One task in so many is a plan with a built-in step, and so has an assignee.
 PLAN_INTERVAL = 5
+# One task in so many fails at its gate, if it has one, and is resumed.
+RESUME_INTERVAL = 4
 SAMPLES = 5 if IS_FULL else 1
 RESUME_GOAL_SECONDS = 5
 CANCEL_GOAL_SECONDS = 1
@@ -29,9 +31,19 @@ def show(capsys, text):
 
 def submit(client, fleet, number):
     if number % PLAN_INTERVAL:
-        return client.submit(fleet.five_steps).id
+        agent = (fleet.five_steps, fleet.in_tasks, fleet.in_threads)[number % 3]
+        return client.submit(agent, {"fails": number % RESUME_INTERVAL == 0}).id
     steps = [{"id": fleet.five_steps, "agent": fleet.five_steps}, {"id": "review", "agent": "code_analysis"}]
     return client.submit("code_analysis", {"code": f"print({unique('n_')})"}, plan={"steps": steps}).id
+
+
+def finish(client, receiver, task_id):
+    task = client.wait(task_id, timeout=2 * TIMEOUT)
+    if task.error != "waiting for a resume":
+        return task
+    receiver.may_finish.add(task_id)
+    client.resume(task_id)
+    return client.wait(task_id, timeout=2 * TIMEOUT)
 
 
 @contextlib.contextmanager
@@ -59,10 +71,11 @@ def run_round(cluster, client, fleet, receiver, fault, victim):
             plan = submissions[0].result()
             injected = node_fault(cluster, eventually(lambda: progress(cluster, plan)["node"], "an assignee"), fault)
         with injected:
-            return [client.wait(submission.result(), timeout=2 * TIMEOUT) for submission in submissions]
+            return list(pool.map(lambda submission: finish(client, receiver, submission.result()), submissions))
 
 
-def check_task(client, task, agent, calls):
+def check_task(client, fleet, task, calls, is_resumed):
+    agent = task["task_type"] if task["task_type"].startswith(fleet.queue) else fleet.five_steps
     assert (task.status, task.error) == ("completed", None)
     values = task["agent_results"][agent]["data"]
     assert len(values) == 5
@@ -72,7 +85,8 @@ def check_task(client, task, agent, calls):
         # An earlier attempt may compute it late, after a pause. A later one has been given the checkpoint.
         assert [call for call in computations if call["attempt"] >= committed["attempt"]] == [committed]
     events = list(client.events(task.id))
-    assert [e["event"] for e in events if e["event"] in ("task_completed", "task_failed")] == ["task_completed"]
+    ends = [event["event"] for event in events if event["event"] in ("task_completed", "task_failed")]
+    assert ends == ["task_failed"] * is_resumed + ["task_completed"]
     assert sum(e["event"] == "agent_completed" and e["data"]["agent"] == agent for e in events) == 1
 
 
@@ -83,21 +97,22 @@ def test_every_task_ends_once_and_every_effect_happens_once(cluster, client, fle
         fleet.start()
     tasks = [task for fault in ROUNDS for task in run_round(cluster, client, fleet, receiver, *fault)]
 
-    calls = defaultdict(list)
+    calls, resumed = defaultdict(list), receiver.may_finish
     for call in receiver.calls:
         calls[call["task"]].append(call)
     assert len(tasks) == len(ROUNDS) * TASKS_PER_ROUND
     assert Counter(receiver.effects.values()) == Counter((task.id, str(step)) for task in tasks for step in range(5))
     with ThreadPoolExecutor(4) as pool:
-        list(pool.map(lambda task: check_task(client, task, fleet.five_steps, calls[task.id]), tasks))
-    resumed = sum(any(call["attempt"] > 1 for call in task_calls) for task_calls in calls.values())
-    moved = sum(task["execution_metadata"]["attempt"] > 1 for task in tasks)
-    assert resumed
+        list(pool.map(lambda task: check_task(client, fleet, task, calls[task.id], task.id in resumed), tasks))
+    others = [task for task in tasks if task.id not in resumed]
+    reclaimed = sum(any(call["attempt"] > 1 for call in calls[task.id]) for task in others)
+    moved = sum(task["execution_metadata"]["attempt"] > 1 for task in others)
+    assert resumed and reclaimed
     show(
         capsys,
         f"{len(tasks)} tasks under {len(ROUNDS)} faults: {len(receiver.effects)} effects, "
         f"{len(receiver.calls) - len(receiver.effects)} repeats removed by the receiver; "
-        f"{resumed} tasks changed workers and {moved} changed nodes",
+        f"{len(resumed)} tasks were resumed; of the others, {reclaimed} changed workers and {moved} changed nodes",
     )
 
 

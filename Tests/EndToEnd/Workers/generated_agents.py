@@ -1,0 +1,252 @@
+"""Random agents with branches, loops, nesting, caught errors and approvals, and the world on which they have effects.
+
+A program is a tree of lists: [KIND, LABEL, ...]. Few names are used, so that most of them repeat.
+"""
+
+import asyncio
+import itertools
+import random
+import threading
+import time
+import zlib
+from collections import Counter, deque
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+
+import amas
+
+NAMES = ["fetch", "send"]
+# How a call tells its function what to do. With "hidden", all calls look the same.
+STYLES = ["argument", "dataclass", "lambda", "hidden"]
+LEAVES = ["effect", "effect", "fallback", "retry loop", "retry policy", "approval"]
+COMPOSITES = ["sequence", "loop", "nested", "parallel", "parallel", "group", "pool", "as completed"]
+JITTER_SECONDS = 0.002
+
+
+def generate(seed):
+    choices, labels = random.Random(seed), itertools.count()
+
+    def node(depth):
+        kind = choices.choice(COMPOSITES if depth == 0 else LEAVES if depth == 3 else LEAVES + COMPOSITES[: 8 // depth])
+        head = [kind, f"n{next(labels)}", choices.choice(NAMES), choices.choice(STYLES)]
+        count = {"sequence": 2, "loop": 1, "nested": 1, "parallel": choices.randint(2, 3), "group": 2}.get(kind, 0)
+        return head + [node(depth + 1) for _ in range(count)]
+
+    return ["sequence", "top", "", "", node(0), node(1)]
+
+
+class Declined(Exception):
+    def __init__(self, label, *, code):
+        super().__init__(f"{label} was declined")
+        self.code = code
+
+
+@dataclass
+class Work:
+    label: str
+    previous: str
+
+
+class World:
+    """The receiver of one task's effects. At its `stop_at`-th point, it interrupts the agent."""
+
+    def __init__(self, expire, fault=None, stop_at=None):
+        self.points = 0
+        # The successful effects by idempotency key, and how often each was sent.
+        self.applied = {}
+        self.sent = Counter()
+        self.problems = []
+        self._expire, self._fault, self._stop_at = expire, fault, stop_at
+        self._lock = threading.Lock()
+        self._labels = {}
+        self._first_keys = {}
+        self._tried = set()
+
+    def point(self, ctx):
+        with self._lock:
+            self.points += 1
+            is_due = self.points == self._stop_at
+        if is_due and self._fault == "crash":
+            self._expire(ctx.api_key)
+        elif is_due:
+            raise amas.RetryLater("interrupted", 0)
+
+    def effect(self, ctx, work):
+        self.point(ctx)
+        key, label = ctx.idempotency_key, work.label
+        with self._lock:
+            if self._labels.setdefault(key, label) != label:
+                self.problems.append(f"{label} has the key of {self._labels[key]}")
+            self._decline(key, label)
+            self.applied.setdefault(key, (label, work.previous))
+            self.sent[label] += 1
+        self.point(ctx)
+        return f"{label}:{zlib.crc32(work.previous.encode())}"
+
+    def _decline(self, key, label):
+        if label.endswith("card") and not self.sent[label.removesuffix("card") + "bank"]:
+            raise Declined(label, code=402)
+        if label.endswith("loop") and self._first_keys.setdefault(label, key) == key:
+            raise Declined(label, code=503)
+        if label.endswith("policy") and label not in self._tried:
+            self._tried.add(label)
+            raise Declined(label, code=503)
+
+
+class Hidden:
+    def __init__(self, function, work):
+        self._call = lambda: function(work)
+
+    def __call__(self):
+        return self._call()
+
+
+def shaped(style, function, work):
+    """The function and arguments of a checkpoint."""
+    label, previous = work.label, work.previous
+    return {
+        "argument": (lambda label, previous: function(Work(label, previous)), label, previous),
+        "dataclass": (function, work),
+        "lambda": (lambda: function(Work(label, previous)),),
+        "hidden": (Hidden(function, work),),
+    }[style]
+
+
+def jitter():
+    return random.random() * JITTER_SECONDS
+
+
+def visible(style):
+    """Work that moves between branches must be recognisable by its arguments."""
+    return "argument" if style == "hidden" else style
+
+
+POLICY = amas.RetryPolicy(attempts=2, backoff_seconds=0, on=Declined)
+
+
+class ThreadedAgent:
+    def __init__(self, ctx, world):
+        self.ctx, self.world = ctx, world
+
+    def effect(self, work):
+        time.sleep(jitter())
+        return self.world.effect(self.ctx, work)
+
+    def step(self, name, style, label, previous):
+        time.sleep(jitter())
+        value = self.ctx.step(name, *shaped(style, self.effect, Work(label, previous)))
+        self.world.point(self.ctx)
+        return value
+
+    def run(self, node, scope, previous):
+        kind, label, name, style, *children = node
+        label = f"{scope}.{label}"
+        match kind:
+            case "effect":
+                return self.step(name, style, label, previous)
+            case "fallback":
+                try:
+                    return self.step(name, style, f"{label} card", previous)
+                except Declined as error:
+                    return self.step(name, style, f"{label} bank", f"{error} {error.code}")
+            case "retry loop":
+                try:
+                    return self.step(name, style, f"{label} loop", previous)
+                except Declined:
+                    return self.step(name, style, f"{label} loop", previous)
+            case "retry policy":
+                inner = name, style, f"{label} policy", previous
+                return self.ctx.step(amas.Checkpoint(name, retry=POLICY), self.step, *inner)
+            case "approval":
+                return self.ctx.request_approval(name, label).reason
+            case "sequence" | "loop":
+                for number, child in enumerate(children * (2 if kind == "loop" else 1)):
+                    previous = self.run(child, f"{label}[{number}]", previous)
+                return previous
+            case "nested":
+                return self.ctx.step(name, self.run, children[0], label, previous)
+            case "parallel" | "group":
+                with ThreadPoolExecutor(len(children)) as pool:
+                    return "+".join(pool.map(lambda child: self.run(child, label, previous), children))
+            case "pool" | "as completed":
+                items, results = deque(range(3)), []
+                with ThreadPoolExecutor(2) as pool:
+                    for job in [pool.submit(self.drain, items, results, name, style, label) for _ in range(2)]:
+                        job.result()
+                return "+".join(sorted(results))
+
+    def drain(self, items, results, name, style, label):
+        while True:
+            try:
+                item = items.popleft()
+            except IndexError:
+                return
+            results.append(self.step(name, visible(style), f"{label}[{item}]", ""))
+
+
+class AsyncAgent:
+    def __init__(self, ctx, world):
+        self.ctx, self.world = ctx, world
+
+    async def effect(self, work):
+        await asyncio.sleep(jitter())
+        value = self.world.effect(self.ctx, work)
+        await asyncio.sleep(jitter())
+        return value
+
+    async def step(self, name, style, label, previous):
+        await asyncio.sleep(jitter())
+        value = await self.ctx.astep(name, *shaped(style, self.effect, Work(label, previous)))
+        self.world.point(self.ctx)
+        return value
+
+    async def run(self, node, scope, previous):
+        kind, label, name, style, *children = node
+        label = f"{scope}.{label}"
+        match kind:
+            case "effect":
+                return await self.step(name, style, label, previous)
+            case "fallback":
+                try:
+                    return await self.step(name, style, f"{label} card", previous)
+                except Declined as error:
+                    return await self.step(name, style, f"{label} bank", f"{error} {error.code}")
+            case "retry loop":
+                try:
+                    return await self.step(name, style, f"{label} loop", previous)
+                except Declined:
+                    return await self.step(name, style, f"{label} loop", previous)
+            case "retry policy":
+                inner = name, style, f"{label} policy", previous
+                return await self.ctx.astep(amas.Checkpoint(name, retry=POLICY), self.step, *inner)
+            case "approval":
+                await asyncio.sleep(jitter())
+                return self.ctx.request_approval(name, label).reason
+            case "sequence" | "loop":
+                for number, child in enumerate(children * (2 if kind == "loop" else 1)):
+                    previous = await self.run(child, f"{label}[{number}]", previous)
+                return previous
+            case "nested":
+                return await self.ctx.astep(name, self.run, children[0], label, previous)
+            case "parallel":
+                return "+".join(await asyncio.gather(*(self.run(child, label, previous) for child in children)))
+            case "group":
+                async with asyncio.TaskGroup() as group:
+                    tasks = [group.create_task(self.run(child, label, previous)) for child in children]
+                return "+".join(task.result() for task in tasks)
+            case "pool":
+                items, results = deque(range(3)), []
+                await asyncio.gather(*(self.drain(items, results, name, style, label) for _ in range(2)))
+                return "+".join(sorted(results))
+            case "as completed":
+                works = [Work(f"{label}[{number}]", previous) for number in range(2)]
+                calls = [self.ctx.astep(name, *shaped(style, self.effect, work)) for work in works]
+                results = []
+                for call in asyncio.as_completed([asyncio.ensure_future(call) for call in calls]):
+                    value = await call
+                    results.append(await self.step("after", visible(style), f"after {value}", value))
+                return "+".join(sorted(results))
+
+    async def drain(self, items, results, name, style, label):
+        while items:
+            results.append(await self.step(name, visible(style), f"{label}[{items.popleft()}]", ""))
