@@ -6,6 +6,7 @@ import json
 import logging
 import os
 import random
+import re
 import socket
 import ssl
 import time
@@ -27,6 +28,8 @@ LONGEST_BACKOFF_SECONDS: float = 1
 CONNECT_SECONDS: float = 3
 # The timeout of sendall covers the whole body, so it grows at this rate.
 SLOWEST_BYTES_PER_SECOND: int = 100_000
+_SUCCESS_HEAD: re.Pattern[bytes] = re.compile(rb"HTTP/1\.1 (20[0-4]) .*?\r\n\r\n", re.DOTALL)
+_CONTENT_LENGTH: re.Pattern[bytes] = re.compile(rb"\r\ncontent-length: (\d+)\r\n")
 
 
 def within(seconds: float) -> Callable[[], bool]:
@@ -39,6 +42,26 @@ def _header_lines(headers: Mapping[str, str]) -> str:
         if not (value.isascii() and value.isprintable()):
             raise ValueError(f"the value of the header {name} must be printable ASCII")
     return "".join(f"{name}: {value}\r\n" for name, value in headers.items())
+
+
+def _read_plain_success(response: http.client.HTTPResponse) -> bytes | None:
+    """Reads a successful keep-alive response of known length. For any other, it consumes nothing and returns None.
+
+    http.client's header parser takes more time than the rest of a call.
+    """
+    found = _SUCCESS_HEAD.match(response.fp.peek())
+    if not found:
+        return None
+    head = found[0].lower()
+    length = _CONTENT_LENGTH.search(head)
+    if b"\r\ntransfer-encoding:" in head or b"close" in head or not (length or found[1] == b"204"):
+        return None
+    size = int(length[1]) if length else 0
+    response.fp.read(len(head))
+    content = response.fp.read(size)
+    if len(content) < size:
+        raise http.client.IncompleteRead(content, size - len(content))
+    return content
 
 
 class _Refusal(Exception):
@@ -92,6 +115,7 @@ class Endpoint:
         # The response keeps the connection open until it is closed itself.
         with self._connect(timeout) as connection:
             response = self._send(connection, "POST" if body else "GET", path, headers, body, timeout)
+            response.begin()
         if response.status >= 300:
             with response:
                 raise _Refusal(response, response.read())
@@ -114,6 +138,10 @@ class Endpoint:
     ) -> bytes:
         try:
             with self._send(connection, method, path, headers, body, timeout) as response:
+                if (content := _read_plain_success(response)) is not None:
+                    self._idle.append(connection)
+                    return content
+                response.begin()
                 content = response.read()
         except BaseException:
             connection.close()
@@ -129,6 +157,7 @@ class Endpoint:
     def _send(
         self, connection: socket.socket, method: str, path: str, headers: str, body: Body, timeout: float
     ) -> http.client.HTTPResponse:
+        """Nothing of the response has been read yet."""
         size = len(body) if isinstance(body, bytes) else body.stat().st_size
         head = f"{method} {self._prefix}{path} HTTP/1.1\r\n{self._headers}{headers}Content-Length: {size}\r\n\r\n"
         connection.settimeout(timeout + (size / SLOWEST_BYTES_PER_SECOND if isinstance(body, bytes) else 0))
@@ -142,9 +171,7 @@ class Endpoint:
                     connection.sendall(head.encode())
                     if size:
                         connection.sendfile(file, count=size)
-        response = http.client.HTTPResponse(connection, method=method)
-        response.begin()
-        return response
+        return http.client.HTTPResponse(connection, method=method)
 
 
 class Transport:

@@ -1,6 +1,7 @@
 """Typed values, large values and uploads."""
 
 import collections
+import contextlib
 import copy
 import enum
 import hashlib
@@ -187,3 +188,17 @@ def test_an_agent_downloads_the_uploads_of_its_task_only(client, serve, tmp_path
     task = client.run(serve(agent), {"extra": extra}, target=target, max_attempts=1, timeout=TIMEOUT)
     assert task.data == [hashlib.sha256(content).hexdigest(), "extra"]
     assert {path.name: path.read_bytes() for path in tmp_path.iterdir()} == {"target": content}
+
+
+def test_a_lost_value_fails_the_step_and_is_not_computed_again(cluster, client, serve):
+    computed, size = [], 1_234_567
+
+    def agent(ctx):
+        with contextlib.suppress(Exception):
+            ctx.step("scan", lambda: computed.append(ctx.attempt) or "x" * (size - 2))
+        cluster.psql("-c", f"DELETE FROM files WHERE bytes = {size}")
+        fail_once(ctx)
+
+    task = client.wait(client.submit(serve(agent)).id, timeout=TIMEOUT)
+    assert (task.status, computed) == ("failed", [1])
+    assert "checkpoint 'scan'" in task.error and "value_lost" in task.error
