@@ -3,6 +3,10 @@
 import argparse
 import csv
 import io
+import os
+import subprocess
+import sys
+import tempfile
 import time
 from pathlib import Path
 
@@ -10,7 +14,7 @@ from harness import PROJECT, Cluster, free_port_range, running_cluster
 from harness.browser import DESKTOP, PHONE, chromium, log_in, wait_until_loaded
 
 # The pictures in the manual, and their themes.
-MANUAL: dict[str, str] = {"task": "light", "tasks": "light", "inbox": "light", "system": "dark"}
+MANUAL: dict[str, str] = {"task": "light", "journal": "light", "tasks": "light", "inbox": "light", "system": "dark"}
 
 TASKS: list[tuple[str, str, str]] = [
     ("Review the write-ahead log", "code_analysis", "Sources/Consensus/WriteAheadLog"),
@@ -42,6 +46,27 @@ def release_review(requires_approval: bool) -> dict[str, object]:
     return {"task_type": "code_review", "target": "cluster", "plan": {"steps": steps}}
 
 
+def fail_invoice(cluster: Cluster) -> str:
+    """Runs a worker's task that is approved and then fails."""
+    cluster.api("POST", "/agents", {"name": "book_invoice", "queue": "invoices"})
+    cluster.simulate("groq", latency_ms=100, replies=[{"text": "Office supplies"}])
+    task = cluster.submit("Book invoice 17", task_type="book_invoice", parameters={}, max_attempts=1)
+    variables = {"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key, "PYTHONPATH": str(PROJECT / "Sources/Python")}
+    command = [sys.executable, "-B", str(PROJECT / "Tests/EndToEnd/Dashboard/invoice_worker.py")]
+    with (
+        tempfile.TemporaryDirectory() as directory,
+        subprocess.Popen(command, cwd=directory, env=os.environ | variables, stderr=subprocess.DEVNULL) as worker,
+    ):
+        try:
+            Path(directory, "rates.json").write_text('{"EUR": 1}')
+            cluster.wait_for(task, {"waiting_approval"})
+            cluster.api("POST", f"/tasks/{task}/approve", {}, cluster.token("release-manager"))
+            cluster.wait_for(task)
+        finally:
+            worker.terminate()
+    return task
+
+
 def populate(cluster: Cluster) -> dict[str, str]:
     """Returns the pages to show, by name."""
     for name, role in ("ci-pipeline", "user"), ("release-manager", "manager"), ("on-call", "cluster_admin"):
@@ -61,6 +86,7 @@ def populate(cluster: Cluster) -> dict[str, str]:
     awaiting = cluster.submit("Review the next release", token, **release_review(requires_approval=True))
     cluster.wait_for(awaiting, {"waiting_approval"})
     cluster.submit("Write the release notes", token, task_type="documentation", depends_on=[awaiting])
+    invoice = fail_invoice(cluster)
 
     task, node = cluster.start_on_leader("Release review", **release_review(requires_approval=False))
     time.sleep(1)
@@ -72,10 +98,12 @@ def populate(cluster: Cluster) -> dict[str, str]:
         "tasks": "tasks",
         "new-task": "tasks/new",
         "task": f"tasks/{task}",
-        **{f"task-{tab}": f"tasks/{task}?tab={tab}" for tab in ("findings", "artifacts", "calls", "input", "events")},
+        **{f"task-{tab}": f"tasks/{task}?tab={tab}" for tab in ("findings", "artifacts", "input", "events")},
         "task-prediction": f"tasks/{task}?tab=prediction",
         "task-charts": f"tasks/{data}?tab=artifacts",
         "task-approval": f"tasks/{awaiting}",
+        "journal": f"tasks/{invoice}",
+        "errors": "errors",
         "inbox": "inbox",
         "agents": "agents",
         "agent": "agents/dependency_reviewer",
@@ -109,7 +137,8 @@ def main() -> None:
                     page.emulate_media(color_scheme="dark" if MANUAL.get(name) == "dark" else "light")
                     page.goto(f"{cluster.url}/ui/{path}")
                     wait_until_loaded(page)
-                    page.screenshot(path=output / f"{name}{suffix}.png", full_page=bool(options.all))
+                    is_whole = bool(options.all) or name == "journal"
+                    page.screenshot(path=output / f"{name}{suffix}.png", full_page=is_whole)
     print(output)
 
 

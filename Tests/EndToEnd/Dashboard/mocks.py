@@ -16,9 +16,9 @@ class Worker:
         headers = {"Authorization": f"Bearer {self.key}"}
         return request("POST", f"{self.cluster.url}/api/v1/work/{name}", body, headers)
 
-    def claim(self):
+    def claim(self, **fields):
         """The lease outlasts any test, so it needs no heartbeat."""
-        body = {"queues": [self.queue], "worker": self.name, "lease_seconds": 3600}
+        body = {"queues": [self.queue], "worker": self.name, "lease_seconds": 3600, **fields}
         return eventually(lambda: self.call("claim", body), f"a step in {self.queue}")["jobs"][0]
 
     def complete(self, job, **outcome):

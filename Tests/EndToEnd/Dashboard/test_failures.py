@@ -54,8 +54,10 @@ def test_a_task_is_watched_through_the_death_of_the_leader(page, cluster):
     cluster.script("kill", leader, "KILL")
     expect(page.locator(".page-header .badge")).to_have_text("completed")
     successor = cluster.wait_for(task)["execution_metadata"]["node"]
-    attempts = page.get_by_role("region", name="Timeline").get_by_role("listitem").filter(has_text="attempt")
-    expect(attempts).to_contain_text([f"Reassigned from {leader} to {successor}.", f"{successor} · attempt 2"])
+    attempts = page.locator(".entry.attempt")
+    expect(attempts).to_contain_text(
+        [f"Reassigned from {leader} to {successor}.", f"Attempt 2 code_analysis on {successor}"]
+    )
 
 
 @pytest.mark.parametrize("sent_signal", ["KILL", "STOP"])

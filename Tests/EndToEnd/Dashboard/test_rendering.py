@@ -60,7 +60,11 @@ def pages(cluster):
     cluster.simulate("groq")
     cluster.api("POST", "/agents", {"agent_id": "outside", "name": HOSTILE, "queue": "w" * 64})
     worker = Worker(cluster, "w" * 64, HOSTILE)
-    returned, requesting, leased = (cluster.submit(HOSTILE, task_type="outside") for _ in range(3))
+    failed, returned, requesting, leased = (cluster.submit(HOSTILE, task_type="outside") for _ in range(4))
+    job = worker.claim()
+    worker.call("checkpoint", {"lease": job["lease"], "name": HOSTILE, "value": {HOSTILE: LONG}})
+    line = {"number": 1, "at": 0, "level": HOSTILE, "logger": HOSTILE, "message": HOSTILE + LONG}
+    worker.complete(job, error={"message": HOSTILE + LONG, "retry": False, "traceback": HOSTILE + LONG}, lines=[line])
     worker.complete(worker.claim(), result={HOSTILE: LONG})
     worker.complete(worker.claim(), approval={"name": "a", "subject": HOSTILE, "details": {HOSTILE: LONG}})
     worker.claim()
@@ -69,6 +73,7 @@ def pages(cluster):
         server.tools = {"tool": HOSTILE, "<b>" + "W" * 120: HOSTILE}
         cluster.api("POST", "/mcp/servers/hostile/refresh")
     hostile = [
+        *("errors", f"tasks/{failed}"),
         *("workers", "mcp/hostile", f"tasks/{returned}", f"tasks/{requesting}", f"tasks/{leased}"),
         *(
             "",
@@ -80,7 +85,7 @@ def pages(cluster):
             "agents/hostile/edit",
             "providers",
         ),
-        *(f"tasks/{done}?tab={tab}" for tab in ("report", "findings", "calls", "prediction", "input", "events")),
+        *(f"tasks/{done}?tab={tab}" for tab in ("report", "findings", "prediction", "input", "events")),
         *(f"graph?query={query}&task_id={done}" for query in ("dependencies", "execution-path")),
         *(f"tasks/{charts}?tab=artifacts", f"tasks/{awaiting}", f"tasks/{cancelled}", "access", "access?tab=keys"),
     ]
@@ -113,6 +118,13 @@ def check(page, name):
     return problems
 
 
+def open_timeline(page):
+    for button in page.locator(".entry-filter").get_by_role("button", name="All").all()[:1]:
+        button.click()
+    page.locator(".entry > details").evaluate_all("rows => rows.forEach((row) => { row.open = true; })")
+    expect(page.locator(".entry-details")).to_have_count(page.locator(".entry").count())
+
+
 def test_every_page_is_accessible_and_shows_hostile_text_as_text(page, pages):
     page.goto("/ui/login")
     expect(page.get_by_label("Name")).to_be_visible()
@@ -126,6 +138,8 @@ def test_every_page_is_accessible_and_shows_hostile_text_as_text(page, pages):
             "path => { history.pushState(null, '', path); dispatchEvent(new Event('popstate')); }", f"/ui/{path}"
         )
         wait_until_loaded(page)
+        if path.startswith("tasks/") and "tab=" not in path:
+            open_timeline(page)
         if is_hostile:
             expect(page.locator("main")).to_contain_text(HOSTILE)
         problems += check(page, path)

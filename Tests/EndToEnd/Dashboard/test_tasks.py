@@ -30,7 +30,8 @@ def test_an_empty_cluster_leads_to_a_first_report(page):
     expect(page.get_by_role("region", name="Report")).to_contain_text("Findings")
     page.get_by_role("link", name="Findings").click()
     expect(page.get_by_role("region", name="Findings").locator("pre").first).to_contain_text("os.system")
-    page.get_by_role("link", name="Provider and tool calls").click()
+    page.get_by_role("button", name="Model calls").click()
+    page.locator(".entry.model_call summary").first.click()
     expect(page.get_by_role("table", name="Provider calls")).to_contain_text("groq")
     page.get_by_role("link", name="Overview").click()
     expect(page.get_by_role("img", name="Chart: throughput")).to_be_visible()
@@ -112,6 +113,7 @@ def test_search_counts_and_bulk_actions(page, cluster):
     page.get_by_role("link", name="Cancelled 2").click()
     page.get_by_label("Select Batch 1").check()
     page.get_by_role("button", name="Replay 1 task").click()
+    expect(page.get_by_role("dialog")).to_contain_text("Effects are repeated.")
     page.get_by_role("dialog").get_by_role("button", name="Replay 1 task").click()
     expect(page.get_by_role("link", name="Completed 1")).to_be_visible()
     assert [cluster.api("GET", f"/tasks/{task}")["status"] for task in tasks] == ["pending", "completed", "cancelled"]
