@@ -1,5 +1,14 @@
 # What makes a node's folder; sourced by `prepare` and `start`.
 
+# A new cluster records prompts if its binary can, and every later node does as the first. usage: records_prompts NUMBER
+records_prompts() {
+  if [ "$1" != 1 ]; then
+    grep -qs 'record_prompts: true' "$data/nodes/node1/amas.yaml"
+  else
+    [[ $("$data/amas" --version) =~ machine\ version\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 12 ]
+  fi
+}
+
 # Certificate, configuration and data folder of the node with this number. PostgreSQL is named as its owner reaches it.
 # Further lines go into the cluster section, flags to init.
 make_node() {
@@ -30,11 +39,10 @@ http:
 postgres:
   url: "$postgres"
   owner_url: "$owner"
-journal:
-  record_prompts: true
 workspace:
   roots: ["$project"]
 YAML
+  ! records_prompts "$number" || printf 'journal:\n  record_prompts: true\n' >>"$folder/amas.yaml"
   # shellcheck disable=SC2086
   "$data/amas" init --config "$folder/amas.yaml" $flags >/dev/null
 }

@@ -48,7 +48,8 @@ package final class ClaimWaiters: Sendable {
         mutating func reserve(_ request: Request, in cluster: ClusterState) -> Share {
             var (share, left) = (Share(), request.limit)
             for queue in request.queues {
-                for (jobClass, free) in free(in: queue, of: cluster) where left > 0 && request.filter.accepts(jobClass) {
+                for (jobClass, free) in free(in: queue, of: cluster) where left > 0 && request.filter.accepts(jobClass)
+                {
                     let count = min(left, free)
                     (share[jobClass], left) = (count, left - count)
                     reserved[jobClass, default: 0] += count

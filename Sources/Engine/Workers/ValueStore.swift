@@ -78,7 +78,9 @@ package struct ValueStore: Sendable {
 
     private static func context(of task: TaskKey) -> String { "checkpoint\0\(task.tenant)\0\(task.id)" }
 
-    private func write(_ bytes: [UInt8], as kind: StoredFile.Kind, of task: TaskView) async throws(Failure) -> StoredFile {
+    private func write(_ bytes: [UInt8], as kind: StoredFile.Kind, of task: TaskView) async throws(Failure)
+        -> StoredFile
+    {
         var rest = bytes[...]
         do {
             return try await files.write(

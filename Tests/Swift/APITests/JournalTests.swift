@@ -13,22 +13,26 @@ struct JournalTests {
 
         init(on node: TestNode, parameters: String = "{}", protocol version: Int = 2) async throws {
             self.node = node
+            node.cluster.raiseVersion()
             _ = try await node.post("/api/v1/agents", #"{"name":"billing","queue":"q"}"#)
-            let task = try await node.post("/api/v1/tasks", #"{"title":"t","task_type":"billing","parameters":\#(parameters)}"#)
+            let task = try await node.post(
+                "/api/v1/tasks", #"{"title":"t","task_type":"billing","parameters":\#(parameters)}"#)
             path = "/api/v1/tasks/\(try #require(task.json["task_id"]?.stringValue, "\(task.text)"))"
             try await claim(protocol: version)
         }
 
         @discardableResult
         mutating func claim(protocol version: Int = 2) async throws -> HTTPReply {
-            let reply = try await node.post("/api/v1/work/claim", #"{"queues":["q"],"worker":"w","protocol":\#(version)}"#)
+            let reply = try await node.post(
+                "/api/v1/work/claim", #"{"queues":["q"],"worker":"w","protocol":\#(version)}"#)
             lease = try #require(reply.json["jobs"]?.array?.first?["lease"]?.stringValue, "\(reply.text)")
             return reply
         }
 
         @discardableResult
         func call(_ name: String, _ fields: String = "") async throws -> HTTPReply {
-            try await node.post("/api/v1/work/\(name)", #"{"lease":"\#(lease)"\#(fields.isEmpty ? "" : ",")\#(fields)}"#)
+            try await node.post(
+                "/api/v1/work/\(name)", #"{"lease":"\#(lease)"\#(fields.isEmpty ? "" : ",")\#(fields)}"#)
         }
 
         func entries(_ query: String = "") async throws -> [String] {
@@ -56,7 +60,8 @@ struct JournalTests {
             let all = ["attempt billing failed", "checkpoint rate completed", "log shop", "checkpoint pay failed"]
             #expect(try await run.entries() == all)
             #expect(try await run.entries("kind=log,attempt") == [all[0], all[2]])
-            let cursor = try #require(try await node.get("\(run.path)/journal?limit=3").json["next_cursor"]?.stringValue)
+            let cursor = try #require(
+                try await node.get("\(run.path)/journal?limit=3").json["next_cursor"]?.stringValue)
             #expect(try await run.entries("cursor=\(cursor)") == [all[3]])
             #expect(try await node.get("\(run.path)/journal?kind=message").status == 400)
         }
@@ -89,7 +94,10 @@ struct JournalTests {
             #expect(try await node.post("\(run.path)/resume", "{}").status == 202)
             let job = try await run.claim().json["jobs"]?.array?.first
             #expect(key != nil && job?["idempotency_key"]?.stringValue == key && job?["attempt"]?.integer == 2)
-            #expect(try await run.call("checkpoints").json["checkpoints"]?.array?.map { $0["name"]?.stringValue } == ["rate"])
+            #expect(
+                try await run.call("checkpoints").json["checkpoints"]?.array?.map { $0["name"]?.stringValue } == [
+                    "rate"
+                ])
         }
     }
 
@@ -105,7 +113,9 @@ struct JournalTests {
             #expect(try await run.call("checkpoints").text.contains(#""value_bytes":\#(value.utf8.count)"#))
             #expect(try await run.call("value", #""name":"scan""#).text == value)
             #expect(try await run.call("complete", #""result":\#(value)"#).status == 204)
-            #expect(try await node.get(run.path).json["result"]?["data_file"]?["bytes"]?.integer.map(Int.init) == value.utf8.count)
+            #expect(
+                try await node.get(run.path).json["result"]?["data_file"]?["bytes"]?.integer.map(Int.init)
+                    == value.utf8.count)
             #expect(try await node.get("\(run.path)/data").text == value)
             #expect(try await node.get("\(run.path)/journal").text.contains(#""value_preview":"[1.50,"#))
         }
@@ -115,7 +125,8 @@ struct JournalTests {
     func text() async throws {
         try await TestNode.run { node async throws in
             let run = try await Run(on: node, protocol: 1)
-            #expect(try await run.call("complete", #""result":"\#(String(repeating: "x", count: 70_000))""#).status == 413)
+            #expect(
+                try await run.call("complete", #""result":"\#(String(repeating: "x", count: 70_000))""#).status == 413)
             let text = String(repeating: "x", count: 60_000)
             #expect(try await run.call("complete", #""result":"\#(text)""#).status == 204)
             #expect(try await node.get(run.path).json["result"]?["data"]?.stringValue == text)
@@ -126,7 +137,8 @@ struct JournalTests {
     func deferred() async throws {
         try await TestNode.run { node async throws in
             let part = String(repeating: "x", count: 60_000)
-            var run = try await Run(on: node, parameters: "{\((0..<5).map { #""p\#($0)":"\#(part)""# }.joined(separator: ","))}")
+            var run = try await Run(
+                on: node, parameters: "{\((0..<5).map { #""p\#($0)":"\#(part)""# }.joined(separator: ","))}")
             try await run.call("complete", #""release":true"#)
             let claim = try await run.claim()
             #expect(claim.text.contains(#""deferred":true"#) && claim.text.utf8.count < 2_000)

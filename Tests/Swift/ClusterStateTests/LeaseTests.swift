@@ -94,9 +94,13 @@ struct LeaseTests {
             (command.holder, command.id, command.microUsd, command.timeoutMilliseconds) = (lease, id, amount, 60_000)
             return try cluster.request(.budgetReserved(command)).outcome
         }
-        #expect(try [reserve(1, 10), reserve(2, 10), reserve(3, 10)] == [.done(count: 1), .done(count: 1), .rejected(.stale)])
+        #expect(
+            try [reserve(1, 10), reserve(2, 10), reserve(3, 10)] == [
+                .done(count: 1), .done(count: 1), .rejected(.stale),
+            ])
         try cluster.request(
-            .usageReported(.with { ($0.taskID, $0.isCurrent, $0.reservation, $0.usage.costMicroUsd) = ("a", true, 1, 4) }))
+            .usageReported(
+                .with { ($0.taskID, $0.isCurrent, $0.reservation, $0.usage.costMicroUsd) = ("a", true, 1, 4) }))
         #expect(try reserve(3, 10) == .done(count: 1) && !cluster.task("a").record.jobs[0].lease.isOverBudget)
         #expect(try reserve(4, 22) == .done(count: 0) && cluster.task("a").record.jobs[0].lease.isOverBudget)
         #expect(try cluster.state.reservedBudget(of: cluster.task("a").record) == 20)

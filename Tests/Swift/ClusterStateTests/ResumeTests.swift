@@ -25,7 +25,9 @@ struct ResumeTests {
         try cluster.fireAllTimers()
         #expect(cluster.state.task(key("a")) == nil && cluster.names(of: "a").isEmpty)
         try cluster.resume("a", from: from) { command in
-            command.evidence = [.with { ($0.taskID, $0.status, $0.revision) = ("a", task.status, task.revision.rawValue) }]
+            command.evidence = [
+                .with { ($0.taskID, $0.status, $0.revision) = ("a", task.status, task.revision.rawValue) }
+            ]
             command.archive.spec = task.spec
             command.archive.attempt = task.record.attempt
             command.archive.createdRevision = task.record.createdRevision
@@ -89,7 +91,9 @@ struct ResumeTests {
         try cluster.restart()
         try restore(parts, in: &cluster)
         #expect(try cluster.lease().step == 1 && cluster.task("a").record.runAttempt == 2)
-        #expect(cluster.names(of: "a", step: 1).count == 300 && cluster.state.steps(of: key("a"))[0].record?.result.length == 7)
+        #expect(
+            cluster.names(of: "a", step: 1).count == 300
+                && cluster.state.steps(of: key("a"))[0].record?.result.length == 7)
     }
 
     @Test("a task whose restore fails can be resumed again")
@@ -108,7 +112,7 @@ struct ResumeTests {
         var cluster = try Cluster.withWorkers(nodes: 1)
         try cluster.submitToWorkers("old")
         try cluster.fail(try #require(try cluster.claim()))
-        try cluster.join(1, boot: 2, version: ClusterState.journalSince)
+        try cluster.join(1, version: ClusterState.journalSince)
         try cluster.propose(.setMachineVersion(.with { $0.version = ClusterState.journalSince }))
         try cluster.submitToWorkers("done")
         try cluster.report(try cluster.lease()) { $0.finish = .completed }

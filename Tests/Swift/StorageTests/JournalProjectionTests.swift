@@ -14,7 +14,8 @@ struct JournalProjectionTests {
     private func work(on id: String, _ outcome: StepOutcomeCode, in log: inout LoggedState) throws {
         let lease = [log.state.revision.rawValue, 0, 0, 1].withUnsafeBytes { Data($0) }
         try log.request(
-            .jobsClaimed(.with { ($0.queues, $0.worker, $0.timeoutMilliseconds, $0.leaseSha256) = (["q"], "w", 1, [lease]) }))
+            .jobsClaimed(
+                .with { ($0.queues, $0.worker, $0.timeoutMilliseconds, $0.leaseSha256) = (["q"], "w", 1, [lease]) }))
         var checkpoint = CheckpointSaved()
         (checkpoint.holder.taskID, checkpoint.holder.leaseSha256) = (id, lease)
         (checkpoint.name, checkpoint.value) = ("card", Payload(bytes: #"{"number":"4111"}"#.utf8))
@@ -40,7 +41,8 @@ struct JournalProjectionTests {
             let store = JournalStore(pool: database.pool)
             func project() async throws {
                 let watermark = try await projection.watermark(of: cluster)
-                try log.propose(.persisted(try await projection.write(log.outbox, of: log.state, after: watermark).persisted))
+                try log.propose(
+                    .persisted(try await projection.write(log.outbox, of: log.state, after: watermark).persisted))
             }
             for (id, outcome) in [("done", StepOutcomeCode.completed), ("failed", .failed), ("deleted", .failed)] {
                 try log.submit(id) { $0.steps[0].queue = "q" }
@@ -50,7 +52,8 @@ struct JournalProjectionTests {
             let key = try log.view("failed").key
             let parts = try await store.resumeParts(of: key, in: cluster, vault: policy.vault, includesExpired: true)
             #expect(try parts == log.state.resumeParts(of: log.view("failed")))
-            #expect(try await database.count("SELECT count(*) FROM task_resumes WHERE position('4111' IN data) = 0") == 2)
+            #expect(
+                try await database.count("SELECT count(*) FROM task_resumes WHERE position('4111' IN data) = 0") == 2)
             #expect(try await database.count("SELECT count(*) FROM task_journal WHERE content LIKE '%[CARD]%'") == 3)
 
             try log.request(.taskDeleted(.with { $0.taskID = "deleted" }))

@@ -103,7 +103,7 @@ struct RollupTests {
         "they equal a scan after an upgrade, reruns and deletions, however much has been folded",
         arguments: seeds(1...3))
     func equalAScan(seed: UInt64) async throws {
-        var (log, tasks) = (try LoggedState(), RandomTasks(seed: seed))
+        var (log, tasks) = (try LoggedState(machineVersion: ClusterState.workersSince), RandomTasks(seed: seed))
         try await Database.with(machineVersion: ClusterState.documentsSince) { database in
             for round in 0..<4 {
                 try change(&log, &tasks, round: round)

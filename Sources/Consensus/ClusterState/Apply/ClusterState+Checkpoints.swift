@@ -18,6 +18,12 @@ extension ClusterState {
             let isPending = command.details.contentCode == .pending
             let known = tables.checkpoints[place]
             if let known, isPending || known.details.contentCode != .pending { return .done(count: 0) }
+            // Values can go to the file store, so they leave an eighth of the room to errors and approval requests.
+            if command.hasDetails, command.details.contentCode == .value, !command.value.isEmpty,
+                command.value.length.addingSaturated(record.checkpointBytes) > limits.checkpointBytesPerTask / 8 * 7
+            {
+                return .rejected(.tooLarge(limitBytes: limits.checkpointBytesPerTask))
+            }
             let fileBytes = command.details.file.length
             if let rejection = makeRoom(for: command.value, fileBytes: fileBytes, isNew: known == nil, key, &record) {
                 return .rejected(rejection)
@@ -142,7 +148,9 @@ extension ClusterState {
             return fits ? nil : .tooLarge(limitBytes: limits.valueBytesPerTask)
         }
         guard excess(in: record) != nil else { return nil }
-        let spent = steps(of: key).filter { $0.status == .completed }.flatMap { checkpointRows(of: key, step: $0.ordinal) }
+        let spent = steps(of: key).filter { $0.status == .completed }.flatMap {
+            checkpointRows(of: key, step: $0.ordinal)
+        }
         var without = record
         for row in spent { without.uncount(row.value.record, at: row.key) }
         if let rejection = excess(in: without) { return rejection }

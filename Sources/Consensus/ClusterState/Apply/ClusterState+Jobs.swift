@@ -187,7 +187,8 @@ extension ClusterState {
 
     /// Takes a job from its worker, and adds the time of the lease to the step's duration.
     mutating func endLease(
-        ofJob job: Int, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec, as end: NoteCode, error: String = ""
+        ofJob job: Int, _ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec, as end: NoteCode,
+        error: String = ""
     ) {
         noteAttempt(record.jobs[job], as: end, error: error, key, &record)
         let (lease, stepKey) = (record.jobs[job].lease, rowKey(ofStep: record.jobs[job].step, key, record, spec))

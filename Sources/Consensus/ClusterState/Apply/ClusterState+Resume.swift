@@ -134,7 +134,8 @@ extension ClusterState {
         for checkpoint in part.checkpoints {
             var row = checkpoint.record
             row.value = keep(row.value)
-            let place = CheckpointKey(key, step: checkpoint.step, isApproval: checkpoint.isApproval, name: checkpoint.name)
+            let place = CheckpointKey(
+                key, step: checkpoint.step, isApproval: checkpoint.isApproval, name: checkpoint.name)
             putCheckpoint(row, at: place, of: &record)
         }
     }

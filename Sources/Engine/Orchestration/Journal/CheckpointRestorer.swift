@@ -21,7 +21,8 @@ public struct CheckpointRestorer: Sendable {
     }
 
     public var duties: [LeaderDuty] {
-        let restoring = LeaderDuty(name: "restore the checkpoints of resumed tasks", wakesOn: { $0.restoringCount }) { _ in
+        let restoring = LeaderDuty(name: "restore the checkpoints of resumed tasks", wakesOn: { $0.restoringCount }) {
+            _ in
             try await restoreSome()
             return cluster.state.restoringCount > 0 ? .after(.zero) : .idle
         }
@@ -60,11 +61,15 @@ public struct CheckpointRestorer: Sendable {
             }
         }
         repeat {
-            guard command.part < parts.count else { return try await fail(command, of: task, because: "a part is missing") }
+            guard command.part < parts.count else {
+                return try await fail(command, of: task, because: "a part is missing")
+            }
             command.data = Data(parts[Int(command.part)])
             command.isLast = command.part == parts.count - 1
             let outcome = try await cluster.propose(.checkpointsRestored(command), tenant: task.key.tenant)
-            if case .rejected(.invalid) = outcome { return try await fail(command, of: task, because: "they are damaged") }
+            if case .rejected(.invalid) = outcome {
+                return try await fail(command, of: task, because: "they are damaged")
+            }
             // The task was cancelled, or another leader has restored this part.
             guard case .task = outcome else { return }
             command.part += 1

@@ -61,7 +61,8 @@ struct JournalBuffer: Sendable {
             let count = lost.reduce(0) { $0 + max(1, $1.dropped) }
             let first = lost.first { $0.entry.kind != .message } ?? lost[0]
             let position = JournalEntry.Position(first.entry.position.startedAt, id: "gap.buffer.\(first.number)")
-            let gap = JournalEntry.gap(at: position, count: count, reason: "a node's buffer was full without PostgreSQL")
+            let gap = JournalEntry.gap(
+                at: position, count: count, reason: "a node's buffer was full without PostgreSQL")
             lastNumber += 1
             tasks[task, default: []].append(Item(number: lastNumber, task: task, entry: gap, dropped: count))
             bytes += gap.bytes

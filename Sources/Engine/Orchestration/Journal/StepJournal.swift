@@ -53,7 +53,8 @@ public struct StepJournal: Sendable {
         let status = call.error == nil ? "completed" : "failed"
         var entry = finished(.toolCall, name: call.name, status: status, after: call.duration) { _ in }
         entry.setContent { json in
-            let arguments = call.arguments.utf8.count <= Self.textBytes ? JSONValue.read(Array(call.arguments.utf8)) : nil
+            let arguments =
+                call.arguments.utf8.count <= Self.textBytes ? JSONValue.read(Array(call.arguments.utf8)) : nil
             if let arguments {
                 json.field("arguments", raw: policy.redacted(json: arguments.written()))
             } else {
@@ -111,7 +112,8 @@ public struct StepJournal: Sendable {
     }
 
     private func finished(
-        _ kind: JournalEntry.Kind, name: String, status: String, after duration: Duration, more: (inout JSONWriter) -> Void
+        _ kind: JournalEntry.Kind, name: String, status: String, after duration: Duration,
+        more: (inout JSONWriter) -> Void
     ) -> JournalEntry {
         let end = WallTime.system()
         let start = WallTime(microsecondsSince1970: end.microsecondsSince1970 - Int64(duration / .microseconds(1)))
@@ -127,7 +129,9 @@ public struct StepJournal: Sendable {
             let content = JSONWriter.document { json in json.object { write(message, to: &$0) } }
             var digest = StreamDigest()
             digest.update(content)
-            var entry = JournalEntry(.message, at: JournalEntry.Position(message: String(digest.text.prefix(24)))) { _ in }
+            var entry = JournalEntry(.message, at: JournalEntry.Position(message: String(digest.text.prefix(24)))) {
+                _ in
+            }
             entry.content = content
             return entry
         }

@@ -31,7 +31,9 @@ struct JournalReader: Sendable {
     /// - Parameters:
     ///   - derived: entries that the caller has taken from the task's executions.
     ///   - state: read before the other sources. Entries only move from it and from the buffer to PostgreSQL, so none is missed.
-    func page(_ query: JournalQuery, of key: TaskKey, derived: [JournalEntry], in state: ClusterState, withContent: Bool)
+    func page(
+        _ query: JournalQuery, of key: TaskKey, derived: [JournalEntry], in state: ClusterState, withContent: Bool
+    )
         async throws(Problem) -> Page
     {
         let buffered = recorder.buffered(of: key)
@@ -97,7 +99,9 @@ struct JournalReader: Sendable {
         return page
     }
 
-    private func attach(to page: inout Page, from buffered: [JournalEntry], of key: TaskKey, in state: ClusterState) async {
+    private func attach(to page: inout Page, from buffered: [JournalEntry], of key: TaskKey, in state: ClusterState)
+        async
+    {
         var wanted = Set(page.entries.flatMap(\.attachmentPositions))
         for entry in buffered where wanted.remove(entry.position) != nil { page.attachments[entry.position] = entry }
         guard !wanted.isEmpty, recorder.store != nil else { return }

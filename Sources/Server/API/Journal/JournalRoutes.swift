@@ -34,7 +34,8 @@ struct JournalRoutes: RouteGroup, RequestHandler {
                 method: .get, path: "/api/v1/tasks/{task_id}/journal", access: .needs(.readTasks),
                 operation: "read_journal",
                 summary: "List a task's attempts, checkpoints, approvals, model calls, tool calls and log lines.",
-                query: query, headers: ["X-Amas-Index"], responses: [.init(200, "A page of entries.", schema: "Journal")],
+                query: query, headers: ["X-Amas-Index"],
+                responses: [.init(200, "A page of entries.", schema: "Journal")],
                 handler: readJournal),
             Route(
                 method: .get, path: "/api/v1/tasks/{task_id}/data", access: .needs(.readTasks), operation: "read_data",
@@ -128,7 +129,8 @@ extension JournalReader.Page {
         }
         json.name("messages")
         json.object { json in
-            for message in attachments.values.filter({ $0.kind == .message }).sorted(by: { $0.position < $1.position }) {
+            for message in attachments.values.filter({ $0.kind == .message }).sorted(by: { $0.position < $1.position })
+            {
                 json.name(message.position.id)
                 json.raw(message.content ?? message.fields)
             }

@@ -35,7 +35,8 @@ struct ResumeRoute: RouteGroup, RequestHandler {
             Route(
                 method: .post, path: "/api/v1/tasks/{task_id}/resume", access: .needsForTask(.executeTasks),
                 operation: "resume_task",
-                summary: "Continue a failed task or a dead letter from its checkpoints, with the same idempotency keys.",
+                summary:
+                    "Continue a failed task or a dead letter from its checkpoints, with the same idempotency keys.",
                 headers: ["Idempotency-Key"], body: .json(schema: "Resumption", isOptional: true),
                 responses: [
                     .init(202, "The task will run.", schema: "Task"),
@@ -75,7 +76,8 @@ struct ResumeRoute: RouteGroup, RequestHandler {
     private func ordinal(ofStep id: String?, in task: StoredTask) throws(Problem) -> UInt32 {
         if id == nil, task.plan.count == 1 { return 0 }
         guard let place = task.plan.firstIndex(where: { $0.id == id }) else {
-            throw .invalid("step", "must name the step of the checkpoint: \(task.plan.map(\.id).joined(separator: ", "))")
+            throw .invalid(
+                "step", "must name the step of the checkpoint: \(task.plan.map(\.id).joined(separator: ", "))")
         }
         return UInt32(place)
     }
@@ -84,7 +86,9 @@ struct ResumeRoute: RouteGroup, RequestHandler {
     private func checkStoredParts(of task: StoredTask, _ resumption: Resumption, in state: ClusterState)
         async throws(Problem)
     {
-        guard let store = journal.store, let identity = ClusterIdentity(state) else { throw Self.notResumable(task.status) }
+        guard let store = journal.store, let identity = ClusterIdentity(state) else {
+            throw Self.notResumable(task.status)
+        }
         try await Problem.offLoop { [vault = journal.policy.vault] in
             let parts: [[UInt8]]
             do throws(JournalStore.ResumeError) {

@@ -16,7 +16,9 @@ extension StoredTask {
         }
     }
 
-    private func toolEntries(of execution: StoredExecution, from start: WallTime, policy: JournalPolicy) -> [JournalEntry] {
+    private func toolEntries(of execution: StoredExecution, from start: WallTime, policy: JournalPolicy)
+        -> [JournalEntry]
+    {
         guard let result = execution.result, let tools = RawJSON.member("tools", of: result),
             let runs = try? AgentJSON.decode([ToolRun].self, from: tools)
         else { return [] }
@@ -32,7 +34,6 @@ extension StoredTask {
             var entry = JournalEntry(.toolCall, at: position, until: time, step: execution.step, summary)
             entry.setContent { json in
                 json.field("arguments", object: { writeArguments(to: &$0, policy: policy) })
-                json.field("result", run.ok ? execution.summary : nil)
                 json.field("error", run.error)
             }
             return entry

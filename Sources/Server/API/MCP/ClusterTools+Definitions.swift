@@ -40,6 +40,7 @@ extension ClusterTools {
         "task_id": Schemas.string, "status": Schemas.string, "summary": ["type": ["string", "null"]],
         "output": ["type": ["string", "null"], "description": "The report, in Markdown."],
         "data": ["description": "The value that a worker returned."], "error": ["type": ["object", "null"]],
+        "data_file": ["type": ["object", "null"], "description": "Set if the value is too large for data."],
         "waiting": ["type": ["string", "null"], "description": "Why the task is not running."],
     ])
 

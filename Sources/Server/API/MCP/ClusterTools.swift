@@ -135,7 +135,7 @@ struct ClusterTools: RequestHandler {
         return [
             "task_id": task["task_id"] ?? .null, "status": task["status"] ?? .null, "summary": task["summary"] ?? .null,
             "output": task["output"] ?? .null, "data": task["result"]?["data"] ?? .null,
-            "error": task["error_details"] ?? .null,
+            "data_file": task["result"]?["data_file"] ?? .null, "error": task["error_details"] ?? .null,
             "waiting": waiting.map { .string($0.message) } ?? .null,
         ]
     }

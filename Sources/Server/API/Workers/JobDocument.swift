@@ -79,7 +79,9 @@ struct JobDocument {
                 let task = try await tasks.document(dependency, state, isStrong: true)
                 if let result = task.result { inputs.append((dependency.id, result, dependency)) }
                 for step in task.currentExecutions where task.currentExecutions.count > 1 && step.status == .completed {
-                    if let result = step.result { inputs.append(("\(dependency.id)/\(step.stepID)", result, dependency)) }
+                    if let result = step.result {
+                        inputs.append(("\(dependency.id)/\(step.stepID)", result, dependency))
+                    }
                 }
             } catch {
                 guard error.code == .notFound else { throw error }

@@ -46,7 +46,8 @@ extension Schemas {
 
     private static func underLease(_ fields: [String: JSONValue], optional: [String: JSONValue] = [:]) -> JSONValue {
         object(
-            fields.merging(optional) { $1 }.merging(["lease": lease]) { $1 }, required: ["lease"] + fields.keys.sorted(),
+            fields.merging(optional) { $1 }.merging(["lease": lease]) { $1 },
+            required: ["lease"] + fields.keys.sorted(),
             isClosed: true)
     }
 
@@ -78,7 +79,8 @@ extension Schemas {
         "items": object(
             [
                 "number": whole(1...WorkRoutes.linesPerLease), "at": leaseSeconds, "level": logName, "logger": logName,
-                "checkpoint": logName, "message": text(0...WorkRoutes.outputBytes), "dropped": whole(0...Int(Int32.max)),
+                "checkpoint": logName, "message": text(0...WorkRoutes.outputBytes),
+                "dropped": whole(0...Int(Int32.max)),
             ], required: ["number", "at", "message"], isClosed: true),
     ]
     private static let logName: JSONValue = text(0...Limits.version1.checkpointNameBytes)
@@ -91,7 +93,8 @@ extension Schemas {
             ],
             "agents": [
                 "type": "array", "items": text(1...Limits.version1.identifierBytes),
-                "maxItems": .integer(Int64(Limits.version1.agents)), "description": "Default: all agents of the queues.",
+                "maxItems": .integer(Int64(Limits.version1.agents)),
+                "description": "Default: all agents of the queues.",
             ],
             "protocol": whole(1...2),
             "worker": text(1...Limits.version1.nameBytes), "max": whole(1...Limits.version1.jobsPerClaim),
@@ -122,7 +125,8 @@ extension Schemas {
                     "retry_after_seconds": ["type": "number", "minimum": 0, "maximum": 86_400],
                     "traceback": text(0...WorkRoutes.outputBytes),
                     "forget": [
-                        "type": "array", "items": checkpointName, "maxItems": .integer(Int64(Limits.version1.forgottenErrors)),
+                        "type": "array", "items": checkpointName,
+                        "maxItems": .integer(Int64(Limits.version1.forgottenErrors)),
                     ],
                 ], required: ["message"], isClosed: true),
             "approval": object(

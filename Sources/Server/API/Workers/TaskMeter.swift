@@ -185,7 +185,8 @@ struct TaskMeter: Sendable {
         call.usage = error.attempts.compactMap(\.usage).reduce(TokenUsage(input: 0, output: 0), +)
         call.cost = error.attempts.reduce(.zero) { $0 + $1.cost }
         call.status = Task.isCancelled || endOfLease != nil ? .interrupted : .failed
-        call.error = problem?.detail ?? error.attempts.last.map { $0.errorText ?? $0.outcomeName } ?? "no provider was called"
+        call.error =
+            problem?.detail ?? error.attempts.last.map { $0.errorText ?? $0.outcomeName } ?? "no provider was called"
         await book(call, response: nil)
         return problem
     }

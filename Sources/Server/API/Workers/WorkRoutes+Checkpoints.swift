@@ -96,11 +96,30 @@ extension WorkRoutes {
     }
 
     /// - Returns: whether the name now has this content.
-    private func store(_ content: [UInt8], as command: CheckpointSaved, of job: JobView, _ token: LeaseToken, _ call: Call)
+    private func store(
+        _ content: [UInt8], as command: CheckpointSaved, of job: JobView, _ token: LeaseToken, _ call: Call
+    )
         async throws(Problem) -> Bool
     {
+        let isValue = command.details.contentCode == .value
+        if !isValue || !ValueStore.needsFile(checkpointOf: content.count, in: job.task.record) {
+            do throws(Problem) {
+                return try await commit(content, in: nil, as: command, of: job, token, call)
+            } catch {
+                // Checkpoints that were stored in parallel have taken the room in the log.
+                guard isValue, error.code == .tooLarge else { throw error }
+            }
+        }
+        return try await commit(
+            content, in: try await file(for: content, of: job.task), as: command, of: job, token, call)
+    }
+
+    /// - Parameter file: nil if the content goes into the log.
+    private func commit(
+        _ content: [UInt8], in file: ValueFile?, as command: CheckpointSaved, of job: JobView, _ token: LeaseToken,
+        _ call: Call
+    ) async throws(Problem) -> Bool {
         var command = command
-        let file = command.details.contentCode == .value ? try await file(for: content, of: job.task) : nil
         if let file {
             command.details.file = file
         } else if !content.isEmpty {
@@ -120,19 +139,20 @@ extension WorkRoutes {
             throw stale(token, call)
         }
         if isNew {
-            stepJournal(of: job)?.record(value: content, ofCheckpointAt: StateJournal.position(of: stored, step: token.step))
+            stepJournal(of: job)?.record(
+                value: content, ofCheckpointAt: StateJournal.position(of: stored, step: token.step))
             return true
         }
         // A repeated reservation finds its own call, also if that has been filled since.
         if command.details.contentCode == .pending { return stored.details.call == command.details.call }
         let digest = stored.details.hasFile ? stored.details.file.sha256 : stored.value.sha256
-        return stored.details.contentCode == command.details.contentCode && digest == (file?.sha256 ?? command.value.sha256)
+        return stored.details.contentCode == command.details.contentCode
+            && digest == (file?.sha256 ?? command.value.sha256)
     }
 
-    /// Nil if the value goes into the log.
+    /// Nil if the cluster has no file store, and the value may fit in the log.
     private func file(for value: [UInt8], of task: TaskView) async throws(Problem) -> ValueFile? {
-        guard ValueStore.needsFile(checkpointOf: value.count, in: task.record) else { return nil }
-        return try await values.offLoop { store -> ValueFile? in
+        try await values.offLoop { store -> ValueFile? in
             do {
                 return try await store.store(checkpoint: value, of: task)
             } catch ValueStore.Failure.store(.noSharedStore) where value.count <= Limits.version1.checkpointBytes {
@@ -174,7 +194,8 @@ extension WorkRoutes {
             let value = view.record.value
             let isListed = !value.isEmpty && value.length <= Self.listedValueBytes
             page.append((view, isListed ? try await state.bytes(of: value) : nil))
-            bytes += view.name.utf8.count + view.record.details.call.utf8.count + (isListed ? Int(value.length) : 0) + 64
+            bytes +=
+                view.name.utf8.count + view.record.details.call.utf8.count + (isListed ? Int(value.length) : 0) + 64
         }
         return .json { json in
             json.name("checkpoints")
@@ -193,7 +214,8 @@ extension WorkRoutes {
         let (token, job) = try await lease(text, call)
         // Another node may have stored it a moment ago.
         let state = try await newest()
-        guard let stored = state.checkpoint(name, of: job.task.key, step: token.step), stored.details.contentCode == .value
+        guard let stored = state.checkpoint(name, of: job.task.key, step: token.step),
+            stored.details.contentCode == .value
         else {
             guard token.job(in: state) != nil else { throw stale(token, call) }
             throw Problem(.notFound, "the step has no value under this name")

@@ -15,6 +15,8 @@ extension WorkRoutes {
     static let longestLeaseSeconds: Int64 = Int64(Limits.version1.leaseMilliseconds / 1_000)
     /// The size of a claim's response with protocol 2, apart from the fields that every job needs.
     private static let claimResponseBytes = 256 << 10
+    /// With protocol 1, a response takes no further job beyond this.
+    private static let largestResponseBytes = 8 << 20
     /// The slowest link on which a worker gets a response before its leases expire.
     private static let downloadBytesPerSecond = 500_000
     private static let longestPreparation = Duration.seconds(60)
@@ -30,7 +32,8 @@ extension WorkRoutes {
         let seconds = fields.integer("lease_seconds", 2...Self.longestLeaseSeconds) ?? Self.defaultLeaseSeconds
         command.timeoutMilliseconds = UInt32(seconds) * 1_000
         let limit = Int(fields.integer("max", 1...Int64(Limits.version1.jobsPerClaim)) ?? 1)
-        command.agents = fields.texts("agents", 1...Limits.version1.identifierBytes, atMost: Limits.version1.agents) ?? []
+        command.agents =
+            fields.texts("agents", 1...Limits.version1.identifierBytes, atMost: Limits.version1.agents) ?? []
         command.isProtocolTwo = fields.integer("protocol", 1...2) == 2
         try fields.check()
         if command.isProtocolTwo || !command.agents.isEmpty, !cluster.state.keepsJournal {
@@ -100,8 +103,15 @@ extension WorkRoutes {
         for secret in secrets {
             guard let job = state.job(leased: secret.id) else { continue }
             let token = LeaseToken(secret, for: job, at: state.revision)
+            // The log has limited the claim by all but the results of other tasks.
+            guard bytes <= Self.largestResponseBytes else {
+                _ = try? await propose(.jobReported(await report(.release, on: job, token)), call)
+                continue
+            }
             var document = JobDocument(job, lease: token, in: state, tasks)
-            if preparing == nil, document.mayBeLarge { preparing = workers.leases.hold(leases, for: Self.longestPreparation) }
+            if preparing == nil, document.mayBeLarge {
+                preparing = workers.leases.hold(leases, for: Self.longestPreparation)
+            }
             do throws(Problem) {
                 let room = claim.isProtocolTwo ? Self.claimResponseBytes - bytes : nil
                 try await document.load(in: state, tasks, values, within: room)
@@ -131,7 +141,8 @@ extension WorkRoutes {
     private func giveUp(_ job: JobView, _ token: LeaseToken, because problem: Problem, _ call: Call) async {
         guard problem.code == .valueLost else { return await postpone(token, because: problem, call) }
         let failure = WorkerOutcome.error(
-            message: "an input of the step cannot be read: \(problem.detail ?? "")", mayRetry: false, retryMilliseconds: nil)
+            message: "an input of the step cannot be read: \(problem.detail ?? "")", mayRetry: false,
+            retryMilliseconds: nil)
         _ = try? await propose(.jobReported(await report(failure, on: job, token)), call)
     }
 

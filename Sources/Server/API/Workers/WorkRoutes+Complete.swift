@@ -75,7 +75,9 @@ extension WorkRoutes {
     }
 
     /// The value stays in the result if it fits there, and otherwise goes to the file store.
-    private func commit(_ result: WorkerResult, on job: JobView, _ token: LeaseToken, _ call: Call) async throws(Problem) {
+    private func commit(_ result: WorkerResult, on job: JobView, _ token: LeaseToken, _ call: Call)
+        async throws(Problem)
+    {
         let limit = job.task.record.resultLimitBytes
         func fitting(_ candidates: [WorkerOutcome]) async -> JobReported? {
             for candidate in candidates {
@@ -132,10 +134,13 @@ extension WorkRoutes {
         guard isResult else { return .release }
         let value = body["result"].map { call.body[$0.range] } ?? ArraySlice("null".utf8)
         try Self.checkSize(of: value, "a result")
-        let text = body["result"]?.stringValue.map { journal.policy.redacted($0, cutTo: WorkerResult.copiedOutputBytes) }
+        let text = body["result"]?.stringValue.map {
+            journal.policy.redacted($0, cutTo: WorkerResult.copiedOutputBytes)
+        }
         return .result(
             WorkerResult(
-                data: journal.policy.redacted(json: Array(value)), summary: summary.map(redact), output: output.map(redact),
+                data: journal.policy.redacted(json: Array(value)), summary: summary.map(redact),
+                output: output.map(redact),
                 text: text?.storable, quality: quality))
     }
 

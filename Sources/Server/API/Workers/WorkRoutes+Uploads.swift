@@ -15,7 +15,8 @@ extension WorkRoutes {
         guard task.spec.uploads.contains(id) else {
             throw Problem(.notFound, "the task does not name this upload as upload:ID in its target or in a parameter")
         }
-        guard let file = try await Problem.offLoop({ try await files.file(id, .upload, tenant: task.key.tenant) }) else {
+        guard let file = try await Problem.offLoop({ try await files.file(id, .upload, tenant: task.key.tenant) })
+        else {
             throw Problem(.notFound, "the upload has expired or was deleted")
         }
         var answer = Answer.stream(type: "application/octet-stream") { [files] write in

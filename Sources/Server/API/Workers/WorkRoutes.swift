@@ -59,7 +59,8 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
         ) -> Route {
             // These calls are as frequent as steps.
             let traits = RouteTraits(
-                bodyBytes: isLarge ? max(Self.valueBodyBytes, limits.bodyBytes) : nil, rateLimit: .exempt, log: .failures,
+                bodyBytes: isLarge ? max(Self.valueBodyBytes, limits.bodyBytes) : nil, rateLimit: .exempt,
+                log: .failures,
                 endsWithClient: true)
             return Route(
                 method: .post, path: Self.prefix + name, access: .needs(.workQueues), traits: traits,
@@ -100,10 +101,12 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
                 "value", "read_value", "Get the value of one checkpoint.", body: "WorkName",
                 [.init(200, "The value.", schema: "AnyValue"), Self.missing, stale, lost], readValue),
             route(
-                "upload", "download_upload", "Download an upload that the leased step's task names.", body: "WorkUpload",
+                "upload", "download_upload", "Download an upload that the leased step's task names.",
+                body: "WorkUpload",
                 [.init(200, "The bytes of the upload."), Self.missing, stale], download),
             route(
-                "log", "log_work", "Add log lines to the task's journal. Safe to repeat.", body: "WorkLog", isLarge: true,
+                "log", "log_work", "Add log lines to the task's journal. Safe to repeat.", body: "WorkLog",
+                isLarge: true,
                 [.init(204, "Recorded."), stale], log),
         ]
     }

@@ -25,7 +25,8 @@ extension ClusterState {
     func require(version: UInt32, for subject: String) throws(Problem) {
         guard machineVersion < version else { return }
         throw Problem(
-            .wrongState, "\(subject) needs state machine version \(version), which starts once all nodes have been upgraded")
+            .wrongState,
+            "\(subject) needs state machine version \(version), which starts once all nodes have been upgraded")
     }
 }
 
@@ -53,7 +54,8 @@ extension Problem {
     init(_ failure: ValueStore.Failure) {
         switch failure {
         case .lost:
-            self.init(.valueLost, "the file store no longer has the value; it was deleted, or lost with PostgreSQL's data")
+            self.init(
+                .valueLost, "the file store no longer has the value; it was deleted, or lost with PostgreSQL's data")
         case .sealing(let error): self.init(.storeUnavailable, error.description)
         case .store(.noSharedStore):
             self.init(.tooLarge, "in a cluster of several nodes, large values need PostgreSQL: set postgres.url")

@@ -10,7 +10,8 @@ struct JournalSettings: SettingGroup {
             meaning: "Store the prompts and responses of agents' model calls in the journal, after redaction."),
         Setting(
             key: "journal.resume_days", kind: .integer(14...3_650), standard: "\(JournalPolicy().resumeDays)",
-            meaning: "How long PostgreSQL keeps the unredacted checkpoints of a failed task, so that it can be resumed."),
+            meaning: "How long PostgreSQL keeps the unredacted checkpoints of a failed task, so that it can be resumed."
+        ),
     ]
 
     private(set) var policy = JournalPolicy()
@@ -32,7 +33,9 @@ struct JournalFeature: NodeFeature {
 
     init(_ settings: JournalSettings, on node: NodeParts, api: BaseAPI) {
         let journal = node.journal
-        let restorer = journal.store.map { CheckpointRestorer(cluster: node.cluster, store: $0, policy: journal.policy) }
+        let restorer = journal.store.map {
+            CheckpointRestorer(cluster: node.cluster, store: $0, policy: journal.policy)
+        }
         duties = restorer?.duties ?? []
         services = [BackgroundService(from: .beforeListening, journal.run)]
     }

@@ -61,10 +61,12 @@ final class NodeParts: Sendable {
         var policy = configuration[JournalSettings.self].policy
         policy.redact = configuration.privacy.redactor(for: .storedOutput).redactDocument
         policy.vault = vault
-        let stores = try NodeStores(configuration, cluster: cluster, journal: policy, registry: registry, logger: logger)
+        let stores = try NodeStores(
+            configuration, cluster: cluster, journal: policy, registry: registry, logger: logger)
         self.stores = stores
         journal = JournalRecorder(
-            policy: policy, store: stores?.history.journal, state: { cluster.state }, registry: registry, logger: logger)
+            policy: policy, store: stores?.history.journal, state: { cluster.state }, registry: registry, logger: logger
+        )
 
         let caching = configuration[CacheSettings.self]
         redis = try CommandFailure.reporting {

@@ -36,8 +36,6 @@ struct JournalBatch: Sendable {
         var bytes: Int { entries.reduce(0) { $0 + $1.bytes } + parts.reduce(0) { $0 + $1.bytes.count } }
     }
 
-    /// The most statements that a batch of several tasks adds.
-    static let statements = 12
     /// A statement ends with the part that takes it past this.
     private static let statementBytes = 2 << 20
 

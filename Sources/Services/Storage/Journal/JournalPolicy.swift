@@ -29,7 +29,9 @@ public struct JournalPolicy: Sendable {
     public func content(ofValue value: some Collection<UInt8>) -> [UInt8] {
         JSONWriter.document(capacity: min(value.count, Self.valueBytes) + 32) { json in
             json.object { json in
-                guard value.count > Self.valueBytes else { return json.field("value", raw: redacted(json: Array(value))) }
+                guard value.count > Self.valueBytes else {
+                    return json.field("value", raw: redacted(json: Array(value)))
+                }
                 var cut = Array(value.prefix(Self.valueBytes))
                 // The cut must not split an escape, and the quote closes a string that it has left open.
                 while cut.suffix(6).contains(UInt8(ascii: "\\")) { cut.removeLast() }

@@ -13,7 +13,9 @@ enum JournalSQL {
     ])
 
     /// Safe to repeat. A resume can change an entry: an error that was replayed is then tried again.
-    static func writing(_ entries: [(task: TaskKey, entry: JournalEntry)]) -> [(statement: PostgresStatement, bytes: Int)] {
+    static func writing(_ entries: [(task: TaskKey, entry: JournalEntry)]) -> [(
+        statement: PostgresStatement, bytes: Int
+    )] {
         var groups: [(rows: [[PostgresValue]], bytes: Int)] = []
         for (task, entry) in entries {
             if groups.last.map({ $0.bytes >= statementBytes }) ?? true { groups.append(([], 0)) }

@@ -25,7 +25,8 @@ public struct JournalStore: Sendable {
     {
         guard let cluster = ClusterIdentity(state) else { throw .unavailable(reason: "the cluster is bootstrapping") }
         // The database's owner is checked only after a statement has run, so a read comes before the write.
-        _ = try await pool.rows(PostgresStatement("SELECT"), of: cluster, operation: "journal_write", timeout: Self.timeout)
+        _ = try await pool.rows(
+            PostgresStatement("SELECT"), of: cluster, operation: "journal_write", timeout: Self.timeout)
         let writes = JournalSQL.writing(entries).map(\.statement)
         let statements = DeletionSQL.guarding(writes, about: Array(Set(entries.map(\.task))), in: state)
         do throws(PostgresError) {
@@ -43,7 +44,9 @@ public struct JournalStore: Sendable {
     }
 
     /// The entries that exist at these positions, up to the one that takes them past `bytes`.
-    public func entries(at positions: [JournalEntry.Position], bytes: Int, of task: TaskKey, in cluster: ClusterIdentity)
+    public func entries(
+        at positions: [JournalEntry.Position], bytes: Int, of task: TaskKey, in cluster: ClusterIdentity
+    )
         async throws(StorageError) -> [JournalEntry]
     {
         try await entries(JournalSQL.reading(positions, of: task, bytes: bytes), cluster)

@@ -45,7 +45,9 @@ public struct StateJournal: Sendable {
     }
 
     /// - Parameter taskStart: the time of a checkpoint from before `ClusterState.journalSince`, which has none of its own.
-    private static func position(of checkpoint: CheckpointView, step: UInt32, taskStart: UInt64) -> JournalEntry.Position {
+    private static func position(of checkpoint: CheckpointView, step: UInt32, taskStart: UInt64)
+        -> JournalEntry.Position
+    {
         guard checkpoint.record.sequence == 0 else { return position(of: checkpoint.record, step: step) }
         let id = "checkpoint.\(step).0.\(Hexadecimal.text(checkpoint.name.utf8))"
         return JournalEntry.Position(WallTime(stored: taskStart), id: id)

@@ -46,7 +46,7 @@ struct BatchPlan {
                 let count = 1 + task.executions.count
                 let isWithin =
                     entries.count < limits.batchTasks && bytes + size <= limits.batchBytes
-                    && statements + count <= limits.batchStatements - (state.keepsJournal ? JournalBatch.statements : 0)
+                    && statements + count <= limits.batchStatements
                 guard entries.isEmpty || isWithin else { return }
                 bytes += size
                 statements += count
