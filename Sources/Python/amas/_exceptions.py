@@ -3,7 +3,9 @@
 import builtins
 import contextlib
 import inspect
+import os
 import sys
+import traceback
 from collections.abc import Iterator
 from typing import Any, cast
 
@@ -33,6 +35,21 @@ def message_of(error: BaseException) -> str:
         return str(error)
     except Exception:
         return "(the exception's __str__ has failed)"
+
+
+def traceback_of(error: BaseException) -> str:
+    """Leaves out the frames of this package, which would be two thirds of the text."""
+    trace = traceback.TracebackException.from_exception(error)
+    _remove_own_frames(trace)
+    return "".join(trace.format())
+
+
+def _remove_own_frames(trace: traceback.TracebackException) -> None:
+    package = os.path.dirname(__file__)
+    trace.stack[:] = [frame for frame in trace.stack if os.path.dirname(frame.filename) != package]
+    for related in (trace.__cause__, trace.__context__, *(getattr(trace, "exceptions", None) or ())):
+        if related is not None:
+            _remove_own_frames(related)
 
 
 def describe(error: BaseException) -> dict[str, Any]:

@@ -2,12 +2,11 @@
 
 import datetime
 import math
-import traceback
 from dataclasses import dataclass
 from typing import Any
 
 from ._attempt import Attempt
-from ._exceptions import members_of, message_of
+from ._exceptions import members_of, message_of, traceback_of
 from ._json import clean, encode
 from ._lease import check_size
 from ._transport import log
@@ -98,7 +97,7 @@ def _fail(attempt: Attempt, error: BaseException) -> None:
         message = f"{type(decisive).__name__}: {message}"
     if len(leaves) > 1:
         message += f" (and {len(leaves) - 1} more in the exception group)"
-    trace = lease.redact("".join(traceback.format_exception(error)))
+    trace = lease.redact(traceback_of(error))
     failure: dict[str, object] = {
         "message": clean(lease.redact(message), ERROR_BYTES),
         "retry": not isinstance(decisive, NonRetryableError),

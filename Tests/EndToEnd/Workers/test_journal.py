@@ -66,6 +66,7 @@ def test_the_journal_explains_a_failure(cluster, client, serve):
     ]
     trace = eventually(lambda: client.journal(task.id, kinds=["attempt"])[1].get("traceback"), "the traceback", 10)
     assert 'return {"EUR": 1}[currency]' in trace
+    assert "/amas/_" not in trace
     checkpoints = {entry["name"]: entry for entry in entries if entry["kind"] == "checkpoint"}
     assert (checkpoints["euros"]["value"], checkpoints["dollars"]["replayed"]) == (1, False)
     assert "GBP" in checkpoints["pounds"]["error"]
