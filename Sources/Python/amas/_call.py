@@ -7,7 +7,9 @@ from typing import TYPE_CHECKING, NamedTuple
 
 from ._branches import Branch, tick
 from ._fingerprint import MUTATED, Fingerprint, fingerprint
+from ._handlers import caught_error
 from ._json import clean, encode
+from ._subjects import Subjects, subjects_of
 from .checkpoint import Checkpoint
 
 if TYPE_CHECKING:
@@ -31,6 +33,7 @@ class Identity(NamedTuple):
     # Counts those that also have the same content digest.
     occurrence: int
     digests: Fingerprint
+    subjects: Subjects
     # For messages only, since it changes with the code.
     site: str
     # The place among the calls of its level in the order of finishing.
@@ -46,11 +49,13 @@ class Identity(NamedTuple):
         """None for a checkpoint that an earlier release or another library has stored."""
         if not text or not text.startswith(f'["{FORMAT}",'):
             return None
-        _, start, length, path, position, occurrence, digests, site, ticket, is_typed = json.loads(text)
+        _, start, length, path, position, occurrence, digests, subjects, site, ticket, is_typed = json.loads(text)
         prefix = name[:start]
         base = name[start : start + length]
         order = (ticket[0], ticket[1]) if ticket else None
-        return Identity(prefix, base, path, position, occurrence, Fingerprint(*digests), site, order, is_typed)
+        return Identity(
+            prefix, base, path, position, occurrence, Fingerprint(*digests), tuple(subjects), site, order, is_typed
+        )
 
     def describe(self) -> str:
         return f"call {self.position} of {self.base!r}{' in a parallel branch' if self.path else ''} at {self.site}"
@@ -70,6 +75,8 @@ class Call:
         self.branch: Branch = branch
         self.function: Callable[..., object] = function
         self.started: int = tick()
+        # Set for a call from an `except` clause.
+        self.reacts_to: BaseException | None = caught_error()
         reading = fingerprint(function, args, kwargs)
         digests = reading.digests
         self.has_data: bool = reading.has_data
@@ -79,7 +86,9 @@ class Call:
             self.arguments = args, kwargs
         place = clean(f"{os.path.basename(site[0])}:{site[1]}", SITE_BYTES)
         # The matcher counts the call, and gives it its stored name.
-        self.identity: Identity = Identity(branch.level.prefix, options.name, branch.path, 0, 0, digests, place)
+        self.identity: Identity = Identity(
+            branch.level.prefix, options.name, branch.path, 0, 0, digests, subjects_of(reading.variables), place
+        )
         self.name: str = ""
         self.entry: Entry | None = None
         self.is_first_of_name: bool = False
@@ -97,10 +106,16 @@ class Call:
     def discount_mutations(self) -> None:
         """A replay skips the function, so a list or a counter that the function changes will differ there."""
         if arguments := self.arguments:
-            pairs = zip(self.identity.digests, fingerprint(self.function, *arguments).digests, strict=True)
-            digests = Fingerprint(*(before if before == after else MUTATED for before, after in pairs))
-            self.identity = self.identity._replace(digests=digests)
+            reading = fingerprint(self.function, *arguments)
+            self.identity = self.identity._replace(
+                digests=Fingerprint(*_unchanged(self.identity.digests, reading.digests)),
+                subjects=_unchanged(self.identity.subjects, subjects_of(reading.variables)),
+            )
 
     @property
     def is_inside_retry(self) -> bool:
         return bool(self.branch.level.call) and any(outer.options.retry for outer in self.branch.enclosing_calls())
+
+
+def _unchanged(before: tuple[str, ...], after: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(first if first == second else MUTATED for first, second in zip(before, after, strict=True))

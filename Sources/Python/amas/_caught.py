@@ -5,6 +5,7 @@ from dataclasses import dataclass
 from ._branches import Branch, tick
 from ._call import Call
 from ._exceptions import members_of
+from .errors import RetryLater
 
 MOST_FORGOTTEN: int = 1_000
 
@@ -26,6 +27,8 @@ class CaughtErrors:
         # When each branch started its latest call that has a value or an approval.
         self._progress: dict[Branch, int] = {}
         self._last_start: int = 0
+        # The errors whose `except` clause has stored a value, such as a refund. Raising them again does not undo that.
+        self._answered: list[BaseException] = []
 
     def note_start(self, call: Call) -> None:
         self._last_start = max(self._last_start, call.started)
@@ -33,6 +36,8 @@ class CaughtErrors:
     def note_value(self, call: Call) -> None:
         if self._raised:
             self._progress[call.branch] = max(call.started, self._progress.get(call.branch, 0))
+            if call.reacts_to is not None:
+                self._answered.append(call.reacts_to)
 
     def note_error(self, call: Call, error: BaseException, sequence: int | None) -> None:
         self._raised.append(_Raised(call, error, tick(), sequence))
@@ -40,7 +45,9 @@ class CaughtErrors:
     def to_forget(self, final: BaseException, last_sequence: int) -> list[str]:
         causes = _causes(final)
         effects = [raised.call for raised in self._raised if raised.call.has_read_key]
-        fatal = [raised for raised in self._raised if id(raised.error) in causes]
+        answered = set() if isinstance(final, RetryLater) else set().union(*map(_causes, self._answered))
+        retried = causes - answered
+        fatal = [raised for raised in self._raised if id(raised.error) in retried]
         others = [
             raised
             for raised in self._raised[: -MOST_FORGOTTEN - 1 : -1]

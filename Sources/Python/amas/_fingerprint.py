@@ -52,6 +52,8 @@ class Reading(NamedTuple):
     # Whether the call has any data that could distinguish it from another call of its function.
     has_data: bool
     is_mutable: bool
+    # The arguments and the captured variables.
+    variables: list[object]
 
 
 def fingerprint(function: object, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Reading:
@@ -62,7 +64,21 @@ def fingerprint(function: object, args: tuple[object, ...], kwargs: Mapping[str,
     for tokens in reader.tokens:
         state.update("\0".join(tokens).encode(errors="replace"))
         digests.append(state.hexdigest())
-    return Reading(Fingerprint(*digests), reader.has_data, reader.is_mutable or bool(reader.tokens[CAPTURED]))
+    is_mutable = reader.is_mutable or bool(reader.tokens[CAPTURED])
+    return Reading(Fingerprint(*digests), reader.has_data, is_mutable, reader.variables)
+
+
+def attributes_of(value: object) -> dict[str, object]:
+    """The attributes of an instance, from its dictionary and its slots. No property is read."""
+    if isinstance(value, type | types.ModuleType | types.FunctionType):
+        return {}
+    own = getattr(value, "__dict__", None)
+    attributes = dict(own) if isinstance(own, dict) else {}
+    for kind in type(value).__mro__:
+        if "__slots__" in vars(kind):
+            slots = (name for name, member in vars(kind).items() if isinstance(member, types.MemberDescriptorType))
+            attributes.update((name, getattr(value, name, None)) for name in slots)
+    return attributes
 
 
 class _Reader:
@@ -70,6 +86,7 @@ class _Reader:
         self.tokens: tuple[list[str], list[str], list[str]] = ([], [], [])
         self.has_data: bool = False
         self.is_mutable: bool = False
+        self.variables: list[object] = []
         self._budgets: list[int] = []
 
     def read_call(self, function: object, args: tuple[object, ...], kwargs: Mapping[str, object]) -> None:
@@ -101,6 +118,7 @@ class _Reader:
             self._read_variable(value, PLAIN if is_lambda and type(value) in (str, int) else CAPTURED)
 
     def _read_variable(self, value: object, part: int) -> None:
+        self.variables.append(value)
         self._budgets = [MOST_VALUES, MOST_VALUES, MOST_CAPTURED_VALUES]
         try:
             self._read(value, part, 0)
@@ -111,7 +129,7 @@ class _Reader:
     def _read(self, value: Any, part: int, depth: int) -> None:
         self._budgets[part] -= 1
         tokens = self.tokens[part]
-        if (text := _scalar(value)) is not None:
+        if (text := scalar(value)) is not None:
             self.has_data = True
             tokens.append(text)
             return
@@ -128,7 +146,7 @@ class _Reader:
         elif isinstance(value, set | frozenset):
             tokens.append(f"set {len(value)}")
             if len(value) <= self._budgets[part]:
-                self._read_each(sorted(_scalar(item) or "" for item in value), part, depth)
+                self._read_each(sorted(scalar(item) or "" for item in value), part, depth)
         else:
             tokens.append("object")
             self._read_object(value, part, depth)
@@ -147,12 +165,12 @@ class _Reader:
             self._read_each(fields, max(part, CONTENT), depth)
         elif hasattr(type(value), "__pydantic_fields__"):
             self._read_each(vars(value).values(), max(part, CONTENT), depth)
-        elif isinstance(attributes := getattr(value, "__dict__", None), dict):
-            public = (item for name, item in attributes.items() if name[:1] != "_" and type(item) in (str, int))
-            self._read_each(public, CAPTURED, depth)
+        else:
+            simple = (item for item in attributes_of(value).values() if type(item) in (str, int))
+            self._read_each(simple, CAPTURED, depth)
 
 
-def _scalar(value: Any) -> str | None:
+def scalar(value: Any) -> str | None:
     if type(value) in _NUMBERS:
         return hex(value) if type(value) is int else repr(value)
     if isinstance(value, enum.Enum):

@@ -4,9 +4,11 @@ The evidence, from the strongest:
 
 1. The same branch has stored a call with the same arguments.
 2. Another branch has stored one, and does not need it. Workers that share a queue divide its items anew in a replay.
-3. The same branch has stored a call at this position, and the plain arguments are equal or the name is used once.
+3. The same branch has stored a call at this position, and its plain arguments and subjects are equal or the name is
+   used once.
 
-The third is a guess. If the call that really stored the checkpoint arrives later, the step fails.
+The third is a guess. The step fails if the call that really stored the checkpoint arrives later, or if a name that
+seemed to be used once is used again.
 """
 
 from collections import Counter, defaultdict
@@ -17,13 +19,14 @@ from ._branches import UNKNOWN, Branch, Level
 from ._call import Call, Identity
 from ._fingerprint import MUTATED
 from ._history import Entry, Names
+from ._subjects import are_compatible
 
 
 class AmbiguousCall(Exception):
     """It cannot be known whether a stored checkpoint belongs to a call."""
 
     def __init__(self, call: Call, entry: Entry) -> None:
-        if entry.taken_by:
+        if entry.taken_by and entry.taken_by is not call:
             problem = f"but {entry.taken_by.identity.describe()} has already replayed it"
             relation = "has the arguments of"
         else:
@@ -51,6 +54,10 @@ class Matcher:
         self._free: defaultdict[str, dict[str, set[Entry]]] = defaultdict(dict)
         self._index: defaultdict[Hashable, list[Entry]] = defaultdict(list)
         self._guesses: dict[Hashable, Entry] = {}
+        # What the calls of this attempt have asked for, including those that still wait for their names.
+        self._arrived: set[Hashable] = set()
+        # By name: the calls that got a checkpoint of other arguments only because no second call had that name.
+        self._matched_by_name: dict[str, Call] = {}
         for entry in sorted(names.identified(level.prefix), key=lambda entry: (entry.is_pending, -entry.sequence)):
             stored = _identity(entry)
             self._by_base[stored.base].append(entry)
@@ -68,13 +75,17 @@ class Matcher:
         call.is_first_of_name = self._uses[base] == 1
         if base not in self._by_base:
             self._allocate(call)
-        elif (own := self._own(call)) and _identity(own).digests == call.identity.digests:
+            return
+        self._arrived.add(_content_key(call.identity))
+        if (own := self._own(call)) and _identity(own).digests == call.identity.digests:
             self._take(call, own)
 
     def resolve(self, call: Call, may_wait: bool) -> bool:
         """Names the call. Returns false if other branches should first take their checkpoints."""
         if guessed := self._guesses.get(_exact_key(call.identity)):
             raise AmbiguousCall(call, guessed)
+        if first := self._matched_by_name.get(call.identity.base):
+            raise AmbiguousCall(first, cast(Entry, first.entry))
         if own := self._own(call):
             return self._resolve_own(call, own, may_wait)
         if guessed := self._guesses.get(_arguments_key(call.identity)):
@@ -84,7 +95,8 @@ class Matcher:
         twins = self._elsewhere(call, _exact_key(call.identity))
         if twins := twins or self._elsewhere(call, _arguments_key(call.identity)):
             return self._resolve_twins(call, twins, may_wait)
-        if slot := _first_free(self._index.get(_position_key(call.identity), ())):
+        slot = _first_free(self._index.get(_position_key(call.identity), ()))
+        if slot and _content_key(_identity(slot)) not in self._arrived:
             return self._resolve_position(call, slot, may_wait)
         return self._resolve_unmatched(call, may_wait)
 
@@ -126,14 +138,11 @@ class Matcher:
         return self._allocate(call)
 
     def _resolve_position(self, call: Call, slot: Entry, may_wait: bool) -> bool:
-        is_only = self._is_only(slot)
-        if slot.is_pending and call.branch.has_diverged and not is_only:
+        if slot.is_pending and call.branch.has_diverged and not self._is_only(slot):
             return self._allocate(call)
         if may_wait and self._is_contested(slot, call):
             return False
-        if is_only or slot.is_pending or _identity(slot).digests.plain in (call.identity.digests.plain, MUTATED):
-            return self._take(call, slot, is_guess=True)
-        raise AmbiguousCall(call, slot)
+        return self._take(call, slot, is_guess=True)
 
     def _resolve_unmatched(self, call: Call, may_wait: bool) -> bool:
         """The call is new, unless it has stored a checkpoint under a path that its branch no longer has."""
@@ -165,6 +174,7 @@ class Matcher:
         if self._free[call.identity.base].keys() <= {call.branch.path}:
             return []
         others = (entry for entry in entries if not entry.taken_by and _identity(entry).path != call.branch.path)
+        others = (entry for entry in others if are_compatible(_identity(entry).subjects, call.identity.subjects))
         # A name that another branch has reserved and left is no evidence for a call without data.
         return [entry for entry in others if call.has_data or not entry.is_pending or self._is_only(entry)]
 
@@ -202,6 +212,10 @@ class Matcher:
 
     def _take(self, call: Call, entry: Entry, is_guess: bool = False) -> bool:
         stored = _identity(entry)
+        if not entry.is_pending and not _may_be_same(stored, call.identity):
+            if self._uses[stored.base] > 1 or not self._is_only(entry):
+                raise AmbiguousCall(call, entry)
+            self._matched_by_name[stored.base] = call
         call.name = entry.name
         call.entry = entry
         entry.taken_by = call
@@ -220,6 +234,13 @@ class Matcher:
 
 def _identity(entry: Entry) -> Identity:
     return cast(Identity, entry.identity)
+
+
+def _may_be_same(stored: Identity, current: Identity) -> bool:
+    if stored.digests == current.digests:
+        return True
+    is_plain_equal = stored.digests.plain in (current.digests.plain, MUTATED)
+    return is_plain_equal and are_compatible(stored.subjects, current.subjects)
 
 
 def _first_free(entries: Iterable[Entry]) -> Entry | None:

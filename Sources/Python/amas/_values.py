@@ -23,7 +23,6 @@ from ._annotations import Member, members
 TAG: str = "$type"
 # A dictionary whose keys are not all strings is stored as a list of pairs.
 PAIRS: str = "pairs"
-_MASKED_SECRET: str = '"**********"'
 
 
 def _format_duration(value: datetime.timedelta) -> str:
@@ -244,10 +243,33 @@ def _validates_by_name(kind: Any) -> bool:
 
 
 def _dump_model(value: Any) -> Any:
-    text = value.model_dump_json(by_alias=not _validates_by_name(type(value)), round_trip=True)
-    if _MASKED_SECRET in text and _load_model(type(value), json.loads(text)) != value:
-        raise TypeError(f"{type(value).__qualname__} has a secret field, which pydantic does not serialize")
-    return json.loads(text)
+    stored = json.loads(value.model_dump_json(by_alias=not _validates_by_name(type(value)), round_trip=True))
+    if field := _changed_part(value, _load_model(type(value), stored), type(value).__qualname__):
+        raise TypeError(
+            f"pydantic would not read {field} back as it is. It may be secret or excluded, "
+            "or its annotation may not name its class"
+        )
+    return stored
+
+
+def _changed_part(before: Any, after: Any, path: str) -> str | None:
+    """The `==` of a model also compares its private attributes, which are not data."""
+    parts: list[tuple[Any, Any, str]]
+    if _is_model(type(before)):
+        if _generic_origin(type(before)) is not _generic_origin(type(after)):
+            return path
+        parts = [(item, getattr(after, name, None), f"{path}.{name}") for name, item in before]
+    elif isinstance(before, dict) and isinstance(after, dict) and before.keys() == after.keys():
+        parts = [(item, after[key], f"{path}[…]") for key, item in before.items()]
+    elif isinstance(before, list | tuple) and isinstance(after, list | tuple) and len(before) == len(after):
+        parts = [(first, second, f"{path}[…]") for first, second in zip(before, after, strict=True)]
+    else:
+        return None if before == after else path
+    return next(filter(None, (_changed_part(*part) for part in parts)), None)
+
+
+def _generic_origin(kind: type) -> object:
+    return getattr(kind, "__pydantic_generic_metadata__", {}).get("origin") or kind
 
 
 def _load_model(kind: Any, stored: object) -> object:

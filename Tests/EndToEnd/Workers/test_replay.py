@@ -118,10 +118,39 @@ def test_calls_from_a_pool_that_the_agent_did_not_start_are_matched_by_arguments
     assert (run_in_memory(agent).data, computed) == ("CAB", ["a", "b", "c"])
 
 
+def test_a_new_call_from_such_a_pool_may_come_before_a_stored_one(run_in_memory):
+    def agent(ctx):
+        def upper(letter, run):
+            time.sleep(0.1 * (letter != "c"))
+            results.put(ctx.step("upper", lambda: run and letter.upper()))
+
+        letters = "ab" if ctx.attempt == 1 else "abc"
+        for letter in letters:
+            jobs.put((upper, letter, Run(str(uuid.uuid4()))))
+        values = sorted(results.get(timeout=5) for _ in letters)
+        fail_once(ctx)
+        return values
+
+    def work():
+        upper, *arguments = jobs.get()
+        upper(*arguments)
+
+    jobs, results = queue.SimpleQueue(), queue.SimpleQueue()
+    for _ in range(5):
+        threading.Thread(target=work, daemon=True).start()
+    assert run_in_memory(agent).data == ["A", "B", "C"]
+
+
 @dataclass
 class Message:
     text: str
     id: uuid.UUID = field(default_factory=uuid.uuid4)
+
+
+@dataclass
+class Run:
+    run_id: str
+    started: float = field(default_factory=time.time)
 
 
 def remember(outbox, text):
@@ -134,6 +163,7 @@ CHANGING_CALLS = {
     "a name used once": (1, lambda ctx, _: ctx.step("a", lambda _: ctx.attempt, time.time())),
     "objects without a stable repr": (3, lambda ctx, _: ctx.step("a", lambda *_: ctx.attempt, object(), ctx, print)),
     "random IDs in messages": (3, lambda ctx, n: ctx.step("a", lambda _: ctx.attempt, [Message(str(n))])),
+    "a generated ID in an object": (3, lambda ctx, _: ctx.step("a", lambda _: ctx.attempt, Run(str(uuid.uuid4())))),
     "a list that the function changes": (3, lambda ctx, n: ctx.step("a", remember, OUTBOX, n) and 1),
 }
 
@@ -161,7 +191,10 @@ def test_a_name_used_once_in_each_branch_replays_whatever_its_arguments(run_in_m
     assert run_in_memory(agent).data == [1, 1]
 
 
-@pytest.mark.parametrize(("first", "second"), [("ab", "cab"), ("a", "ca")], ids=["before the value", "after a guess"])
+ITEMS = {"before the value": ("ab", "cab"), "after a guess": ("a", "ca"), "a name is used again": ("a", "bc")}
+
+
+@pytest.mark.parametrize(("first", "second"), ITEMS.values(), ids=ITEMS)
 def test_an_ambiguous_replay_fails_and_names_both_calls(run_in_memory, first, second):
     def agent(ctx):
         for letter in first if ctx.attempt == 1 else second:
@@ -171,6 +204,47 @@ def test_an_ambiguous_replay_fails_and_names_both_calls(run_in_memory, first, se
 
     task = run_in_memory(agent)
     assert (task.claims, task.error.split("\n")[0].count("of 'upper' at test_replay.py:") >= 2) == (2, True)
+
+
+class Row:
+    __slots__ = ("_id",)
+
+    def __init__(self, key):
+        self._id = key
+
+
+def in_a_nested_function(ctx, letter):
+    def upper():
+        return letter.upper()
+
+    return ctx.step("upper", upper)
+
+
+def in_a_dictionary(ctx, letter):
+    item, seen = {"title": letter}, []
+    return ctx.step("upper", lambda: seen.append(1) or item["title"].upper())
+
+
+CALLS_WITH_ITEMS = {
+    "a dataclass": lambda ctx, letter: ctx.step("upper", lambda message: message.text.upper(), Message(letter)),
+    "a private slot": lambda ctx, letter: ctx.step("upper", lambda row: row._id.upper(), Row(letter)),
+    "a captured dictionary": in_a_dictionary,
+    "a nested function": in_a_nested_function,
+}
+
+
+@pytest.mark.parametrize("second", ["cd", "ba"], ids=["other items", "another order"])
+@pytest.mark.parametrize("call", CALLS_WITH_ITEMS.values(), ids=CALLS_WITH_ITEMS)
+def test_an_item_never_gets_the_value_of_another(run_in_memory, call, second):
+    wrong = []
+
+    def agent(ctx):
+        wrong.extend(letter for letter in ("ab" if ctx.attempt == 1 else second) if call(ctx, letter) != letter.upper())
+        fail_once(ctx)
+
+    task = run_in_memory(agent)
+    assert (wrong, task.claims) == ([], 2)
+    assert "the stored checkpoint 'upper'" in task.error
 
 
 def test_a_loop_in_another_order_gets_its_own_values(run_in_memory):
@@ -287,6 +361,23 @@ def with_cleanup(ctx, pay):
         pay("cleanup")
 
 
+def with_refund(ctx, pay):
+    try:
+        pay("card")
+    except ValueError:
+        if ctx.attempt == 1:
+            pay("refund")
+            raise
+
+
+def with_notice(ctx, pay):
+    try:
+        pay("card")
+    except ValueError as error:
+        pay("notice")
+        raise amas.RetryLater("declined", seconds=0) from error
+
+
 def giving_up(ctx, pay):
     for _ in range(2):
         with contextlib.suppress(ValueError):
@@ -306,6 +397,8 @@ SECOND_ATTEMPTS = {
     "an error before a stored value": (card_then_bank, {"card", "receipt"}, ["receipt"]),
     "an error before a fallback with an effect": (card_then_bank, {"card", "bank"}, ["bank", "receipt"]),
     "an error that passed a cleanup": (with_cleanup, {"card"}, ["card"]),
+    "an error that a refund has answered": (with_refund, {"card"}, []),
+    "an error that the agent asks to retry": (with_notice, {"card"}, ["card"]),
     "a retry loop that gave up": (giving_up, {"card"}, ["card"]),
     "errors of several branches": (in_parallel, {"card", "bank"}, ["card", "bank"]),
 }
@@ -321,10 +414,7 @@ def test_which_errors_the_next_attempt_tries_again(client, serve, function, fail
             if ctx.attempt == 1 and method in failing:
                 raise ValueError(method)
 
-        try:
-            function(ctx, lambda method: ctx.step("pay", pay, method))
-        except Exception as error:
-            raise amas.RetryLater("again", 0) from error
+        function(ctx, lambda method: ctx.step("pay", pay, method))
 
     client.run(serve(agent), max_attempts=2, timeout=TIMEOUT)
     assert [method for attempt, method, _ in calls if attempt == 2] == expected

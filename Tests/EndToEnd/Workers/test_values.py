@@ -65,6 +65,16 @@ class Login(pydantic.BaseModel):
     password: pydantic.SecretStr
 
 
+class Overdue(Invoice):
+    days: int
+
+
+class Folder(pydantic.BaseModel):
+    invoice: Invoice | None = None
+    anything: object = None
+    note: str = pydantic.Field("", exclude=True)
+
+
 class Span(NamedTuple):
     start: date
     days: int
@@ -120,7 +130,10 @@ def test_values_come_back_as_their_annotation_names_them(client, serve):
     ("function", "message"),
     [
         (lambda: LINE, "no annotation names the class Line"),
-        (returning(Login, Login(password="secret")), "has a secret field"),
+        (returning(Login, Login(password="secret")), "would not read Login.password back"),
+        (returning(Folder, Folder(invoice=Overdue(sum=Decimal(1), days=3))), "would not read Folder.invoice back"),
+        (returning(Folder, Folder(anything={"due": date(2027, 1, 1)})), "would not read Folder.anything[…] back"),
+        (returning(Folder, Folder(note="paid")), "would not read Folder.note back"),
         (returning(object, object()), "object is not a JSON type"),
     ],
 )
@@ -191,12 +204,12 @@ def test_an_agent_downloads_the_uploads_of_its_task_only(client, serve, tmp_path
 
 
 def test_a_lost_value_fails_the_step_and_is_not_computed_again(cluster, client, serve):
-    computed, size = [], 1_234_567
+    computed = []
 
     def agent(ctx):
         with contextlib.suppress(Exception):
-            ctx.step("scan", lambda: computed.append(ctx.attempt) or "x" * (size - 2))
-        cluster.psql("-c", f"DELETE FROM files WHERE bytes = {size}")
+            ctx.step("scan", lambda: computed.append(ctx.attempt) or "x" * 1_234_567)
+        cluster.psql("-c", f"DELETE FROM files WHERE name = '{ctx.task_id}'")
         fail_once(ctx)
 
     task = client.wait(client.submit(serve(agent)).id, timeout=TIMEOUT)

@@ -1,0 +1,43 @@
+"""Tells an `except` clause, which only a failed run enters, from a `finally` clause or the exit of a `with`."""
+
+import ast
+import functools
+import linecache
+import sys
+from typing import cast
+
+# Python 3.10 has no `except*`.
+_TRY_STATEMENTS: tuple[type, ...] = (ast.Try, getattr(ast, "TryStar", ast.Try))
+
+
+def caught_error() -> BaseException | None:
+    """The error whose `except` clause is running. Without the source code, any error that is being handled."""
+    error = sys.exc_info()[1]
+    if error is None or (trace := error.__traceback__) is None:
+        return error
+    statements = _try_statements(trace.tb_frame.f_code.co_filename)
+    if statements is None:
+        return error
+    failed, current = trace.tb_lineno, trace.tb_frame.f_lineno
+    return error if any(failed in body and current in handlers for body, handlers in statements) else None
+
+
+@functools.lru_cache(maxsize=256)
+def _try_statements(path: str) -> list[tuple[range, range]] | None:
+    """The lines of the body and of the `except` clauses of each `try` statement."""
+    try:
+        module = ast.parse("".join(linecache.getlines(path)))
+    except (SyntaxError, ValueError):
+        return None
+    if not module.body:
+        return None
+    statements = [cast(ast.Try, node) for node in ast.walk(module) if isinstance(node, _TRY_STATEMENTS)]
+    return [
+        (range(node.lineno, node.handlers[0].lineno), range(node.handlers[0].lineno, _end(node.handlers[-1])))
+        for node in statements
+        if node.handlers
+    ]
+
+
+def _end(handler: ast.ExceptHandler) -> int:
+    return (handler.end_lineno or handler.lineno) + 1
