@@ -52,18 +52,20 @@ def fail_invoice(cluster: Cluster) -> str:
     cluster.simulate("groq", latency_ms=100, replies=[{"text": "Office supplies"}])
     task = cluster.submit("Book invoice 17", task_type="book_invoice", parameters={}, max_attempts=1)
     variables = {"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key, "PYTHONPATH": str(PROJECT / "Sources/Python")}
-    command = [sys.executable, "-B", str(PROJECT / "Tests/EndToEnd/Dashboard/invoice_worker.py")]
-    with (
-        tempfile.TemporaryDirectory() as directory,
-        subprocess.Popen(command, cwd=directory, env=os.environ | variables, stderr=subprocess.DEVNULL) as worker,
-    ):
+    # The traceback shows a relative path, which is the same on every machine.
+    source = (PROJECT / "Tests/EndToEnd/Dashboard/invoice_worker.py").read_text()
+    command = [sys.executable, "-B", "-c", "import runpy; runpy.run_path('invoice_worker.py')"]
+    with tempfile.TemporaryDirectory() as directory:
+        Path(directory, "invoice_worker.py").write_text(source)
+        Path(directory, "rates.json").write_text('{"EUR": 1}')
+        worker = subprocess.Popen(command, cwd=directory, env=os.environ | variables, stderr=subprocess.DEVNULL)
         try:
-            Path(directory, "rates.json").write_text('{"EUR": 1}')
             cluster.wait_for(task, {"waiting_approval"})
             cluster.api("POST", f"/tasks/{task}/approve", {}, cluster.token("release-manager"))
             cluster.wait_for(task)
         finally:
             worker.terminate()
+            worker.wait()
     return task
 
 

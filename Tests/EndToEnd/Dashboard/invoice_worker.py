@@ -9,7 +9,7 @@ import amas
 
 log = logging.getLogger("invoices")
 log.setLevel(logging.INFO)
-worker = amas.Worker("invoices")
+worker = amas.Worker("invoices", name="invoices-1")
 
 
 def record(effect):

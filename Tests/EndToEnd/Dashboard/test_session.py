@@ -145,7 +145,7 @@ def test_single_sign_on(page):
 CONTROLS = {"New task", "Cancel task", "Approve", "New agent", "Retrain", "Disable", "Drain", "New user", "Audit log"}
 CONTROLS |= {"New agent for workers", "Register a server"}
 AGENTS = ["Agents", "Workers", "MCP servers"]
-WORK = ["Overview", "Tasks", "Inbox", "Inputs", *AGENTS, "Providers", "Schedules"]
+WORK = ["Overview", "Tasks", "Inbox", "Errors", "Inputs", *AGENTS, "Providers", "Schedules"]
 INSIGHT = ["Models", "Graph"]
 AUTOMATION = ["Integrations", "Rules"]
 
@@ -163,7 +163,7 @@ def awaiting(cluster):
 @pytest.mark.parametrize(
     ("role", "sections", "controls"),
     [
-        ("viewer", ["Overview", "Tasks", "Inbox", *AGENTS, "Providers", "Schedules", *INSIGHT, "Access"], set()),
+        ("viewer", [*(page for page in WORK if page != "Inputs"), *INSIGHT, "Access"], set()),
         ("user", [*WORK, *INSIGHT, "Access"], {"New task"}),
         ("analyst", [*WORK, *INSIGHT, "Access"], {"New task", "Cancel task"}),
         (

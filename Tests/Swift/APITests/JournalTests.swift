@@ -21,10 +21,11 @@ struct JournalTests {
             try await claim(protocol: version)
         }
 
+        /// The lease outlasts the test, which sends no heartbeats.
         @discardableResult
         mutating func claim(protocol version: Int = 2) async throws -> HTTPReply {
             let reply = try await node.post(
-                "/api/v1/work/claim", #"{"queues":["q"],"worker":"w","protocol":\#(version)}"#)
+                "/api/v1/work/claim", #"{"queues":["q"],"worker":"w","lease_seconds":3600,"protocol":\#(version)}"#)
             lease = try #require(reply.json["jobs"]?.array?.first?["lease"]?.stringValue, "\(reply.text)")
             return reply
         }
@@ -91,6 +92,7 @@ struct JournalTests {
             #expect(try await node.post("\(run.path)/resume", "{}").status == 409)
             try await run.fail()
             #expect(try await node.post("\(run.path)/resume", #"{"from":"typo"}"#).status == 422)
+            #expect(try await node.post("\(run.path)/resume", #"{"step":"billing"}"#).status == 422)
             #expect(try await node.post("\(run.path)/resume", "{}").status == 202)
             let job = try await run.claim().json["jobs"]?.array?.first
             #expect(key != nil && job?["idempotency_key"]?.stringValue == key && job?["attempt"]?.integer == 2)

@@ -52,6 +52,9 @@ struct ResumeRoute: RouteGroup, RequestHandler {
         command.resumption.from = fields.text("from", 1...Limits.version1.checkpointNameBytes) ?? ""
         let step = fields.text("step", 1...limits.stepIDBytes)
         try fields.check()
+        if step != nil, command.resumption.from.isEmpty {
+            throw .invalid("step", "needs from; without it, every step that has not completed is resumed")
+        }
         let state = try await newest()
         try state.require(version: ClusterState.journalSince, for: "resuming a task")
         let task = try await commands.tasks.document(key, state, isStrong: true)
