@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 # The path of the threads and tasks whose start was not observed.
 UNKNOWN: str = "?"
-PATH_CHARACTERS: int = 160
+PATH_CHARACTERS: int = 64
 # A logical clock that orders the events of this process.
 tick = itertools.count(1).__next__
 

@@ -6,6 +6,7 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from ._branches import Branch, tick
+from ._details import Details
 from ._fingerprint import MUTATED, Fingerprint, fingerprint
 from ._handlers import caught_error
 from ._json import clean, encode
@@ -16,7 +17,7 @@ if TYPE_CHECKING:
     from ._history import Entry
 
 FORMAT: str = "python 1"
-SITE_BYTES: int = 80
+SITE_BYTES: int = 64
 # The attempt, and a number that increases within it.
 Ticket = tuple[int, int]
 
@@ -39,6 +40,7 @@ class Identity(NamedTuple):
     # The place among the calls of its level in the order of finishing.
     ticket: Ticket | None = None
     is_typed: bool = False
+    details: Details = ()
 
     def to_text(self) -> str:
         """The prefix and the base are the start of the stored name, so their lengths are enough."""
@@ -49,12 +51,14 @@ class Identity(NamedTuple):
         """None for a checkpoint that an earlier release or another library has stored."""
         if not text or not text.startswith(f'["{FORMAT}",'):
             return None
-        _, start, length, path, position, occurrence, digests, subjects, site, ticket, is_typed = json.loads(text)
-        prefix = name[:start]
-        base = name[start : start + length]
-        order = (ticket[0], ticket[1]) if ticket else None
-        return Identity(
-            prefix, base, path, position, occurrence, Fingerprint(*digests), tuple(subjects), site, order, is_typed
+        _, start, length, *fields = json.loads(text)
+        stored = Identity(name[:start], name[start : start + length], *fields)
+        # JSON has turned the tuples into lists.
+        return stored._replace(
+            digests=Fingerprint(*stored.digests),
+            subjects=tuple(stored.subjects),
+            ticket=(stored.ticket[0], stored.ticket[1]) if stored.ticket else None,
+            details=tuple(stored.details),
         )
 
     def describe(self) -> str:
@@ -80,6 +84,8 @@ class Call:
         reading = fingerprint(function, args, kwargs)
         digests = reading.digests
         self.has_data: bool = reading.has_data
+        # Kept until the matcher has read their details.
+        self.variables: list[object] = reading.variables
         # Kept until the call returns, and only if they can change.
         self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
         if reading.is_mutable:

@@ -9,6 +9,7 @@ import hashlib
 import pathlib
 import types
 import uuid
+import zlib
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
@@ -18,7 +19,8 @@ PLAIN, CONTENT, CAPTURED = range(3)
 MOST_VALUES: int = 2_000
 MOST_CAPTURED_VALUES: int = 200
 MOST_DEPTH: int = 12
-MOST_CHARACTERS: int = 65_536
+# Longer text is represented by its checksum.
+MOST_CHARACTERS: int = 1_024
 # Takes the place of a stored digest that says nothing, because the function has changed its own input.
 MUTATED: str = ""
 _NUMBERS: frozenset[type] = frozenset({int, float, bool, type(None)})
@@ -176,7 +178,8 @@ def scalar(value: Any) -> str | None:
     if isinstance(value, enum.Enum):
         return f"enum {value.name}"
     if isinstance(value, str | bytes):
-        half = MOST_CHARACTERS // 2
-        sample = value if len(value) <= MOST_CHARACTERS else value[:half] + value[-half:]  # type: ignore[operator]
-        return f"text {len(value)} {sample if isinstance(sample, str) else sample.hex()}"
+        if isinstance(value, str) and len(value) <= MOST_CHARACTERS:
+            return f"text {len(value)} {value}"
+        data = value if isinstance(value, bytes) else value.encode(errors="replace")
+        return f"checksum {len(data)} {zlib.crc32(data)}"
     return f"value {value}" if isinstance(value, _PRINTABLE) else None

@@ -4,22 +4,26 @@ The evidence, from the strongest:
 
 1. The same branch has stored a call with the same arguments.
 2. Another branch has stored one, and does not need it. Workers that share a queue divide its items anew in a replay.
-3. The same branch has stored a call at this position, and its plain arguments and subjects are equal or the name is
-   used once.
+3. The same branch has stored a call at this position, and its plain arguments, subjects and identifying details are
+   equal or the name is used once.
 
 The third is a guess. The step fails if the call that really stored the checkpoint arrives later, or if a name that
 seemed to be used once is used again.
 """
 
-from collections import Counter, defaultdict
+from collections import Counter, defaultdict, deque
 from collections.abc import Hashable, Iterable
 from typing import cast
 
 from ._branches import UNKNOWN, Branch, Level
 from ._call import Call, Identity
+from ._details import DetailIndex, Details
 from ._fingerprint import MUTATED
 from ._history import Entry, Names
 from ._subjects import are_compatible
+
+# The arguments of a name that was used once stay in memory until this many other names have been used.
+RECENT_NAMES: int = 16
 
 
 class AmbiguousCall(Exception):
@@ -58,9 +62,13 @@ class Matcher:
         self._arrived: set[Hashable] = set()
         # By name: the calls that got a checkpoint of other arguments only because no second call had that name.
         self._matched_by_name: dict[str, Call] = {}
+        self._details: defaultdict[str, DetailIndex] = defaultdict(DetailIndex)
+        self._new_names: deque[str] = deque()
         for entry in sorted(names.identified(level.prefix), key=lambda entry: (entry.is_pending, -entry.sequence)):
             stored = _identity(entry)
             self._by_base[stored.base].append(entry)
+            if stored.ticket:
+                self._details[stored.base].add(stored.details, attempt=stored.ticket[0])
             self._free[stored.base].setdefault(stored.path, set()).add(entry)
             for key in _content_key(stored), _position_key(stored), _exact_key(stored), _arguments_key(stored):
                 self._index[key].append(entry)
@@ -70,15 +78,35 @@ class Matcher:
         base = call.identity.base
         position = call.branch.count(("name", id(self), base))
         occurrence = call.branch.count(("arguments", id(self), base, call.identity.digests.content))
-        call.identity = call.identity._replace(position=position, occurrence=occurrence)
+        details = self._read_details(call)
+        call.identity = call.identity._replace(position=position, occurrence=occurrence, details=details)
         self._uses[base] += 1
         call.is_first_of_name = self._uses[base] == 1
         if base not in self._by_base:
             self._allocate(call)
             return
         self._arrived.add(_content_key(call.identity))
+        if self._details[base].add(details, attempt=None):
+            self._check_earlier_matches(base)
         if (own := self._own(call)) and _identity(own).digests == call.identity.digests:
             self._take(call, own)
+
+    def _read_details(self, call: Call) -> Details:
+        base = call.identity.base
+        if not self._uses[base]:
+            self._new_names.append(base)
+        if len(self._new_names) > RECENT_NAMES and self._uses[oldest := self._new_names.popleft()] == 1:
+            self._details[oldest].release_objects()
+        details = self._details[base].read(call.variables)
+        call.variables = []
+        return details
+
+    def _check_earlier_matches(self, base: str) -> None:
+        """A variable in which an earlier call differed from its checkpoint may now be known as identifying."""
+        for entry in self._by_base[base]:
+            call = entry.taken_by
+            if call and not entry.is_pending and not self._may_be_same(_identity(entry), call.identity):
+                raise AmbiguousCall(call, entry)
 
     def resolve(self, call: Call, may_wait: bool) -> bool:
         """Names the call. Returns false if other branches should first take their checkpoints."""
@@ -174,7 +202,7 @@ class Matcher:
         if self._free[call.identity.base].keys() <= {call.branch.path}:
             return []
         others = (entry for entry in entries if not entry.taken_by and _identity(entry).path != call.branch.path)
-        others = (entry for entry in others if are_compatible(_identity(entry).subjects, call.identity.subjects))
+        others = (entry for entry in others if self._has_same_data(_identity(entry), call.identity))
         # A name that another branch has reserved and left is no evidence for a call without data.
         return [entry for entry in others if call.has_data or not entry.is_pending or self._is_only(entry)]
 
@@ -212,7 +240,7 @@ class Matcher:
 
     def _take(self, call: Call, entry: Entry, is_guess: bool = False) -> bool:
         stored = _identity(entry)
-        if not entry.is_pending and not _may_be_same(stored, call.identity):
+        if not entry.is_pending and not self._may_be_same(stored, call.identity):
             if self._uses[stored.base] > 1 or not self._is_only(entry):
                 raise AmbiguousCall(call, entry)
             self._matched_by_name[stored.base] = call
@@ -226,6 +254,13 @@ class Matcher:
             self._guesses[_arguments_key(stored)] = entry
         return True
 
+    def _may_be_same(self, stored: Identity, current: Identity) -> bool:
+        return stored.digests.plain in (current.digests.plain, MUTATED) and self._has_same_data(stored, current)
+
+    def _has_same_data(self, stored: Identity, current: Identity) -> bool:
+        has_same_details = self._details[stored.base].are_compatible(stored.details, current.details)
+        return has_same_details and are_compatible(stored.subjects, current.subjects)
+
     def _allocate(self, call: Call) -> bool:
         call.name = self._names.allocate(call.identity.prefix + call.identity.base)
         call.entry = self._names.entries.get(call.name)
@@ -234,13 +269,6 @@ class Matcher:
 
 def _identity(entry: Entry) -> Identity:
     return cast(Identity, entry.identity)
-
-
-def _may_be_same(stored: Identity, current: Identity) -> bool:
-    if stored.digests == current.digests:
-        return True
-    is_plain_equal = stored.digests.plain in (current.digests.plain, MUTATED)
-    return is_plain_equal and are_compatible(stored.subjects, current.subjects)
 
 
 def _first_free(entries: Iterable[Entry]) -> Entry | None:

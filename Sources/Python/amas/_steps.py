@@ -46,7 +46,10 @@ class Steps:
                 names = self._attempt.history.checkpoints
                 level.checkpoints = Matcher(level, names)
                 level.order = Order(filter(None, map(_ticket, names.identified(level.prefix))))
-            level.checkpoints.begin(call)
+            try:
+                level.checkpoints.begin(call)
+            except AmbiguousCall as error:
+                self._attempt.suspend(NonRetryableError(str(error)))
 
     def run(self, call: Call, function: Callable[[], object]) -> object:
         may_block = not is_on_event_loop()

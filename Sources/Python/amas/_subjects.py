@@ -13,7 +13,7 @@ from typing import Any
 
 from ._fingerprint import MUTATED, Opaque, attributes_of, scalar
 
-# With six digits each, they fit in the 512 bytes of a stored call.
+# With six digits for each subject and each detail, they fit in the 512 bytes of a stored call.
 MOST_VARIABLES: int = 12
 MOST_ITEMS: int = 100
 MOST_CHARACTERS: int = 1_000
@@ -35,6 +35,10 @@ def are_compatible(stored: Subjects, current: Subjects) -> bool:
     if len(stored) != len(current):
         return True
     return all(MUTATED in pair or pair[0] == pair[1] for pair in zip(stored, current, strict=True))
+
+
+def is_record(value: object) -> bool:
+    return dataclasses.is_dataclass(type(value)) or hasattr(type(value), "__pydantic_fields__")
 
 
 def _digest(variable: object) -> str:
@@ -66,7 +70,7 @@ def _fields(value: Any) -> Iterator[tuple[object, object]]:
         yield "", value
     elif isinstance(value, dict):
         yield from sorted(islice(value.items(), MOST_ITEMS), key=lambda item: scalar(item[0]) or "")
-    elif dataclasses.is_dataclass(type(value)) or hasattr(type(value), "__pydantic_fields__"):
+    elif is_record(value):
         yield from attributes_of(value).items()
     elif not isinstance(value, Opaque):
         # The other attributes of a client or a connection change between attempts.

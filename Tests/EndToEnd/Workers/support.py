@@ -1,5 +1,6 @@
 """What the tests ask of the cluster beyond the package."""
 
+import asyncio
 import contextlib
 import functools
 import os
@@ -91,3 +92,8 @@ def node_fault(cluster: Cluster, node: str, fault: str) -> Iterator[None]:
         return status["ready"] and all(member["status"] == "available" for member in status["members"])
 
     eventually(is_ready, f"{node} to be ready", ignoring=(Failure, ValueError))
+
+
+async def echo(value, seconds=0):
+    await asyncio.sleep(seconds)
+    return value
