@@ -104,7 +104,7 @@ struct LeaderDutyTests {
             return .idle
         }
         let last = host.state.index.rawValue + 300
-        let writer = Task {
+        let writer = Task(executorPreference: QueueExecutor()) {
             for await index in indices where index == host.state.index && index.rawValue < last {
                 try host.addUser("user\(index.rawValue)")
             }

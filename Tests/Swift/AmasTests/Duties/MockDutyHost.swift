@@ -81,7 +81,7 @@ final class MockDutyHost: DutyHost {
     /// Runs the duty until `body` returns.
     func running(_ duty: LeaderDuty, _ body: () async throws -> Void) async throws {
         try await withThrowingDiscardingTaskGroup { group in
-            group.addTask { await duty.run(on: self, logger: self.log.logger) }
+            group.addTask(executorPreference: QueueExecutor()) { await duty.run(on: self, logger: self.log.logger) }
             try await body()
             group.cancelAll()
         }
