@@ -77,6 +77,22 @@ def test_parallel_calls_stay_within_the_budget_and_a_spent_budget_is_not_retried
     assert 0 < task["execution_metadata"]["cost_usd"] <= 0.001
 
 
+def test_parallel_calls_without_an_output_limit_exceed_the_budget_by_less_than_one_call(cluster, client, serve):
+    cluster.simulate("groq", tokens=4000, latency_ms=300)
+
+    async def agent(ctx):
+        async with openai.AsyncOpenAI(base_url=ctx.base_url, api_key=ctx.api_key, max_retries=0) as model:
+            questions = ([{"role": "user", "content": f"{ctx.task_id} {number}"}] for number in range(12))
+            calls = [model.chat.completions.create(model=ctx.model, messages=question) for question in questions]
+            replies = await asyncio.gather(*calls, return_exceptions=True)
+        return sum(not isinstance(reply, Exception) for reply in replies)
+
+    task = client.run(serve(agent), budget_usd=0.01, timeout=TIMEOUT)
+    cost = task["execution_metadata"]["cost_usd"]
+    assert 1 < task.data < 12
+    assert cost - cost / task.data < 0.01
+
+
 def test_the_journal_has_the_calls_and_a_cancellation_closes_them(cluster, client, serve):
     cluster.simulate("groq", replies=[{"text": "Whole."}], faults=[{"kind": "hang", "skip": 1}])
     closed = threading.Event()

@@ -22,7 +22,7 @@ extension ClusterState {
             else { return .rejected(.stale) }
             var reservation = BudgetReservation()
             reservation.id = command.id
-            reservation.microUsd = command.microUsd
+            reservation.microUsd = max(command.microUsd, command.worstCaseMicroUsd)
             reservation.expiresAt = position.now.adding(milliseconds: UInt64(command.timeoutMilliseconds)).microseconds
             reservation.nodeID = session.node.rawValue
             reservation.bootID = session.boot.rawValue

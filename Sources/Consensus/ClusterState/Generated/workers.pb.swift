@@ -357,6 +357,9 @@ public nonisolated struct BudgetReserved: Sendable {
 
   public var timeoutMilliseconds: UInt32 = 0
 
+  /// Reserved instead of `micro_usd` if it is higher. The budget need not cover it.
+  public var worstCaseMicroUsd: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1017,7 +1020,7 @@ nonisolated extension BudgetReservation: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".BudgetReserved"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}id\0\u{3}micro_usd\0\u{3}timeout_milliseconds\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}id\0\u{3}micro_usd\0\u{3}timeout_milliseconds\0\u{3}worst_case_micro_usd\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1029,6 +1032,7 @@ nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 2: try { try decoder.decodeSingularFixed64Field(value: &self.id) }()
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.microUsd) }()
       case 4: try { try decoder.decodeSingularUInt32Field(value: &self.timeoutMilliseconds) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.worstCaseMicroUsd) }()
       default: break
       }
     }
@@ -1051,6 +1055,9 @@ nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.timeoutMilliseconds != 0 {
       try visitor.visitSingularUInt32Field(value: self.timeoutMilliseconds, fieldNumber: 4)
     }
+    if self.worstCaseMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.worstCaseMicroUsd, fieldNumber: 5)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1059,6 +1066,7 @@ nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.id != rhs.id {return false}
     if lhs.microUsd != rhs.microUsd {return false}
     if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
+    if lhs.worstCaseMicroUsd != rhs.worstCaseMicroUsd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -42,7 +42,7 @@ struct TaskMeter: Sendable {
     /// - Parameter costs: what the call would cost at each provider that may get it.
     init?(
         _ call: Call, on cluster: any ClusterService, journal: JournalRecorder, prompt: [ChatMessage],
-        _ options: inout RoutingOptions, costs: (RoutingOptions) -> [MicroUSD]
+        _ options: inout RoutingOptions, costs: (RoutingOptions) -> [CostEstimate]
     ) async throws(Problem) {
         guard case .lease(let id, let step) = call.caller.credential, let key = TaskKey(tenant: call.tenant, id: id)
         else {
@@ -62,8 +62,8 @@ struct TaskMeter: Sendable {
         }
         guard var left = task.budgetLeft else { return }
         if cluster.state.keepsJournal {
-            let allowed = costs(options).filter { $0 <= options.maximumCost ?? $0 }
-            left = try await reserve(oneOf: allowed.map { max(1, UInt64(clamping: $0.amount)) }, for: options.budget)
+            let allowed = costs(options).filter { $0.expected <= options.maximumCost ?? $0.expected }
+            left = try await reserve(oneOf: allowed, for: options.budget)
         }
         guard left > 0 else { throw Self.exhausted }
         let most = MicroUSD(Int64(clamping: left))
@@ -83,9 +83,11 @@ struct TaskMeter: Sendable {
 
     // MARK: The budget
 
-    /// Reserves the highest estimate that the budget covers, and waits while other calls have reserved too much.
+    /// Reserves the worst case of the providers whose estimate the budget covers, and waits while other calls have
+    /// reserved too much.
     /// - Returns: the most that the call may cost, or 0 if the budget covers no estimate.
-    private mutating func reserve(oneOf estimates: [UInt64], for timeout: Duration) async throws(Problem) -> UInt64 {
+    private mutating func reserve(oneOf costs: [CostEstimate], for timeout: Duration) async throws(Problem) -> UInt64 {
+        let estimates = costs.map { max(1, UInt64(clamping: $0.expected.amount)) }
         var command = BudgetReserved()
         command.holder = holder
         command.id = .random(in: 1 ... .max)
@@ -94,6 +96,8 @@ struct TaskMeter: Sendable {
         while ContinuousClock.now < deadline, !Task.isCancelled {
             guard let task = cluster.state.task(key), let left = task.budgetLeft else { throw Self.ended }
             command.microUsd = estimates.filter { $0 <= left }.max() ?? estimates.min() ?? 1
+            let covered = costs.filter { $0.expected.amount <= command.microUsd }
+            command.worstCaseMicroUsd = UInt64(clamping: covered.map(\.worstCase.amount).max() ?? 0)
             switch try await propose(command) {
             case .done(count: 0): return 0
             case .done:

@@ -1,15 +1,33 @@
-/// What a call will cost, by the estimate that `RoutingOptions.maximumCost` is compared with.
+/// What a call will cost at one provider.
+public struct CostEstimate: Sendable {
+    /// The amount that `RoutingOptions.maximumCost` is compared with.
+    public let expected: MicroUSD
+    /// The amount if the response is as long as it can be.
+    public let worstCase: MicroUSD
+}
+
 extension ProviderRouter {
-    /// One amount for each provider that the options allow.
-    public func estimatedCosts(of request: ChatRequest, _ options: RoutingOptions) -> [MicroUSD] {
+    /// Assumed where neither the request nor the provider's settings limit the response.
+    private static let longestResponseTokens = 32_768
+
+    /// One estimate for each provider that the options allow.
+    public func estimatedCosts(of request: ChatRequest, _ options: RoutingOptions) -> [CostEstimate] {
         let usage = estimatedUsage(of: request)
-        return providers(allowedBy: options).map { $0.price(of: .unary).cost(of: usage) }
+        return providers(allowedBy: options).map { provider in
+            let price = provider.price(of: .unary)
+            let output = request.maximumOutputTokens ?? provider.maximumOutputTokens ?? Self.longestResponseTokens
+            let longest = TokenUsage(input: usage.input, output: output)
+            return CostEstimate(expected: price.cost(of: usage), worstCase: price.cost(of: longest))
+        }
     }
 
-    /// One amount for each provider that the options allow.
-    public func estimatedCosts(of request: EmbeddingRequest, _ options: RoutingOptions) -> [MicroUSD] {
+    /// One estimate for each provider that the options allow.
+    public func estimatedCosts(of request: EmbeddingRequest, _ options: RoutingOptions) -> [CostEstimate] {
         let usage = TokenUsage(input: request.tokenCounts.reduce(0, +), output: 0)
-        return providers(allowedBy: options).map { $0.price(of: .embeddings).cost(of: usage) }
+        return providers(allowedBy: options).map { provider in
+            let cost = provider.price(of: .embeddings).cost(of: usage)
+            return CostEstimate(expected: cost, worstCase: cost)
+        }
     }
 
     func estimatedUsage(of request: ChatRequest) -> TokenUsage {
