@@ -135,7 +135,7 @@ struct JSONParser<Tree: JSONTree> {
             guard bytes[position] == UInt8(ascii: "\"") else { throw failure(.unexpectedByte) }
             let start = position
             let name = try string()
-            guard limits.isLenient || isNew(name, among: members, &names) else {
+            guard limits.isLenient || isOpaque || isNew(name, among: members, &names) else {
                 throw failure(.duplicateName(name), at: start)
             }
             skipWhiteSpace()

@@ -14,6 +14,8 @@ struct OpaqueTextTests {
         let text = #"{"value":[1,2,3,{"a":"a long \u0000 text"}],"name":"n"}"#
         let node = try read(text)
         #expect(node["value"]?.range == 9..<(text.utf8.count - 12) && node["name"]?.stringValue == "n")
+        // Swift takes these two names for equal, and other languages do not.
+        #expect(throws: Never.self) { try read(#"{"value":{"\u00e9":1,"e\u0301":2}}"#) }
         for invalid in [#"{"value":[1,]}"#, #"{"value":1,"name":"a long text"}"#, #"{"name":{"value":"a long text"}}"#]
         {
             #expect(throws: JSONError.self) { try read(invalid) }
