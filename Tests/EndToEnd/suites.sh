@@ -43,7 +43,7 @@ prepare_suite() {
     RealModel) prepare_real_model ;;
     Workers)
       require_packages jq
-      add_test_packages openai openai-agents opentelemetry-sdk flit_core
+      add_test_packages openai openai-agents langchain 'pydantic-ai-slim[openai]' opentelemetry-sdk flit_core
       run_uv pip install --python "$python" --no-index --no-build-isolation --reinstall "$project/Sources/Python" ||
         fail "cannot install Sources/Python" ;;
   esac

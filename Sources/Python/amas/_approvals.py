@@ -5,6 +5,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from ._attempt import Attempt
+from ._branches import UNKNOWN
 from ._call import Call
 from ._history import APPROVAL_PREFIX, NAME_BYTES, invalid_name
 from ._lease import checked_json
@@ -21,7 +22,10 @@ def request(
     if not name:
         raise invalid_name(name)
     details = json.loads(checked_json(dict(details), f"the approval request {name!r}"))
-    call = Call(Checkpoint(name), attempt.branch(), request, (subject, details), {}, site)
+    branch = attempt.branch()
+    # Without a branch only the arguments identify the request, and a subject may change between attempts.
+    arguments = (details or subject,) if branch.path == UNKNOWN else (subject, details)
+    call = Call(Checkpoint(name), branch, request, arguments, {}, site)
     _name(attempt, call)
     granted = attempt.history.granted.get(call.name, {})
     # Compared as text, because True == 1 in Python. The subject is not compared: the cluster may have redacted it.

@@ -9,6 +9,7 @@ from typing import NoReturn
 from ._branches import Branch, Inside, Level, current_branch
 from ._call import Call
 from ._caught import CaughtErrors
+from ._failures import SpreadingFailures
 from ._history import History
 from ._lease import Lease
 from ._logs import LogBuffer
@@ -25,6 +26,7 @@ class Attempt:
         self.lease: Lease = lease
         self.history: History = History()
         self.caught: CaughtErrors = CaughtErrors()
+        self.failures: SpreadingFailures = SpreadingFailures()
         self.lines: LogBuffer = LogBuffer(lease)
         self.top: Level = Level(self, None)
         self.running: set[Call] = set()

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 # The path of the threads and tasks whose start was not observed.
 UNKNOWN: str = "?"
-PATH_CHARACTERS: int = 64
+PATH_CHARACTERS: int = 160
 # A logical clock that orders the events of this process.
 tick = itertools.count(1).__next__
 
@@ -59,6 +59,7 @@ class Branch:
         self.started: int = tick()
         # True in a plain thread, which may belong to a pool and do the work of other checkpoints or tasks.
         self.is_shared: bool = False
+        self.is_task: bool = False
         self.is_finished: bool = False
         self.has_failed: bool = False
         self.is_interrupted: bool = False
@@ -130,6 +131,9 @@ def current_branch() -> Branch | None:
         if branch and branch.is_shared and inherited and inherited is not branch:
             # A pool's thread is running a job in the context of its submitter.
             branch = None
+        if not branch and inherited and inherited.is_task and not inherited.is_finished:
+            # The task awaits the job, as with AnyIO's threads, so the job continues its branch.
+            branch = inherited
     if branch or not inherited:
         return branch
     return inherited if inherited.is_shared else inherited.level.unknown_branch()

@@ -17,7 +17,7 @@ if TYPE_CHECKING:
     from ._history import Entry
 
 FORMAT: str = "python 1"
-SITE_BYTES: int = 64
+SITE_BYTES: int = 80
 # The attempt, and a number that increases within it.
 Ticket = tuple[int, int]
 
@@ -41,6 +41,8 @@ class Identity(NamedTuple):
     ticket: Ticket | None = None
     is_typed: bool = False
     details: Details = ()
+    # True if the call has no value, but may have used its idempotency key.
+    is_in_doubt: bool = False
 
     def to_text(self) -> str:
         """The prefix and the base are the start of the stored name, so their lengths are enough."""
@@ -86,7 +88,7 @@ class Call:
         self.has_data: bool = reading.has_data
         # Kept until the matcher has read their details.
         self.variables: list[object] = reading.variables
-        # Kept until the call returns, and only if they can change.
+        # Kept until the function ends, and only if they can change.
         self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
         if reading.is_mutable:
             self.arguments = args, kwargs
@@ -100,6 +102,7 @@ class Call:
         self.is_first_of_name: bool = False
         # True while a replay could give the name, and so the idempotency key, to another call.
         self.needs_reservation: bool = False
+        self.is_reserved: bool = False
         self.has_read_key: bool = False
         # True once its function was interrupted. Whatever the function then returns is not its real value.
         self.is_spoiled: bool = False
@@ -112,6 +115,7 @@ class Call:
     def discount_mutations(self) -> None:
         """A replay skips the function, so a list or a counter that the function changes will differ there."""
         if arguments := self.arguments:
+            self.arguments = None
             reading = fingerprint(self.function, *arguments)
             self.identity = self.identity._replace(
                 digests=Fingerprint(*_unchanged(self.identity.digests, reading.digests)),

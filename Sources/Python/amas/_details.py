@@ -9,12 +9,13 @@ import datetime
 import re
 import zlib
 from collections import defaultdict
-from collections.abc import Iterable, Mapping, Sequence, Set
+from collections.abc import Iterable, Mapping, Sequence
 from itertools import islice, takewhile
 from typing import Any
 
 from ._fingerprint import MOST_DEPTH, MOST_VALUES, Opaque, attributes_of, scalar
-from ._subjects import MOST_VARIABLES, is_record
+from ._frameworks import has_message_id, without_run_data
+from ._subjects import GENERATED, MOST_VARIABLES, is_record
 
 Details = tuple[str, ...]
 # The digest of each object by its `id`. The reference keeps another object from getting that `id`.
@@ -22,11 +23,9 @@ Containers = dict[int, tuple[object, str]]
 
 # Takes the place of the digest of a variable that cannot identify a call.
 IGNORED: str = ""
-# Frameworks put these into their contexts, which they fill with new IDs, counters and times in each run.
-_RUN_FIELDS: frozenset[str] = frozenset({"run_id", "trace_id", "tool_call_id", "checkpoint_ns", "langgraph_node"})
+# For this many calls, an object is remembered to notice that it changes.
+_RECENT_CALLS: int = 8
 _CREDENTIAL_FIELDS: frozenset[str] = frozenset({"api_key", "Authorization", "authorization"})
-# A message gets a new ID in each run.
-_MESSAGE_FIELDS: frozenset[str] = frozenset({"content", "text", "role"})
 _RESOURCE_METHODS: tuple[str, ...] = ("close", "__exit__", "__aexit__")
 # A float with more significant digits is taken for a clock reading or a random number.
 _EXACT_DIGITS: int = 10
@@ -37,7 +36,7 @@ class DetailIndex:
     """Learns which variables tell apart the calls of one name."""
 
     def __init__(self) -> None:
-        self._previous: Containers = {}
+        self._previous: list[Containers] = []
         # By attempt, number of variables and position.
         self._first: dict[tuple[int | None, int, int], str] = {}
         # By number of variables. Positions mean nothing once new code has added or removed a variable.
@@ -46,11 +45,11 @@ class DetailIndex:
 
     def read(self, variables: Sequence[object]) -> Details:
         reader = _Reader(self._previous)
-        self._previous = reader.containers
-        return tuple(map(reader.digest, variables[:MOST_VARIABLES]))
+        self._previous = [reader.containers, *self._previous][:_RECENT_CALLS]
+        return tuple(digest for variable in variables[:MOST_VARIABLES] for digest in reader.digests(variable))
 
     def release_objects(self) -> None:
-        self._previous = {}
+        self._previous = []
 
     def add(self, details: Details, attempt: int | None) -> bool:
         """Returns whether the call shows another variable to be identifying. The current attempt is None."""
@@ -77,32 +76,39 @@ class DetailIndex:
 class _Reader:
     """Reads the variables of one call."""
 
-    def __init__(self, previous: Containers) -> None:
+    def __init__(self, previous: list[Containers]) -> None:
         self.containers: Containers = {}
-        self._previous: Containers = previous
+        self._previous: list[Containers] = previous
         self._budget: int = 0
+        self._generated: list[str] = []
 
-    def digest(self, variable: object) -> str:
+    def digests(self, variable: object) -> tuple[str, str]:
+        """Its own generated fields have a separate digest, because all calls may share them, such as a session's ID."""
         self._budget = MOST_VALUES
+        self._generated = []
         try:
-            return _checksum([self._token(variable, depth=0)])
+            rest = _checksum([self._token(variable, depth=0)])
         except Exception:
             # Another thread has changed a container, or an object has a faulty attribute.
-            return IGNORED
+            rest = IGNORED
+        return rest, IGNORED if rest == IGNORED else _checksum(self._generated)
 
     def _token(self, value: object, depth: int) -> str:
         self._budget -= 1
         if _is_clock_reading(value):
             return "clock"
         if (text := scalar(value)) is not None:
+            if depth == 1 and GENERATED.search(text):
+                self._generated.append(text)
+                return "generated"
             return text
         if known := self.containers.get(id(value)):
             return known[1]
         # A reference cycle ends here.
         self.containers[id(value)] = value, "cycle"
-        parts = _parts(value, is_nested=depth > 0) if depth < MOST_DEPTH else ()
+        parts = _parts(value) if depth < MOST_DEPTH else ()
         token = _checksum([self._token(part, depth + 1) for part in takewhile(lambda _: self._budget > 0, parts)])
-        if (earlier := self._previous.get(id(value))) and earlier[1] != token:
+        if any(id(value) in earlier and earlier[id(value)][1] != token for earlier in self._previous):
             # The object is state that outlives a call. A replay skips the functions that may have changed it.
             token = IGNORED
         self.containers[id(value)] = value, token
@@ -123,17 +129,13 @@ def _is_clock_reading(value: object) -> bool:
     return isinstance(value, str) and bool(_CLOCK_TEXT.fullmatch(value))
 
 
-def _parts(value: Any, is_nested: bool) -> Iterable[object]:
+def _parts(value: Any) -> Iterable[object]:
     if isinstance(value, list | tuple):
         return value
     if isinstance(value, set | frozenset):
         return sorted(scalar(item) or "" for item in value) if len(value) <= MOST_VALUES else ()
-    fields = _fields(value)
-    if not fields.keys().isdisjoint(_RUN_FIELDS):
-        return ()
-    skipped: Set[str] = _CREDENTIAL_FIELDS
-    if is_nested and not fields.keys().isdisjoint(_MESSAGE_FIELDS):
-        skipped = _CREDENTIAL_FIELDS | {"id"}
+    fields = without_run_data(value, _fields(value))
+    skipped = _CREDENTIAL_FIELDS | {"id"} if has_message_id(value, fields) else _CREDENTIAL_FIELDS
     names = sorted((name for name in islice(fields, MOST_VALUES) if name not in skipped), key=_sort_key)
     return (part for name in names for part in (name, fields[name]))
 

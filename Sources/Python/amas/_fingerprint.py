@@ -13,6 +13,8 @@ import zlib
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from ._frameworks import is_run_config
+
 # The parts of a call, from the one that a replay is most likely to repeat exactly.
 PLAIN, CONTENT, CAPTURED = range(3)
 # How much of each argument or variable is read for each part.
@@ -141,6 +143,8 @@ class _Reader:
         elif isinstance(value, list | tuple):
             tokens.append(f"list {len(value)}")
             self._read_each(value, part, depth)
+        elif isinstance(value, dict) and is_run_config(value):
+            tokens.append("config")
         elif isinstance(value, dict):
             tokens.append(f"dict {len(value)}")
             is_sortable = len(value) <= MOST_VALUES and all(type(key) is str for key in value)

@@ -105,7 +105,7 @@ class Matcher:
         """A variable in which an earlier call differed from its checkpoint may now be known as identifying."""
         for entry in self._by_base[base]:
             call = entry.taken_by
-            if call and not entry.is_pending and not self._may_be_same(_identity(entry), call.identity):
+            if call and _is_bound(entry) and not self._may_be_same(_identity(entry), call.identity):
                 raise AmbiguousCall(call, entry)
 
     def resolve(self, call: Call, may_wait: bool) -> bool:
@@ -123,6 +123,8 @@ class Matcher:
         twins = self._elsewhere(call, _exact_key(call.identity))
         if twins := twins or self._elsewhere(call, _arguments_key(call.identity)):
             return self._resolve_twins(call, twins, may_wait)
+        if call.branch.path == UNKNOWN and not self._guesses_across_branches:
+            return self._allocate(call)
         slot = _first_free(self._index.get(_position_key(call.identity), ()))
         if slot and _content_key(_identity(slot)) not in self._arrived:
             return self._resolve_position(call, slot, may_wait)
@@ -240,10 +242,14 @@ class Matcher:
 
     def _take(self, call: Call, entry: Entry, is_guess: bool = False) -> bool:
         stored = _identity(entry)
-        if not entry.is_pending and not self._may_be_same(stored, call.identity):
-            if self._uses[stored.base] > 1 or not self._is_only(entry):
+        if _is_bound(entry) and not self._may_be_same(stored, call.identity):
+            if self._uses[stored.base] == 1 and self._is_only(entry):
+                self._matched_by_name[stored.base] = call
+            elif entry.is_pending and any(branch.has_diverged for branch in call.branch.lineage()):
+                # An earlier function has run again, so this call may rightly be another one.
+                return self._allocate(call)
+            else:
                 raise AmbiguousCall(call, entry)
-            self._matched_by_name[stored.base] = call
         call.name = entry.name
         call.entry = entry
         entry.taken_by = call
@@ -269,6 +275,11 @@ class Matcher:
 
 def _identity(entry: Entry) -> Identity:
     return cast(Identity, entry.identity)
+
+
+def _is_bound(entry: Entry) -> bool:
+    """Whether another call would get a wrong value from the entry, or an idempotency key that is already used."""
+    return not entry.is_pending or _identity(entry).is_in_doubt
 
 
 def _first_free(entries: Iterable[Entry]) -> Entry | None:

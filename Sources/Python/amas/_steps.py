@@ -84,7 +84,19 @@ class Steps:
             _pass_turn(call)
         if isinstance(outcome[1], Interrupted):
             await self._attempt.settle_async()
+        self._attempt.failures.note(outcome[1])
         return _unwrap(outcome)
+
+    def bind_key(self, call: Call) -> None:
+        """Records whose idempotency key this is, so that a replay notices if another call would get it."""
+        is_unrecorded = call.has_data and not (call.entry or call.is_reserved or call.has_read_key)
+        if is_unrecorded and is_on_event_loop() and not call.needs_reservation:
+            # The loop must not block, so this runs beside the function.
+            with Inside(None):
+                self._executor.submit(self.store.write_reservation, call)
+            return
+        call.needs_reservation |= is_unrecorded
+        self.store.reserve(call)
 
     def _match(self, call: Call, may_wait: bool) -> Iterator[float]:
         """Yields delays until the call has its name."""
@@ -165,6 +177,9 @@ class Steps:
         try:
             await asyncio.wait([task])
         except asyncio.CancelledError:
+            if self._attempt.failures.may_have_cancelled and self._attempt.suspension is None:
+                # The function may have had its effect, which the next attempt would repeat.
+                await asyncio.wait([task], timeout=self._attempt.settle_seconds)
             await self._attempt.settle_async()
             cancel()
             await asyncio.wait([task])
@@ -316,7 +331,8 @@ def _pass_turn(call: Call) -> None:
     with call.branch.level.attempt.lease.lock:
         call.has_returned = True
         call.branch.waiting = None
-        call.arguments = None
+        if call not in call.branch.level.attempt.running:
+            call.arguments = None
     if call.identity.ticket and call.branch.level.order:
         call.branch.level.order.finish(call.identity.ticket)
 

@@ -38,8 +38,12 @@ class Store:
     def reserve(self, call: Call) -> None:
         """Binds the name, and so the idempotency key, to this call."""
         if call.needs_reservation:
-            self._write(call, {"pending": True})
+            self.write_reservation(call)
             call.needs_reservation = False
+
+    def write_reservation(self, call: Call) -> None:
+        self._write(call, {"pending": True})
+        call.is_reserved = True
 
     def discard_deferred(self, outer: Call) -> None:
         """Does not block."""
@@ -135,7 +139,10 @@ class Store:
     def _write(self, call: Call, content: dict[str, Any], value: bytes | None = None) -> None:
         """Raises `NonRetryableError` if the cluster rejects the value. Any other failure ends the attempt."""
         lease = self._attempt.lease
-        fields = {"name": call.name, "call": call.identity.to_text(), "started": call.started_seconds, **content}
+        identity = call.identity
+        if "pending" in content or ("error" in content and call.has_read_key):
+            identity = identity._replace(is_in_doubt=True)
+        fields = {"name": call.name, "call": identity.to_text(), "started": call.started_seconds, **content}
         if "pending" not in content:
             fields["ended"] = lease.elapsed()
         try:
@@ -150,7 +157,8 @@ class Store:
         with lease.lock:
             if value:
                 self._attempt.caught.note_value(call)
-            if call.is_inside_retry:
+            is_late = "pending" in content and call.name in self._attempt.history.checkpoints.entries
+            if call.is_inside_retry and not is_late:
                 stored = {"value": json.loads(value)} if value else content
                 self._attempt.history.checkpoints.add(Entry(call.name, call.identity, 0, stored, call))
 

@@ -12,14 +12,15 @@ from itertools import islice
 from typing import Any
 
 from ._fingerprint import MUTATED, Opaque, attributes_of, scalar
+from ._frameworks import has_message_id
 
-# With six digits for each subject and each detail, they fit in the 512 bytes of a stored call.
+# Their subjects and details fit in the 1,024 bytes of a stored call.
 MOST_VARIABLES: int = 12
 MOST_ITEMS: int = 100
 MOST_CHARACTERS: int = 1_000
 _ID_NAMES: tuple[str, ...] = ("id", "pk")
 # A UUID, a time, or a long word with a digit, such as the ID of a tool call.
-_GENERATED: re.Pattern[str] = re.compile(
+GENERATED: re.Pattern[str] = re.compile(
     r"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|\d\d:\d\d:\d\d[.\d]*|(?<![^\W_])(?=[^\W_]*\d)[^\W_]{16,}"
 )
 
@@ -55,12 +56,15 @@ def _digest(variable: object) -> str:
 
 
 def _tokens(value: object, is_whole: bool) -> Iterator[str]:
-    """The ID of an argument always counts. The items of a list may be messages, which get new IDs in each attempt."""
-    for name, field in islice(_fields(value), MOST_ITEMS):
+    """The ID of an argument counts even if it looks generated, unless the argument is a chat message."""
+    fields = dict(islice(_fields(value), MOST_ITEMS))
+    if has_message_id(value, fields):
+        fields.pop("id", None)
+    for name, field in fields.items():
         if is_whole and name in _ID_NAMES:
             yield scalar(field) or ""
         elif isinstance(field, str):
-            yield _GENERATED.sub("", field[:MOST_CHARACTERS])
+            yield GENERATED.sub("", field[:MOST_CHARACTERS])
         elif isinstance(field, int):
             yield hex(field)
 

@@ -42,6 +42,7 @@ def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, 
     variables = frame.f_locals
     arguments = tuple(variables.get(name) for name in frame.f_code.co_varnames[: frame.f_code.co_argcount])
     branch = parent.spawn(coro.__qualname__, arguments)
+    branch.is_task = True
     wrapper: Any = _await_as(branch, coro)
     wrapper.__qualname__ = coro.__qualname__
     task = original(loop, wrapper, **options)
@@ -64,6 +65,7 @@ async def _await_as(branch: Branch, coroutine: Coroutine[Any, Any, object]) -> o
             return await coroutine
     except BaseException as error:
         branch.has_failed = True
+        branch.level.attempt.failures.note(error)
         branch.is_interrupted = isinstance(error, Interrupted)
         if branch.is_interrupted:
             # The parent would cancel the other branches, and close the clients that their checkpoints use.

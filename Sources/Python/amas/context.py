@@ -83,7 +83,7 @@ class Context(Opaque):
         name = ""
         if branch and (call := branch.level.call):
             name = call.name
-            self._steps.store.reserve(call)
+            self._steps.bind_key(call)
             for each in branch.enclosing_calls():
                 each.has_read_key = True
         return str(uuid.uuid5(uuid.NAMESPACE_URL, f"amas:{self._lease.job['idempotency_key']}/{name}"))

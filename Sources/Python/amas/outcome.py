@@ -15,6 +15,7 @@ from .errors import NonRetryableError, RetryLater
 
 ERROR_BYTES: int = 4_000
 TRACEBACK_CHARACTERS: int = 16_000
+MOST_CAUSES: int = 8
 LONGEST_DELAY_SECONDS: int = 86_400
 # How long the completion waits for log lines that do not fit in it.
 LOG_SECONDS: float = 5
@@ -112,7 +113,17 @@ def _fail(attempt: Attempt, error: BaseException) -> None:
 
 
 def _leaves(error: BaseException) -> list[BaseException]:
-    return [leaf for member in members_of(error) for leaf in _leaves(member)] or [error]
+    return [leaf for member in members_of(error) for leaf in _leaves(member)] or [_unwrapped(error)]
+
+
+def _unwrapped(error: BaseException) -> BaseException:
+    """Frameworks raise an error of their own from that of a tool."""
+    cause = error
+    for _ in range(MOST_CAUSES):
+        if isinstance(cause, NonRetryableError | RetryLater):
+            return cause
+        cause = cause.__cause__ or cause
+    return error
 
 
 def _precedence(error: BaseException) -> tuple[bool, bool, float]:

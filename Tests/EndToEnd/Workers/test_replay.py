@@ -19,7 +19,7 @@ from support import TIMEOUT, echo, fail_once
 
 def test_three_checkpoints_cost_five_calls(run_in_memory):
     def plain(ctx):
-        return [ctx.step("key", lambda _: ctx.idempotency_key, number) for number in range(3)]
+        return [ctx.step("text", str, number) for number in range(3)]
 
     async def asynchronous(ctx):
         return [await ctx.astep("echo", echo, number) for number in range(3)]
@@ -115,7 +115,7 @@ def test_a_new_call_from_such_a_pool_may_come_before_a_stored_one(run_in_memory)
 
         letters = "ab" if ctx.attempt == 1 else "abc"
         for letter in letters:
-            jobs.put((upper, letter, Run(str(uuid.uuid4()))))
+            jobs.put((upper, letter, Run(str(uuid.UUID(int=ctx.attempt)))))
         values = sorted(results.get(timeout=5) for _ in letters)
         fail_once(ctx)
         return values
@@ -147,6 +147,13 @@ def remember(outbox, text):
     return len(outbox)
 
 
+@dataclass
+class ChatMessage:
+    content: object
+    role: str = "user"
+    id: uuid.UUID = field(default_factory=uuid.uuid4)
+
+
 def decorated(ctx, *args):
     return ctx.step("a", lambda: remember(*args)) and 1
 
@@ -159,8 +166,9 @@ OUTBOX = []
 CHANGING_CALLS = {
     "a name used once": (1, lambda ctx, _: ctx.step("a", lambda _: ctx.attempt, time.time())),
     "objects without a stable repr": (3, lambda ctx, _: ctx.step("a", lambda *_: ctx.attempt, object(), ctx, print)),
-    "random IDs in messages": (3, lambda ctx, n: ctx.step("a", lambda _: ctx.attempt, [Message(str(n))])),
-    "a generated ID in an object": (3, lambda ctx, _: ctx.step("a", lambda _: ctx.attempt, Run(str(uuid.uuid4())))),
+    "random IDs in messages": (3, lambda ctx, n: ctx.step("a", lambda _: ctx.attempt, [ChatMessage(n)])),
+    "a random ID in one message": (3, lambda ctx, n: with_capture(ctx, ChatMessage(n))),
+    "the ID of a run": (3, lambda ctx, n: with_capture(ctx, {"n": n, "run_id": str(uuid.UUID(int=ctx.attempt))})),
     "a list that the function changes": (3, lambda ctx, n: ctx.step("a", remember, OUTBOX, n) and 1),
     "such a list behind a decorator": (3, lambda ctx, n: decorated(ctx, OUTBOX, n)),
     "a clock reading": (3, lambda ctx, n: with_capture(ctx, {"n": n, "at": 1_798_443_180.123456 + ctx.attempt})),
@@ -250,6 +258,7 @@ CALLS_WITH_ITEMS = {
     "an object without an ID": passing(lambda letter: SimpleNamespace(email=letter), lambda user: user.email),
     "an item that the function changes": passing(lambda letter: {"title": letter}, lambda item: item.pop("title")),
     "the middle of a long text": capturing(lambda letter: [letter.center(200_000)], lambda pages: pages[0].strip()),
+    "an item with a run ID": capturing(lambda letter: {"run_id": "r", "a": [letter]}, lambda state: state["a"][0]),
     "a captured UUID": capturing(lambda letter: uuid.UUID(int=ord(letter)), lambda key: chr(key.int)),
     "a dataclass": lambda ctx, letter: ctx.step("upper", lambda message: message.text.upper(), Message(letter)),
     "a private slot": lambda ctx, letter: ctx.step("upper", lambda row: row._id.upper(), Row(letter)),
@@ -307,9 +316,9 @@ def test_the_largest_identity_fits_the_protocol():
         subjects=digests,
         site="s" * amas._call.SITE_BYTES,
         ticket=(10**6, 10**12),
-        details=digests,
+        details=digests * 2,
     )
-    assert len(identity.to_text()) <= 512
+    assert len(identity.to_text()) <= 1024
 
 
 def test_a_loop_in_another_order_gets_its_own_values(run_in_memory):

@@ -9,7 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amas
 import pytest
-from harness import unique
+from harness import eventually, unique
 from support import TIMEOUT, approve_until_finished, create_agent, echo
 
 
@@ -165,3 +165,34 @@ def test_a_retry_policy_keeps_the_key_and_the_inner_values(run_in_memory):
     assert [call[0] for call in calls] == ["down"] * 3 + ["other", "once"] + ["flaky"] * 3
     assert len({call[1] for call in calls}) == 4
     assert calls[2][2] - calls[0][2] >= 0.06
+
+
+@pytest.mark.parametrize("is_async", [False, True])
+@pytest.mark.parametrize("ending", ["error", "crash"])
+def test_a_used_key_does_not_pass_to_another_item(memory, run_in_memory, ending, is_async):
+    keys = {}
+
+    async def agent(ctx):
+        def pay(order):
+            keys[order] = ctx.idempotency_key
+            if order == "B" and ending == "error":
+                raise TimeoutError
+            if order == "B":
+                eventually(lambda: "pay#2" in memory.tasks[0].checkpoints, "the reservation")
+                memory.expire(ctx.api_key)
+
+        for order in "ABC" if ctx.attempt == 1 else "AC":
+            await (ctx.astep("pay", pay, order) if is_async else asyncio.to_thread(ctx.step, "pay", pay, order))
+
+    task = run_in_memory(agent)
+    assert len(set(keys.values())) == len(keys)
+    assert "C" in keys or "the stored checkpoint 'pay#2'" in task.error
+
+
+def test_timeouts_cancel_their_checkpoints_after_another_branch_has_failed(run_in_memory):
+    async def agent(ctx):
+        calls = [asyncio.wait_for(ctx.astep("hang", echo, number, TIMEOUT), 0.5) for number in range(3)]
+        errors = await asyncio.gather(ctx.astep("fail", int, "text"), *calls, return_exceptions=True)
+        return [type(error).__name__ for error in errors]
+
+    assert run_in_memory(agent, settle_seconds=2 * TIMEOUT).data == ["ValueError"] + ["TimeoutError"] * 3

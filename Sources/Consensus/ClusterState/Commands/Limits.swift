@@ -197,7 +197,7 @@ public struct Limits: Sendable {
     public var valueBytes: UInt64 = 32 << 20
     /// All checkpoints of one task, in the state and in the file store.
     public var valueBytesPerTask: UInt64 = 1 << 30
-    public var callBytes = 512
+    public var callBytes = 1_024
     /// A stored error, and the details that the history keeps of an approval request.
     public var noteValueBytes: UInt64 = 16 << 10
     public var notesPerTask: UInt32 = 2_000
