@@ -18,7 +18,10 @@ let settings: [SwiftSetting] = [
 // For large modules that are not performance-critical: they compile faster this way.
 let optimizedForSize: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
-// For small modules whose loops dominate the tests: optimizing them takes less time than it saves. Assertions stay on.
+// For code that only waits for users and servers.
+let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone", "-assert-config", "Release"], .when(configuration: .release))]
+
+// For modules whose loops dominate the tests: optimizing them takes less time than it saves. Assertions stay on.
 let alwaysOptimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
 
 let nio: [Target.Dependency] = [
@@ -120,7 +123,7 @@ let consensus: [Target] = [
 ]
 
 let services: [Target] = [
-    room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams]),
+    room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams], also: alwaysOptimized),
     room(
         "Integrations", imports: ["AnalysisKit", "CCmark", "COpenSSL", "Digests", "Egress", "JSON", "TextEncoding"],
         also: optimizedForSize),
@@ -244,7 +247,7 @@ let command: [Target] = [
             .product(name: "NIOWebSocket", package: "swift-nio"),
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
             .product(name: "ArgumentParser", package: "swift-argument-parser"),
-        ] + nio, also: optimizedForSize),
+        ] + nio, also: unoptimized),
     .plugin(name: "EmbedBuildInputs", capability: .buildTool()),
     .executableTarget(
         name: "amas", dependencies: ["CLI"], swiftSettings: settings, linkerSettings: staticRuntime + [allocator],

@@ -11,7 +11,7 @@ COPY Package.swift ./
 COPY Tests Tests
 COPY Sources Sources
 COPY cluster/dashboard cluster/swift cluster/
-COPY cluster/lib/common.sh cluster/lib/
+COPY cluster/lib/common.sh cluster/lib/swiftc cluster/lib/
 RUN cluster/dashboard && cluster/swift build -c release --product amas
 COPY cluster/image/make-root cluster/image/
 # For git targets and the history of a workspace. Set it to "" for a smaller image without them.
