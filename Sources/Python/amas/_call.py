@@ -1,5 +1,6 @@
 """One call of `ctx.step` or `ctx.astep`, and the identity with which a replay recognises it."""
 
+import functools
 import json
 import os
 from collections.abc import Callable, Mapping
@@ -86,16 +87,17 @@ class Call:
         reading = fingerprint(function, args, kwargs)
         digests = reading.digests
         self.has_data: bool = reading.has_data
-        # Kept until the matcher has read their details.
-        self.variables: list[object] = reading.variables
+        # Kept until the matcher has read their details. The plain digest says everything about scalar arguments.
+        self.variables: list[object] = reading.variables if reading.is_mutable else []
+        subjects = subjects_of(self.variables) if self.variables else ()
         # Kept until the function ends, and only if they can change.
         self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
         if reading.is_mutable:
             self.arguments = args, kwargs
-        place = clean(f"{os.path.basename(site[0])}:{site[1]}", SITE_BYTES)
+        place = _describe_site(*site)
         # The matcher counts the call, and gives it its stored name.
         self.identity: Identity = Identity(
-            branch.level.prefix, options.name, branch.path, 0, 0, digests, subjects_of(reading.variables), place
+            branch.level.prefix, options.name, branch.path, 0, 0, digests, subjects, place
         )
         self.name: str = ""
         self.entry: Entry | None = None
@@ -125,6 +127,11 @@ class Call:
     @property
     def is_inside_retry(self) -> bool:
         return bool(self.branch.level.call) and any(outer.options.retry for outer in self.branch.enclosing_calls())
+
+
+@functools.lru_cache(maxsize=1_024)
+def _describe_site(path: str, line: int) -> str:
+    return clean(f"{os.path.basename(path)}:{line}", SITE_BYTES)
 
 
 def _unchanged(before: tuple[str, ...], after: tuple[str, ...]) -> tuple[str, ...]:

@@ -78,7 +78,7 @@ class Matcher:
         base = call.identity.base
         position = call.branch.count(("name", id(self), base))
         occurrence = call.branch.count(("arguments", id(self), base, call.identity.digests.content))
-        details = self._read_details(call)
+        details = self._read_details(call) if call.variables else ()
         call.identity = call.identity._replace(position=position, occurrence=occurrence, details=details)
         self._uses[base] += 1
         call.is_first_of_name = self._uses[base] == 1

@@ -6,7 +6,6 @@ import json
 import logging
 import os
 import random
-import re
 import socket
 import ssl
 import time
@@ -16,6 +15,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
+from ._responses import FIRST_READ_BYTES, begin_response, plain_content
 from .errors import AccessDenied, APIError, Unavailable
 
 log: logging.Logger = logging.getLogger("amas")
@@ -28,8 +28,7 @@ LONGEST_BACKOFF_SECONDS: float = 1
 CONNECT_SECONDS: float = 3
 # The timeout of sendall covers the whole body, so it grows at this rate.
 SLOWEST_BYTES_PER_SECOND: int = 100_000
-_SUCCESS_HEAD: re.Pattern[bytes] = re.compile(rb"HTTP/1\.1 (20[0-4]) .*?\r\n\r\n", re.DOTALL)
-_CONTENT_LENGTH: re.Pattern[bytes] = re.compile(rb"\r\ncontent-length: (\d+)\r\n")
+_JSON_HEADER: str = "Content-Type: application/json\r\n"
 
 
 def within(seconds: float) -> Callable[[], bool]:
@@ -42,26 +41,6 @@ def _header_lines(headers: Mapping[str, str]) -> str:
         if not (value.isascii() and value.isprintable()):
             raise ValueError(f"the value of the header {name} must be printable ASCII")
     return "".join(f"{name}: {value}\r\n" for name, value in headers.items())
-
-
-def _read_plain_success(response: http.client.HTTPResponse) -> bytes | None:
-    """Reads a successful keep-alive response of known length. For any other, it consumes nothing and returns None.
-
-    http.client's header parser takes more time than the rest of a call.
-    """
-    found = _SUCCESS_HEAD.match(response.fp.peek())
-    if not found:
-        return None
-    head = found[0].lower()
-    length = _CONTENT_LENGTH.search(head)
-    if b"\r\ntransfer-encoding:" in head or b"close" in head or not (length or found[1] == b"204"):
-        return None
-    size = int(length[1]) if length else 0
-    response.fp.read(len(head))
-    content = response.fp.read(size)
-    if len(content) < size:
-        raise http.client.IncompleteRead(content, size - len(content))
-    return content
 
 
 class _Refusal(Exception):
@@ -107,14 +86,17 @@ class Endpoint:
             self.close()
             self._pid = os.getpid()
         # Without an idle connection, or if the server has closed it, use a new one.
-        with contextlib.suppress(IndexError, ConnectionError, ssl.SSLEOFError):
+        try:
             return self._exchange(self._idle.pop(), method, path, headers, body, timeout)
+        except (IndexError, ConnectionError, ssl.SSLEOFError):
+            pass
         return self._exchange(self._connect(timeout), method, path, headers, body, timeout)
 
     def stream(self, path: str, headers: str, body: bytes, timeout: float) -> http.client.HTTPResponse:
         # The response keeps the connection open until it is closed itself.
         with self._connect(timeout) as connection:
-            response = self._send(connection, "POST" if body else "GET", path, headers, body, timeout)
+            self._send(connection, "POST" if body else "GET", path, headers, body, timeout)
+            response = http.client.HTTPResponse(connection)
             response.begin()
         if response.status >= 300:
             with response:
@@ -137,11 +119,12 @@ class Endpoint:
         self, connection: socket.socket, method: str, path: str, headers: str, body: Body, timeout: float
     ) -> bytes:
         try:
-            with self._send(connection, method, path, headers, body, timeout) as response:
-                if (content := _read_plain_success(response)) is not None:
-                    self._idle.append(connection)
-                    return content
-                response.begin()
+            self._send(connection, method, path, headers, body, timeout)
+            received = connection.recv(FIRST_READ_BYTES)
+            if (content := plain_content(received)) is not None:
+                self._idle.append(connection)
+                return content
+            with begin_response(connection, received) as response:
                 content = response.read()
         except BaseException:
             connection.close()
@@ -156,11 +139,13 @@ class Endpoint:
 
     def _send(
         self, connection: socket.socket, method: str, path: str, headers: str, body: Body, timeout: float
-    ) -> http.client.HTTPResponse:
-        """Nothing of the response has been read yet."""
+    ) -> None:
         size = len(body) if isinstance(body, bytes) else body.stat().st_size
         head = f"{method} {self._prefix}{path} HTTP/1.1\r\n{self._headers}{headers}Content-Length: {size}\r\n\r\n"
-        connection.settimeout(timeout + (size / SLOWEST_BYTES_PER_SECOND if isinstance(body, bytes) else 0))
+        timeout += size // SLOWEST_BYTES_PER_SECOND if isinstance(body, bytes) else 0
+        # Setting it is a system call, during which another thread takes the interpreter.
+        if connection.gettimeout() != timeout:
+            connection.settimeout(timeout)
         # A server that rejects a large body responds and closes before it has read all of it.
         with contextlib.suppress(BrokenPipeError, ConnectionResetError):
             if isinstance(body, bytes):
@@ -171,7 +156,6 @@ class Endpoint:
                     connection.sendall(head.encode())
                     if size:
                         connection.sendfile(file, count=size)
-        return http.client.HTTPResponse(connection, method=method)
 
 
 class Transport:
@@ -208,7 +192,7 @@ class Transport:
         retry: Callable[[], bool],
     ) -> Any:
         """Returns the decoded response. Tries each endpoint once, and then for as long as `retry` returns true."""
-        lines = _header_lines({"Content-Type": "application/json", **(headers or {})})
+        lines = _header_lines({"Content-Type": "application/json", **headers}) if headers else _JSON_HEADER
         content = self._fail_over(lambda endpoint: endpoint.exchange(method, path, lines, body, timeout), retry)
         return json.loads(content) if content else None
 
@@ -223,7 +207,8 @@ class Transport:
         backoff, count = FIRST_BACKOFF_SECONDS, len(self._endpoints)
         while True:
             first, delay = self._current, 0
-            for index in (number % count for number in range(first, first + count)):
+            for number in range(first, first + count):
+                index = number % count
                 failure: Exception
                 try:
                     value = attempt(self._endpoints[index])
