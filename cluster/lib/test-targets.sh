@@ -19,11 +19,13 @@ install_target_python() {
 # Each target has its own process, so that its servers, signals and exit tests cannot affect another, and a timeout, so
 # that a hanging test cannot hide the other results. usage: run_target TARGET PATTERN [ARGUMENT...]
 run_target() {
-  local minutes=30 code=0
+  local minutes=30 code=0 tests_per_core=8
   [ "$1" != RaftSimulationTests ] || minutes=60
+  # One of these tests runs up to three nodes.
+  [ "$1" != AmasTests ] || tests_per_core=3
   # Starting all tests at once would make each last as long as the whole target, and servers' timeouts would expire.
   # The nodes that the tests start would read AMAS_TEST_TARGETS as a setting.
-  env -u AMAS_TEST_TARGETS NO_COLOR=1 SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=$((8 * $(nproc))) \
+  env -u AMAS_TEST_TARGETS NO_COLOR=1 SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=$((tests_per_core * $(nproc))) \
     timeout --foreground --kill-after=10 "${minutes}m" \
     .build/debug/amasPackageTests.xctest --testing-library swift-testing --filter "^$1\\.${2:+.*($2)}" "${@:3}" \
     >"$test_logs/$1.full.log" 2>&1 || code=$?
