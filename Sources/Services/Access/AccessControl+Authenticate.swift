@@ -1,4 +1,4 @@
-import ClusterState
+public import ClusterState
 
 extension AccessControl {
     public func authenticate(_ authorization: String?, from origin: Origin) -> Result<Principal, AccessRefusal> {
@@ -42,6 +42,11 @@ extension AccessControl {
         return principal(named: name, by: .identityProvider, in: log.state)
     }
 
+    /// Why no more work may start under a grant; nil while it is valid.
+    public func revocation(of grant: Grant, team: String) -> String? {
+        log.state.revocation(of: grant, tenant: tenant, needing: .user, team: team)
+    }
+
     /// What the state says of whoever has a credential; nil once it has ended, or its user is gone or disabled.
     func principal(with id: String, in state: ClusterState) -> Principal? {
         guard let record = state.credential(tenant: tenant, id: id)?.record else { return nil }
@@ -67,8 +72,10 @@ extension AccessControl {
         named name: String, by credential: Principal.Credential, in state: ClusterState, until expiresAt: UInt64? = nil
     ) -> Principal? {
         guard let spec = state.user(tenant: tenant, name: name)?.record.spec, !spec.isDisabled else { return nil }
-        return Principal(
+        var caller = Principal(
             name: name, tenant: tenant, credential: credential, roles: spec.roles.compactMap(Role.init(rawValue:)),
             expiresAt: expiresAt)
+        caller.join(spec.allTeams, under: state.settings)
+        return caller
     }
 }

@@ -19,6 +19,7 @@ extension StorageSchema {
                 ('notifications_read', 'SELECT INSERT'), ('task_feedback', 'SELECT INSERT UPDATE DELETE'),
                 ('ml_training_data', 'SELECT INSERT DELETE'), ('ml_models', 'SELECT INSERT DELETE'),
                 ('files', 'SELECT INSERT UPDATE DELETE'), ('file_chunks', 'SELECT INSERT'),
+                ('file_objects', 'SELECT INSERT DELETE'),
                 ('integrations', 'SELECT INSERT UPDATE'), ('integration_deliveries', 'SELECT INSERT UPDATE DELETE'),
                 ('rollup_changes', 'SELECT INSERT DELETE'), ('task_counts', 'SELECT INSERT UPDATE DELETE'),
                 ('word_counts', 'SELECT INSERT UPDATE DELETE'), ('run_rollups', 'SELECT INSERT UPDATE DELETE'),

@@ -130,6 +130,20 @@ struct EvidenceTests {
         #expect(try archive.execute("second") { $0.evidence.append(first) }.assigned == ["second"])
     }
 
+    @Test("a start document does not run a finished task again")
+    func startDocument() throws {
+        var cluster = try Cluster(nodes: 0, settings: Settings(), limits: .version1)
+        try cluster.join(1, version: 12)
+        try cluster.propose(.setMachineVersion(.with { $0.version = 12 }))
+        try cluster.submit("a")
+        try cluster.run("a")
+        let command = ExecuteTask.with {
+            $0.taskID = "a"
+            $0.requestedBy = "\(DocumentName.start)/a"
+        }
+        #expect(try cluster.propose(.executeTask(command)).rejection == .wrongState(.completed))
+    }
+
     @Test("evidence read before the task last left is refused, however the task has changed meanwhile")
     func old() throws {
         var archive = try Archive()

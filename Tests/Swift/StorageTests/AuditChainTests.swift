@@ -229,7 +229,7 @@ struct AuditChainTests {
             var limits = StorageLimits().patient
             limits.pageRecords = 2
             let since = try await AuditQueries(pool: database.pool, limits: limits)
-                .lines(ofActions: ["audit.export"], after: backup, of: cluster)
+                .lines(exceptActions: ["user.login"], after: backup, of: cluster)
             #expect(since.map { AuditLine.member("number", of: $0) } == ["12", "14", "12"])
         }
     }

@@ -33,6 +33,7 @@ extension ClusterState {
             record.createdWall = entry.wallTime
         }
         tables.agents.put(record, at: key, &entry.changes)
+        if let known { removeQueueIfUnused(known.spec.queue) }
         return .done(count: 1)
     }
 
@@ -45,6 +46,8 @@ extension ClusterState {
         }
         recordChange(ofAgent: command.agentID)
         tables.agents.remove(BytesKey([entry.tenant.utf8, command.agentID.utf8]), &entry.changes)
+        recordRevocation(.agent, command.agentID)
+        removeQueueIfUnused(known.spec.queue)
         return .done(count: 1)
     }
 
@@ -66,6 +69,7 @@ extension ClusterState {
             return "spec.prompt"
         }
         if spec.queue.utf8.count > limits.identifierBytes { return "spec.queue" }
+        if spec.team.utf8.count > limits.identifierBytes { return "spec.team" }
         if spec.mcpTools.count > limits.mcpTools || !spec.mcpTools.allSatisfy({ isName($0, limits.mcpToolNameBytes) }) {
             return "spec.mcp_tools"
         }

@@ -146,6 +146,8 @@ extension ClusterState {
         case .checkpointSaved(let command): return apply(command)
         case .budgetReserved(let command): return apply(command)
         case .checkpointsRestored(let command): return apply(command)
+        case .heldTasksDecided(let command): return apply(command)
+        case .queueLimited(let command): return apply(command)
         case .approvalRequested(let command): return apply(command)
         case .membersFounded(let command): return apply(command)
         case .memberAdded(let command): return apply(command)

@@ -17,12 +17,13 @@ extension ClusterState {
         let isCovered = command.microUsd <= left
         if isCovered {
             lease.reservations.removeAll { !isCurrent($0) }
-            guard reservedBudget(of: record) <= left - command.microUsd,
+            let amount = min(left, max(command.microUsd, command.worstCaseMicroUsd))
+            guard reservedBudget(of: record) <= left - amount,
                 lease.reservations.count < limits.reservationsPerLease
             else { return .rejected(.stale) }
             var reservation = BudgetReservation()
             reservation.id = command.id
-            reservation.microUsd = max(command.microUsd, command.worstCaseMicroUsd)
+            reservation.microUsd = amount
             reservation.expiresAt = position.now.adding(milliseconds: UInt64(command.timeoutMilliseconds)).microseconds
             reservation.nodeID = session.node.rawValue
             reservation.bootID = session.boot.rawValue

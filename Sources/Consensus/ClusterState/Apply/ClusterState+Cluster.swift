@@ -29,6 +29,7 @@ extension ClusterState {
         }
         let settings = command.settings.resolved
         if let field = settings.problem(limits, version: machineVersion) { return .rejected(.invalid(field: field)) }
+        if settings.separatesTeams, !self.settings.separatesTeams { startReview() }
         changeCluster { $0.settings = settings }
         return .done(count: 1)
     }
@@ -46,6 +47,7 @@ extension ClusterState {
         precondition(command.version <= supportedVersion, "apply stops before a version it does not know")
         if command.version == machineVersion { return .done(count: 0) }
         changeCluster { $0.machineVersion = command.version }
+        startReview()
         return .done(count: 1)
     }
 

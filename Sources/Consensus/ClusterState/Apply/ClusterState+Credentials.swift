@@ -39,15 +39,33 @@ extension ClusterState {
 
     mutating func apply(_ command: CredentialsRemoved) -> Outcome {
         guard command.ids.count <= limits.credentialsPerOwner,
-            command.ids.allSatisfy({ $0.utf8.count <= limits.credentialIDBytes })
+            (command.ids + [command.expiredKey]).allSatisfy({ $0.utf8.count <= limits.credentialIDBytes })
         else { return .rejected(.invalid(field: "ids")) }
         guard command.loginsOf.utf8.count <= limits.identifierBytes else {
             return .rejected(.invalid(field: "logins_of"))
+        }
+        if !command.successor.isEmpty {
+            guard case .key? = credential(tenant: entry.tenant, id: command.successor)?.record.spec.kind,
+                !command.ids.contains(where: { Bytes.equal($0, command.successor) })
+            else { return .rejected(.invalid(field: "successor")) }
+        }
+        revokeKeys(among: command.ids, successor: command.successor)
+        if !command.expiredKey.isEmpty, revoked(.key, command.expiredKey, tenant: entry.tenant) == nil {
+            recordRevocation(.key, command.expiredKey)
         }
         var removed: UInt64 = 0
         for id in command.ids where removeCredential(BytesKey([entry.tenant.utf8, id.utf8])) { removed += 1 }
         if !command.loginsOf.isEmpty { removed += removeCredentials(ownedBy: command.loginsOf, onlyLogins: true) }
         return .done(count: removed)
+    }
+
+    /// A logout stops nothing, so only API keys leave a revocation.
+    mutating func revokeKeys(among ids: [String], successor: String = "") {
+        for id in ids {
+            guard case .key(let key)? = credential(tenant: entry.tenant, id: id)?.record.spec.kind else { continue }
+            recordRevocation(.key, id, successor: successor)
+            for queue in key.queues { recordRevocation(.queue, queue) }
+        }
     }
 
     /// Of its owner the oldest login goes. A key is never taken from anybody.

@@ -63,7 +63,7 @@ extension ClusterState {
             needed += reservation(for: task.spec) + Indexes.taskOverheadBytes
             earlier.append(key.id)
         }
-        return admissionRejection(reserving: needed)
+        return admissionRejection(reserving: needed, for: tasks[0].spec.createdBy)
     }
 
     private func isBounded(_ change: DocumentChange) -> Bool {

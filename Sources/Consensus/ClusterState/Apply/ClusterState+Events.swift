@@ -12,6 +12,7 @@ extension ClusterState {
         event.taskID = key.id
         event.revision = currentRevision.rawValue
         event.createdBy = spec.createdBy
+        event.team = spec.team
         event.attempt = record.attempt
         event.nodeID = record.nodeID
         if spec.hasTrace { event.trace = spec.trace }

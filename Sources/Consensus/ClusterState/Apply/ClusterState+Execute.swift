@@ -26,7 +26,9 @@ extension ClusterState {
             return .rejected(.invalid(field: "requested_by"))
         }
         let isHeld = record.status == .pending && record.held
-        guard isHeld || (record.status.isTerminal && record.attempt < .max) else {
+        // The start document of `run_at` must not run a task again that was cancelled meanwhile.
+        let onlyReleases = supportsTeams && Bytes.equal(command.requestedBy, "\(DocumentName.start)/\(key.id)")
+        guard isHeld || (!onlyReleases && record.status.isTerminal && record.attempt < .max) else {
             return .rejected(.wrongState(record.status))
         }
         if command.hasResumption, let rejection = rejection(of: command.resumption, key, record, spec, isLive: isLive) {
@@ -35,7 +37,17 @@ extension ClusterState {
         let dependencies = examineDependencies(of: spec, tenant: key.tenant, evidence: command.evidence)
         if case .refused(let rejection) = dependencies { return .rejected(rejection) }
         let needed = reservation(for: spec) + (isLive ? 0 : entry.bodyBytes + Indexes.taskOverheadBytes)
-        if let rejection = admissionRejection(reserving: needed) { return .rejected(rejection) }
+        var grant = record.grant(of: spec)
+        // A start at `run_at` keeps the key of the submission.
+        if !command.requestedBy.isEmpty, !onlyReleases {
+            grant.apiKey = command.apiKey
+            grant.startedBy = Bytes.equal(command.requestedBy, grant.user) ? "" : command.requestedBy
+        }
+        guard grant.isBounded(limits) else { return .rejected(.invalid(field: "api_key")) }
+        // A held task is admitted already, and only running it frees its bytes.
+        if !(supportsTeams && isHeld), let rejection = admissionRejection(reserving: needed, for: grant.user) {
+            return .rejected(rejection)
+        }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
         if isLive { tables.specs.unpack([key]) } else { revive(key, &record, spec) }
         if command.hasResumption {
@@ -45,6 +57,7 @@ extension ClusterState {
         } else {
             beginAnew(&record, at: key)
         }
+        if supportsTeams, record.revocation.isEmpty { record.grant = grant }
         removeDeadLetter(key)
         touch(&record)
         startRun(&record, at: key, spec, dependencies)

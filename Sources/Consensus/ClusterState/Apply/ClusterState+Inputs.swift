@@ -34,6 +34,7 @@ extension ClusterState {
             return "value"
         }
         if record.username.utf8.count > limits.principalBytes { return "username" }
+        if record.apiKey.utf8.count > limits.credentialIDBytes { return "api_key" }
         let areBounded = (record.users + [record.owner]).allSatisfy { $0.utf8.count <= limits.principalBytes }
         return areBounded && record.users.count <= limits.secretUsers ? nil : "users"
     }

@@ -6,14 +6,20 @@ import SwiftProtobuf
 extension ClusterState {
     mutating func apply(_ command: JobsClaimed) -> Outcome {
         if let field = problem(with: command) { return .rejected(.invalid(field: field)) }
+        if revocation(of: command.grant, tenant: entry.tenant, needing: .manager) != nil { return .done(count: 0) }
         let queues = command.queues.map { BytesKey([entry.tenant.utf8, $0.utf8]) }
         let filter = JobFilter(command)
         var claimed: UInt64 = 0
         var bytes: UInt64 = 0
         for digest in command.leaseSha256 {
             guard let id = StateHash(bytes: digest), indexes.jobs.leases[id] == nil else { continue }
-            let firsts = queues.compactMap { indexes.jobs.first(in: $0, for: filter) }
-            guard let next = firsts.min(by: { $0.dueAt < $1.dueAt }) else { break }
+            var found = chooseJob(in: queues, for: filter)
+            // The review after a revocation may not have reached this task yet.
+            while let task = found?.place.task, review(task) {
+                found = entry.movesLeft > 0 ? chooseJob(in: queues, for: filter) : nil
+            }
+            guard let choice = found, mayStartWork else { break }
+            let next = choice.place
             if keepsJournal {
                 bytes += claimedBytes(of: next, by: command)
                 if claimed > 0, bytes > limits.claimBytes { break }
@@ -22,7 +28,9 @@ extension ClusterState {
             (lease.sha256, lease.worker) = (digest, command.worker)
             (lease.timeoutMilliseconds, lease.claimedWall) = (command.timeoutMilliseconds, entry.wallTime)
             lease.isProtocolTwo = command.isProtocolTwo
+            if command.hasGrant { lease.grant = command.grant }
             start(next, under: lease)
+            recordClaim(choice)
             claimed += 1
         }
         return .done(count: claimed)
@@ -54,6 +62,7 @@ extension ClusterState {
             return "agents"
         }
         if !(1...limits.nameBytes).contains(command.worker.utf8.count) { return "worker" }
+        if !command.grant.isBounded(limits) { return "grant" }
         if !(1...limits.leaseMilliseconds).contains(command.timeoutMilliseconds) { return "timeout_milliseconds" }
         return command.leaseSha256.count > limits.jobsPerClaim ? "lease_sha256" : nil
     }

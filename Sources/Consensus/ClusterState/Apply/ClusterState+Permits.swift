@@ -12,10 +12,12 @@ extension ClusterState {
     /// Whom one that gives its permit back lets go on: more than one, so that a higher limit is soon used.
     private static let permitsHandedOn = 2
 
-    /// Completes the task's permits. False if it has to wait for one, which the record then names.
-    func takePermits(_ record: inout TaskRecord, at key: TaskKey) -> Bool {
+    /// Completes the task's permits. False if it has to wait for one, which the record then names, or was revoked.
+    mutating func takePermits(_ record: inout TaskRecord, at key: TaskKey) -> Bool {
         let spec = spec(of: key)
-        let keys = spec.concurrencyKey.isEmpty ? [] : ["key:\(spec.concurrencyKey)"]
+        if holdIfRevoked(&record, at: key, spec) { return false }
+        let space = spec.separatesConcurrency ? "\(spec.team)\0\(spec.team.isEmpty ? spec.createdBy : "")\0" : ""
+        let keys = spec.concurrencyKey.isEmpty ? [] : ["key:\(space)\(spec.concurrencyKey)"]
         guard settings.limitsConcurrency || !indexes.permitWaits.isEmpty || !keys.isEmpty else { return true }
         for name in keys + ["user:\(spec.createdBy)", "type:\(spec.taskType)"]
         where !record.permits.contains(where: { Bytes.equal($0, name) }) {

@@ -19,7 +19,7 @@ extension ClusterState {
         record.queueTag = 0
         if machineVersion >= Self.waitingSince { record.queuedAt = position.now.microseconds }
         guard record.routeCode == .node else { return }
-        if indexes.queue.isEmpty, entry.assignmentsLeft > 0, let node = indexes.roomiestNode,
+        if indexes.queue.isEmpty, entry.assignmentsLeft > 0, let node = indexes.roomiestNode, mayStartWork,
             takePermits(&record, at: key)
         {
             assign(&record, at: key, to: node)
@@ -42,7 +42,7 @@ extension ClusterState {
 
     /// Serves the queue as far as slots and the bounds of one entry reach.
     mutating func assignQueued() {
-        while entry.assignmentsLeft > 0, let head = headOfQueue, let node = indexes.roomiestNode {
+        while entry.assignmentsLeft > 0, let head = headOfQueue, let node = indexes.roomiestNode, mayStartWork {
             guard var record = tables.tasks[head.task] else { preconditionFailure("the queue holds live tasks") }
             precondition(record.isRunnable, "the queue holds runnable tasks")
             guard takePermits(&record, at: head.task) else {
@@ -59,7 +59,7 @@ extension ClusterState {
 
     private var headOfQueue: QueueKey? {
         guard machineVersion >= Self.waitingSince else { return indexes.queue.first }
-        var best: (key: QueueKey, due: ClusterTime)?
+        var best: (key: QueueKey, rank: (Int, ClusterTime))?
         for priority in 1...UInt32(10) where indexes.queuedCount(ofPriority: priority) > 0 {
             let start = QueueKey(priority: priority, tag: 0, arrival: 0, task: TaskKey(beforeTasksOf: ""))
             guard let head = indexes.queue.first(from: start), let record = tables.tasks[head.task] else {
@@ -68,8 +68,10 @@ extension ClusterState {
             // What was queued before that version has no time of its own.
             let due = ClusterTime(microseconds: max(record.queuedAt, record.createdAt))
                 .adding(milliseconds: UInt64(priority) * limits.priorityStepMilliseconds)
-            if let known = best?.due, known <= due { continue }
-            best = (head, due)
+            // A user without a slot goes first, so that a backlog of another priority cannot take all of them.
+            let rank = (min(1, indexes.userLoads[UserKey(record.grant.user)]?.slots ?? 0), due)
+            if let known = best?.rank, known <= rank { continue }
+            best = (head, rank)
         }
         return best?.key
     }

@@ -32,7 +32,7 @@ extension ClusterState {
         return true
     }
 
-    private mutating func release(_ key: TaskKey, _ work: WorkRecord) {
+    mutating func release(_ key: TaskKey, _ work: WorkRecord) {
         guard var record = tables.tasks[key] else { preconditionFailure("the index names live tasks") }
         precondition(record.isOnNode, "the index names tasks that a node has")
         announceRelease(of: key, record)

@@ -58,7 +58,7 @@ extension ClusterState {
 
     /// Puts each worker step whose turn has come into its queue.
     mutating func offerJobs(_ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec) {
-        guard spec.hasWorkerSteps, record.status != .cancelling else { return }
+        guard spec.hasWorkerSteps, record.status != .cancelling, record.revocation.isEmpty else { return }
         for step in stepsWhoseTurnItIs(key, record)
         where !spec.steps[Int(step)].queue.isEmpty && isAllowed(step, spec, record) {
             var job = JobRecord()
@@ -68,6 +68,7 @@ extension ClusterState {
                 .adding(milliseconds: UInt64(record.priority) * limits.priorityStepMilliseconds).microseconds
             if keepsJournal {
                 job.agent = spec.steps[Int(step)].agent
+                job.user = record.grant(of: spec).user
                 job.claims = currentStep(step, of: key, record)?.step.claims ?? 0
                 job.needsProtocolTwo = checkpointRows(of: key, step: step).contains {
                     $0.value.record.details.needsProtocolTwo(under: $0.key.name)
@@ -75,6 +76,9 @@ extension ClusterState {
             }
             record.jobs.append(job)
         }
+        guard failJobsOfDeletedAgents(key, &record, spec) else { return }
+        askForApprovals(key, &record, spec)
+        offerJobs(key, &record, spec)
     }
 
     /// The row that a report on a step goes to. A worker's step keeps one row, however often its task changes nodes.

@@ -18,7 +18,7 @@ extension ClusterState {
         if case .refused(let rejection) = dependencies { return .rejected(rejection) }
         let reservation = command.spec.autoExecute ? reservation(for: command.spec) : 0
         let needed = reservation + entry.bodyBytes + Indexes.taskOverheadBytes
-        if let rejection = admissionRejection(reserving: needed) { return .rejected(rejection) }
+        if let rejection = admissionRejection(reserving: needed, for: command.spec.createdBy) { return .rejected(rejection) }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
         let revision = accept(withTrace(command.spec), as: key, dependencies)
         remember(idempotency, key, revision)
@@ -48,6 +48,7 @@ extension ClusterState {
         record.createdRevision = currentRevision.rawValue
         record.createdAt = position.now.microseconds
         record.createdWall = entry.wallTime
+        if supportsTeams { record.grant = Grant(user: spec.createdBy, apiKey: spec.apiKey) }
         let spec = keepPayloads(of: spec)
         putSpec(spec, at: key, of: &record)
         touch(&record)
@@ -115,36 +116,5 @@ extension ClusterState {
             }
         }
         return failed.map { .failed($0) } ?? .unmet(unmet)
-    }
-
-    // MARK: Admission
-
-    func resultLimit(for spec: TaskSpec) -> UInt64 {
-        let limit = settings.resultLimitBytes
-        return spec.resultLimitBytes == 0 ? limit : min(limit, spec.resultLimitBytes)
-    }
-
-    /// The most that the task's results can take. A plan of one step has one result: the task's is that of the step.
-    func reservation(for spec: TaskSpec) -> UInt64 {
-        let results = spec.steps.count == 1 ? 1 : UInt64(spec.steps.count) + 1
-        return resultLimit(for: spec) * results
-    }
-
-    /// Whether admission has room for this many tasks of one step, with the default result limit.
-    public func hasRoom(forTasks count: Int) -> Bool {
-        admissionRejection(reserving: UInt64(count) * (indexes.settings.resultLimitBytes + Indexes.taskOverheadBytes)) == nil
-    }
-
-    /// What can neither be evicted nor refused counts: tasks that live or that PostgreSQL has not taken, and the results
-    /// that live ones may still bring.
-    func admissionRejection(reserving bytes: UInt64) -> Rejection? {
-        let settings = settings
-        let used = indexes.reservedBytes + indexes.pinnedBytes
-        if used + bytes > settings.admissionLimitBytes || UInt64(indexes.outbox.count) >= settings.admissionLimitTasks
-            || indexes.documents.liveBytes > limits.liveDocumentBytes
-        {
-            return .overloaded(retryAfterSeconds: limits.overloadRetrySeconds)
-        }
-        return nil
     }
 }

@@ -8,6 +8,7 @@ extension ClusterState {
         var record = record
         if !record.isOnNode && !record.isReady && record.routeCode != .withWorkers { record.forgetPermits() }
         let old = tables.tasks[key]
+        if supportsTeams { record.reservedBytes = runningReservation(of: record, at: key, replacing: old) }
         indexes.taskChanged(key, from: old, to: record)
         tables.tasks.put(record, at: key, &entry.changes)
         if old?.revision != record.revision { entry.changedTasks.append(key) }
@@ -65,6 +66,7 @@ extension ClusterState {
         record.routeCode = .node
         record.status = status
         record.held = false
+        record.revocation = ""
         record.unmet = []
         record.deadlineAt = 0
         record.cancelAt = 0

@@ -43,6 +43,8 @@ extension ClusterState {
             let due = record.jobResumeAt
             for place in record.jobs.indices where record.jobs[place].resumeAt == due { record.jobs[place].resumeAt = 0 }
             putTask(record, at: key)
+        case .queueResumption(let key):
+            changeQueue(key) { $0.resumeAt = 0 }
         case .credentialExpiry(let key):
             removeCredential(key)
         case .documentExpiry(let key):

@@ -53,11 +53,13 @@ extension ClusterState {
         record.updatedBy = command.requestedBy
         record.updatedWall = entry.wallTime
         putUser(record, at: key, named: command.name)
+        revokeKeys(among: credentials(tenant: entry.tenant, owner: command.name).map(\.id))
         removeCredentials(ownedBy: command.name, onlyLogins: false)
         return .done(count: 1)
     }
 
     private mutating func putUser(_ record: UserRecord, at key: BytesKey, named name: String) {
+        if tables.users[key] != nil { startReview() }
         indexes.userChanged((entry.tenant, name), from: tables.users[key], to: record)
         tables.users.put(record, at: key, &entry.changes)
     }
@@ -77,6 +79,9 @@ extension ClusterState {
             || !spec.roles.allSatisfy({ (1...limits.identifierBytes).contains($0.utf8.count) })
         {
             return "spec.roles"
+        }
+        for teams in [spec.teams, spec.groupTeams] where teams.count > limits.teamsPerUser || !teams.allSatisfy(TeamName.isValid) {
+            return "spec.teams"
         }
         if spec.passwordHash.utf8.count > limits.passwordHashBytes { return "spec.password_hash" }
         if spec.issuer.isEmpty != spec.subject.isEmpty || spec.issuer.utf8.count > limits.principalBytes

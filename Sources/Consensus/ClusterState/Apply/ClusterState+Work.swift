@@ -28,13 +28,14 @@ extension ClusterState {
         case .settle(let task): settleDependents(of: task, record)
         case .forget(let session): forgetOutcomes(of: session, below: .max)
         case .rewind: continueRewind(record)
+        case .review: continueReview(record)
         }
     }
 
     /// Whether an entry would do something although no timer is due.
     var hasWork: Bool {
         if !tables.work.isEmpty || !indexes.toWorkers.isEmpty { return true }
-        if !indexes.queue.isEmpty && indexes.roomiestNode != nil { return true }
+        if !indexes.queue.isEmpty && indexes.roomiestNode != nil && mayStartWork { return true }
         return indexes.retainedBytes > settings.retainedLimitBytes && !indexes.timers.evictions.isEmpty
     }
 

@@ -15,6 +15,8 @@ extension TaskSpec {
         if over(conditions.provider, limits.nameBytes) { return .invalid(field: "conditions") }
         if priority > 10 { return .invalid(field: "priority") }
         if over(createdBy, limits.principalBytes) { return .invalid(field: "created_by") }
+        if over(team, limits.identifierBytes) { return .invalid(field: "team") }
+        if over(apiKey, limits.credentialIDBytes) { return .invalid(field: "api_key") }
         if maxAttempts > limits.maxAttempts { return .invalid(field: "max_attempts") }
         if dependsOn.count > limits.dependencyCount { return .invalid(field: "depends_on") }
         if case .UNRECOGNIZED = strategyCode { return .invalid(field: "strategy_code") }

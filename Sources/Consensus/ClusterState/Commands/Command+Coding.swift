@@ -30,6 +30,8 @@ extension Command {
 
     private var bodyVersion: UInt32 {
         switch body {
+        case .heldTasksDecided, .queueLimited: ClusterState.teamsSince
+        case _ where body?.hasTeamFields == true: ClusterState.teamsSince
         case .budgetReserved, .checkpointsRestored: ClusterState.journalSince
         case _ where body?.hasJournalFields == true: ClusterState.journalSince
         case .jobsClaimed, .jobReported, .leasesExpired, .checkpointSaved, .approvalRequested: ClusterState.workersSince
@@ -159,7 +161,27 @@ extension Command.OneOf_Body {
     }
 }
 
+extension Command.OneOf_Body {
+    /// Whether a command of an older version carries a field of `ClusterState.teamsSince`.
+    fileprivate var hasTeamFields: Bool {
+        switch self {
+        case .submitTask(let command): command.spec.hasTeamFields
+        case .executeTask(let command): !command.apiKey.isEmpty || command.archive.spec.hasTeamFields
+        case .documentsChanged(let command): command.tasks.contains { $0.spec.hasTeamFields }
+        case .jobsClaimed(let command): command.hasGrant
+        case .agentDefined(let command): !command.spec.team.isEmpty || command.spec.isShared
+        case .userPut(let command): !command.spec.teams.isEmpty || !command.spec.groupTeams.isEmpty
+        case .credentialsRemoved(let command): !command.successor.isEmpty || !command.expiredKey.isEmpty
+        case .secretChanged(let command): !command.record.apiKey.isEmpty
+        case .settingsChanged(let command): command.settings.separatesTeams
+        default: false
+        }
+    }
+}
+
 extension TaskSpec {
+    fileprivate var hasTeamFields: Bool { !team.isEmpty || !apiKey.isEmpty || separatesConcurrency }
+
     /// Whether it needs the machine version `ClusterState.workersSince`.
     public var hasWorkerFields: Bool { !concurrencyKey.isEmpty || concurrencyLimit > 0 || hasWorkerSteps }
 

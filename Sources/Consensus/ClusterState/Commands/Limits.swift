@@ -150,6 +150,7 @@ public struct Limits: Sendable {
     /// Removed ones included.
     public var users = 100_000
     public var rolesPerUser = 16
+    public var teamsPerUser = 256
     public var passwordHashBytes = 512
     public var credentials = 500_000
     /// Of a credential's id, which may have a user's name in it.
@@ -207,6 +208,10 @@ public struct Limits: Sendable {
     /// Expiries lengthen a lease up to this.
     public var lengthenedLeaseMilliseconds: UInt32 = 60_000
     public var reservationsPerLease = 256
+    public var turnsPerQueue = 32
+    public var queueStepsPerMinute: UInt32 = 6_000_000
+    /// Tasks that one entry examines after a revocation.
+    public var reviewedTasksPerEntry = 1_024
 
     // MARK: Admission
 

@@ -95,6 +95,11 @@ public nonisolated struct UserSpec: Sendable {
 
   public var subject: String = String()
 
+  /// The teams that an administrator has given, and those of the identity provider's groups (since 12).
+  public var teams: [String] = []
+
+  public var groupTeams: [String] = []
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -274,7 +279,7 @@ nonisolated extension ActResultCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension UserSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".UserSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}display_name\0\u{1}email\0\u{1}roles\0\u{3}password_hash\0\u{3}is_disabled\0\u{1}issuer\0\u{1}subject\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}display_name\0\u{1}email\0\u{1}roles\0\u{3}password_hash\0\u{3}is_disabled\0\u{1}issuer\0\u{1}subject\0\u{1}teams\0\u{3}group_teams\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -289,6 +294,8 @@ nonisolated extension UserSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isDisabled) }()
       case 6: try { try decoder.decodeSingularStringField(value: &self.issuer) }()
       case 7: try { try decoder.decodeSingularStringField(value: &self.subject) }()
+      case 8: try { try decoder.decodeRepeatedStringField(value: &self.teams) }()
+      case 9: try { try decoder.decodeRepeatedStringField(value: &self.groupTeams) }()
       default: break
       }
     }
@@ -316,6 +323,12 @@ nonisolated extension UserSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if !self.subject.isEmpty {
       try visitor.visitSingularStringField(value: self.subject, fieldNumber: 7)
     }
+    if !self.teams.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.teams, fieldNumber: 8)
+    }
+    if !self.groupTeams.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.groupTeams, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -327,6 +340,8 @@ nonisolated extension UserSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     if lhs.isDisabled != rhs.isDisabled {return false}
     if lhs.issuer != rhs.issuer {return false}
     if lhs.subject != rhs.subject {return false}
+    if lhs.teams != rhs.teams {return false}
+    if lhs.groupTeams != rhs.groupTeams {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

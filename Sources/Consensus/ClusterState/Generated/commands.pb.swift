@@ -913,6 +913,22 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .checkpointsRestored(newValue)}
   }
 
+  public var heldTasksDecided: HeldTasksDecided {
+    get {
+      if case .heldTasksDecided(let v)? = _storage._body {return v}
+      return HeldTasksDecided()
+    }
+    set {_uniqueStorage()._body = .heldTasksDecided(newValue)}
+  }
+
+  public var queueLimited: QueueLimited {
+    get {
+      if case .queueLimited(let v)? = _storage._body {return v}
+      return QueueLimited()
+    }
+    set {_uniqueStorage()._body = .queueLimited(newValue)}
+  }
+
   /// Who asked for this: becomes a record of the audit chain together with what came of it (since 7).
   public var act: Act {
     get {_storage._act ?? Act()}
@@ -1001,6 +1017,8 @@ public nonisolated struct Command: @unchecked Sendable {
     /// (since 12)
     case budgetReserved(BudgetReserved)
     case checkpointsRestored(CheckpointsRestored)
+    case heldTasksDecided(HeldTasksDecided)
+    case queueLimited(QueueLimited)
 
   }
 
@@ -1365,6 +1383,12 @@ public nonisolated struct ExecuteTask: @unchecked Sendable {
   public var hasResumption: Bool {_storage._resumption != nil}
   /// Clears the value of `resumption`. Subsequent reads from it will return its default value.
   public mutating func clearResumption() {_uniqueStorage()._resumption = nil}
+
+  /// The ID of the API key of this request; empty for a login (since 12).
+  public var apiKey: String {
+    get {_storage._apiKey}
+    set {_uniqueStorage()._apiKey = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2169,44 +2193,52 @@ public nonisolated struct Spending: Sendable {
 }
 
 /// An agent of the envelope's tenant, made or changed. The same definition again changes nothing.
-public nonisolated struct AgentDefined: Sendable {
+public nonisolated struct AgentDefined: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   /// 1 to 64 of a-z, 0-9 and '_'.
-  public var agentID: String = String()
+  public var agentID: String {
+    get {_storage._agentID}
+    set {_uniqueStorage()._agentID = newValue}
+  }
 
   public var spec: AgentSpec {
-    get {_spec ?? AgentSpec()}
-    set {_spec = newValue}
+    get {_storage._spec ?? AgentSpec()}
+    set {_uniqueStorage()._spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {self._spec != nil}
+  public var hasSpec: Bool {_storage._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {self._spec = nil}
+  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
 
   /// The agent's revision that was changed; 0 makes a new one.
-  public var observedRevision: UInt64 = 0
+  public var observedRevision: UInt64 {
+    get {_storage._observedRevision}
+    set {_uniqueStorage()._observedRevision = newValue}
+  }
 
-  public var requestedBy: String = String()
+  public var requestedBy: String {
+    get {_storage._requestedBy}
+    set {_uniqueStorage()._requestedBy = newValue}
+  }
 
   /// (since 7)
   public var idempotency: IdempotencyKey {
-    get {_idempotency ?? IdempotencyKey()}
-    set {_idempotency = newValue}
+    get {_storage._idempotency ?? IdempotencyKey()}
+    set {_uniqueStorage()._idempotency = newValue}
   }
   /// Returns true if `idempotency` has been explicitly set.
-  public var hasIdempotency: Bool {self._idempotency != nil}
+  public var hasIdempotency: Bool {_storage._idempotency != nil}
   /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
-  public mutating func clearIdempotency() {self._idempotency = nil}
+  public mutating func clearIdempotency() {_uniqueStorage()._idempotency = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _spec: AgentSpec? = nil
-  fileprivate var _idempotency: IdempotencyKey? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Tasks that name the agent keep their plan and fail where it asks for it.
@@ -2228,45 +2260,56 @@ public nonisolated struct AgentRemoved: Sendable {
 }
 
 /// A user is made or changed.
-public nonisolated struct UserPut: Sendable {
+public nonisolated struct UserPut: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var name: String = String()
+  public var name: String {
+    get {_storage._name}
+    set {_uniqueStorage()._name = newValue}
+  }
 
   /// The revision of the user that was changed; 0 for a new one.
-  public var observedRevision: UInt64 = 0
+  public var observedRevision: UInt64 {
+    get {_storage._observedRevision}
+    set {_uniqueStorage()._observedRevision = newValue}
+  }
 
   public var spec: UserSpec {
-    get {_spec ?? UserSpec()}
-    set {_spec = newValue}
+    get {_storage._spec ?? UserSpec()}
+    set {_uniqueStorage()._spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {self._spec != nil}
+  public var hasSpec: Bool {_storage._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {self._spec = nil}
+  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
 
-  public var requestedBy: String = String()
+  public var requestedBy: String {
+    get {_storage._requestedBy}
+    set {_uniqueStorage()._requestedBy = newValue}
+  }
 
   /// All logins end: the password is another, or somebody may have it.
-  public var endsLogins: Bool = false
+  public var endsLogins: Bool {
+    get {_storage._endsLogins}
+    set {_uniqueStorage()._endsLogins = newValue}
+  }
 
   public var idempotency: IdempotencyKey {
-    get {_idempotency ?? IdempotencyKey()}
-    set {_idempotency = newValue}
+    get {_storage._idempotency ?? IdempotencyKey()}
+    set {_uniqueStorage()._idempotency = newValue}
   }
   /// Returns true if `idempotency` has been explicitly set.
-  public var hasIdempotency: Bool {self._idempotency != nil}
+  public var hasIdempotency: Bool {_storage._idempotency != nil}
   /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
-  public mutating func clearIdempotency() {self._idempotency = nil}
+  public mutating func clearIdempotency() {_uniqueStorage()._idempotency = nil}
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _spec: UserSpec? = nil
-  fileprivate var _idempotency: IdempotencyKey? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// The user can do nothing any more, and nothing is kept but the name, which nobody gets again.
@@ -2334,6 +2377,12 @@ public nonisolated struct CredentialsRemoved: Sendable {
 
   /// All logins of this user as well.
   public var loginsOf: String = String()
+
+  /// The key that continues the work of the removed keys (since 12).
+  public var successor: String = String()
+
+  /// An API key that has expired, and whose work is to stop as if it were among `ids` (since 12).
+  public var expiredKey: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2446,7 +2495,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -3262,6 +3311,32 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
             _storage._body = .checkpointsRestored(v)
           }
         }()
+        case 147: try {
+          var v: HeldTasksDecided?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .heldTasksDecided(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .heldTasksDecided(v)
+          }
+        }()
+        case 148: try {
+          var v: QueueLimited?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .queueLimited(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .queueLimited(v)
+          }
+        }()
         default: break
         }
       }
@@ -3520,6 +3595,14 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       case .checkpointsRestored?: try {
         guard case .checkpointsRestored(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 146)
+      }()
+      case .heldTasksDecided?: try {
+        guard case .heldTasksDecided(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 147)
+      }()
+      case .queueLimited?: try {
+        guard case .queueLimited(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 148)
       }()
       default: break
       }
@@ -4131,7 +4214,7 @@ nonisolated extension SubmitTask: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension ExecuteTask: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ExecuteTask"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}requested_by\0\u{1}idempotency\0\u{1}evidence\0\u{1}archive\0\u{3}only_dead_letter\0\u{1}resumption\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{3}requested_by\0\u{1}idempotency\0\u{1}evidence\0\u{1}archive\0\u{3}only_dead_letter\0\u{1}resumption\0\u{3}api_key\0")
 
   fileprivate class _StorageClass {
     var _taskID: String = String()
@@ -4141,6 +4224,7 @@ nonisolated extension ExecuteTask: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _archive: TaskArchive? = nil
     var _onlyDeadLetter: Bool = false
     var _resumption: Resumption? = nil
+    var _apiKey: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -4158,6 +4242,7 @@ nonisolated extension ExecuteTask: SwiftProtobuf.Message, SwiftProtobuf._Message
       _archive = source._archive
       _onlyDeadLetter = source._onlyDeadLetter
       _resumption = source._resumption
+      _apiKey = source._apiKey
     }
   }
 
@@ -4183,6 +4268,7 @@ nonisolated extension ExecuteTask: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 5: try { try decoder.decodeSingularMessageField(value: &_storage._archive) }()
         case 6: try { try decoder.decodeSingularBoolField(value: &_storage._onlyDeadLetter) }()
         case 7: try { try decoder.decodeSingularMessageField(value: &_storage._resumption) }()
+        case 8: try { try decoder.decodeSingularStringField(value: &_storage._apiKey) }()
         default: break
         }
       }
@@ -4216,6 +4302,9 @@ nonisolated extension ExecuteTask: SwiftProtobuf.Message, SwiftProtobuf._Message
       try { if let v = _storage._resumption {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
       } }()
+      if !_storage._apiKey.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._apiKey, fieldNumber: 8)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -4232,6 +4321,7 @@ nonisolated extension ExecuteTask: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._archive != rhs_storage._archive {return false}
         if _storage._onlyDeadLetter != rhs_storage._onlyDeadLetter {return false}
         if _storage._resumption != rhs_storage._resumption {return false}
+        if _storage._apiKey != rhs_storage._apiKey {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -5799,51 +5889,95 @@ nonisolated extension AgentDefined: SwiftProtobuf.Message, SwiftProtobuf._Messag
   public static let protoMessageName: String = _protobuf_package + ".AgentDefined"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}agent_id\0\u{1}spec\0\u{3}observed_revision\0\u{3}requested_by\0\u{1}idempotency\0")
 
+  fileprivate class _StorageClass {
+    var _agentID: String = String()
+    var _spec: AgentSpec? = nil
+    var _observedRevision: UInt64 = 0
+    var _requestedBy: String = String()
+    var _idempotency: IdempotencyKey? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _agentID = source._agentID
+      _spec = source._spec
+      _observedRevision = source._observedRevision
+      _requestedBy = source._requestedBy
+      _idempotency = source._idempotency
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.agentID) }()
-      case 2: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
-      case 3: try { try decoder.decodeSingularFixed64Field(value: &self.observedRevision) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.requestedBy) }()
-      case 5: try { try decoder.decodeSingularMessageField(value: &self._idempotency) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._agentID) }()
+        case 2: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
+        case 3: try { try decoder.decodeSingularFixed64Field(value: &_storage._observedRevision) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._requestedBy) }()
+        case 5: try { try decoder.decodeSingularMessageField(value: &_storage._idempotency) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.agentID.isEmpty {
-      try visitor.visitSingularStringField(value: self.agentID, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._agentID.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._agentID, fieldNumber: 1)
+      }
+      try { if let v = _storage._spec {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
+      } }()
+      if _storage._observedRevision != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._observedRevision, fieldNumber: 3)
+      }
+      if !_storage._requestedBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestedBy, fieldNumber: 4)
+      }
+      try { if let v = _storage._idempotency {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+      } }()
     }
-    try { if let v = self._spec {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 2)
-    } }()
-    if self.observedRevision != 0 {
-      try visitor.visitSingularFixed64Field(value: self.observedRevision, fieldNumber: 3)
-    }
-    if !self.requestedBy.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestedBy, fieldNumber: 4)
-    }
-    try { if let v = self._idempotency {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: AgentDefined, rhs: AgentDefined) -> Bool {
-    if lhs.agentID != rhs.agentID {return false}
-    if lhs._spec != rhs._spec {return false}
-    if lhs.observedRevision != rhs.observedRevision {return false}
-    if lhs.requestedBy != rhs.requestedBy {return false}
-    if lhs._idempotency != rhs._idempotency {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._agentID != rhs_storage._agentID {return false}
+        if _storage._spec != rhs_storage._spec {return false}
+        if _storage._observedRevision != rhs_storage._observedRevision {return false}
+        if _storage._requestedBy != rhs_storage._requestedBy {return false}
+        if _storage._idempotency != rhs_storage._idempotency {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -5893,56 +6027,102 @@ nonisolated extension UserPut: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
   public static let protoMessageName: String = _protobuf_package + ".UserPut"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{3}observed_revision\0\u{1}spec\0\u{3}requested_by\0\u{3}ends_logins\0\u{1}idempotency\0")
 
+  fileprivate class _StorageClass {
+    var _name: String = String()
+    var _observedRevision: UInt64 = 0
+    var _spec: UserSpec? = nil
+    var _requestedBy: String = String()
+    var _endsLogins: Bool = false
+    var _idempotency: IdempotencyKey? = nil
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _name = source._name
+      _observedRevision = source._observedRevision
+      _spec = source._spec
+      _requestedBy = source._requestedBy
+      _endsLogins = source._endsLogins
+      _idempotency = source._idempotency
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularStringField(value: &self.name) }()
-      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.observedRevision) }()
-      case 3: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.requestedBy) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.endsLogins) }()
-      case 6: try { try decoder.decodeSingularMessageField(value: &self._idempotency) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularStringField(value: &_storage._name) }()
+        case 2: try { try decoder.decodeSingularFixed64Field(value: &_storage._observedRevision) }()
+        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._requestedBy) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._endsLogins) }()
+        case 6: try { try decoder.decodeSingularMessageField(value: &_storage._idempotency) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.name.isEmpty {
-      try visitor.visitSingularStringField(value: self.name, fieldNumber: 1)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      if !_storage._name.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._name, fieldNumber: 1)
+      }
+      if _storage._observedRevision != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._observedRevision, fieldNumber: 2)
+      }
+      try { if let v = _storage._spec {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      } }()
+      if !_storage._requestedBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._requestedBy, fieldNumber: 4)
+      }
+      if _storage._endsLogins != false {
+        try visitor.visitSingularBoolField(value: _storage._endsLogins, fieldNumber: 5)
+      }
+      try { if let v = _storage._idempotency {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+      } }()
     }
-    if self.observedRevision != 0 {
-      try visitor.visitSingularFixed64Field(value: self.observedRevision, fieldNumber: 2)
-    }
-    try { if let v = self._spec {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
-    } }()
-    if !self.requestedBy.isEmpty {
-      try visitor.visitSingularStringField(value: self.requestedBy, fieldNumber: 4)
-    }
-    if self.endsLogins != false {
-      try visitor.visitSingularBoolField(value: self.endsLogins, fieldNumber: 5)
-    }
-    try { if let v = self._idempotency {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
-    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: UserPut, rhs: UserPut) -> Bool {
-    if lhs.name != rhs.name {return false}
-    if lhs.observedRevision != rhs.observedRevision {return false}
-    if lhs._spec != rhs._spec {return false}
-    if lhs.requestedBy != rhs.requestedBy {return false}
-    if lhs.endsLogins != rhs.endsLogins {return false}
-    if lhs._idempotency != rhs._idempotency {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._name != rhs_storage._name {return false}
+        if _storage._observedRevision != rhs_storage._observedRevision {return false}
+        if _storage._spec != rhs_storage._spec {return false}
+        if _storage._requestedBy != rhs_storage._requestedBy {return false}
+        if _storage._endsLogins != rhs_storage._endsLogins {return false}
+        if _storage._idempotency != rhs_storage._idempotency {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6044,7 +6224,7 @@ nonisolated extension CredentialPut: SwiftProtobuf.Message, SwiftProtobuf._Messa
 
 nonisolated extension CredentialsRemoved: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CredentialsRemoved"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ids\0\u{3}logins_of\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}ids\0\u{3}logins_of\0\u{1}successor\0\u{3}expired_key\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6054,6 +6234,8 @@ nonisolated extension CredentialsRemoved: SwiftProtobuf.Message, SwiftProtobuf._
       switch fieldNumber {
       case 1: try { try decoder.decodeRepeatedStringField(value: &self.ids) }()
       case 2: try { try decoder.decodeSingularStringField(value: &self.loginsOf) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.successor) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.expiredKey) }()
       default: break
       }
     }
@@ -6066,12 +6248,20 @@ nonisolated extension CredentialsRemoved: SwiftProtobuf.Message, SwiftProtobuf._
     if !self.loginsOf.isEmpty {
       try visitor.visitSingularStringField(value: self.loginsOf, fieldNumber: 2)
     }
+    if !self.successor.isEmpty {
+      try visitor.visitSingularStringField(value: self.successor, fieldNumber: 3)
+    }
+    if !self.expiredKey.isEmpty {
+      try visitor.visitSingularStringField(value: self.expiredKey, fieldNumber: 4)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: CredentialsRemoved, rhs: CredentialsRemoved) -> Bool {
     if lhs.ids != rhs.ids {return false}
     if lhs.loginsOf != rhs.loginsOf {return false}
+    if lhs.successor != rhs.successor {return false}
+    if lhs.expiredKey != rhs.expiredKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -54,6 +54,9 @@ public nonisolated struct SecretRecord: Sendable {
 
   public var updatedWall: UInt64 = 0
 
+  /// The ID of the API key that stored it; empty for a login (since 12).
+  public var apiKey: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -133,7 +136,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension SecretRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".SecretRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}origin\0\u{1}username\0\u{3}key_id\0\u{1}sealed\0\u{1}owner\0\u{1}users\0\u{1}revision\0\u{3}updated_wall\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}origin\0\u{1}username\0\u{3}key_id\0\u{1}sealed\0\u{1}owner\0\u{1}users\0\u{1}revision\0\u{3}updated_wall\0\u{3}api_key\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -149,6 +152,7 @@ nonisolated extension SecretRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.users) }()
       case 7: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.updatedWall) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.apiKey) }()
       default: break
       }
     }
@@ -179,6 +183,9 @@ nonisolated extension SecretRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if self.updatedWall != 0 {
       try visitor.visitSingularUInt64Field(value: self.updatedWall, fieldNumber: 8)
     }
+    if !self.apiKey.isEmpty {
+      try visitor.visitSingularStringField(value: self.apiKey, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -191,6 +198,7 @@ nonisolated extension SecretRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
     if lhs.users != rhs.users {return false}
     if lhs.revision != rhs.revision {return false}
     if lhs.updatedWall != rhs.updatedWall {return false}
+    if lhs.apiKey != rhs.apiKey {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

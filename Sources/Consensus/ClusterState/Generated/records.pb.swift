@@ -353,6 +353,9 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
   /// Put into the outbox again what PostgreSQL has lost.
   case rewind // = 4
+
+  /// Applies a revocation to all tasks, from `cursor` on (since 12).
+  case review // = 5
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -366,6 +369,7 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case 2: self = .settle
     case 3: self = .forget
     case 4: self = .rewind
+    case 5: self = .review
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -377,6 +381,7 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case .settle: return 2
     case .forget: return 3
     case .rewind: return 4
+    case .review: return 5
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -388,6 +393,7 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     .settle,
     .forget,
     .rewind,
+    .review,
   ]
 
 }
@@ -924,6 +930,22 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
   /// Clears the value of `restore`. Subsequent reads from it will return its default value.
   public mutating func clearRestore() {_uniqueStorage()._restore = nil}
 
+  /// Not set for a run that started before 12, which follows the task's creator.
+  public var grant: Grant {
+    get {_storage._grant ?? Grant()}
+    set {_uniqueStorage()._grant = newValue}
+  }
+  /// Returns true if `grant` has been explicitly set.
+  public var hasGrant: Bool {_storage._grant != nil}
+  /// Clears the value of `grant`. Subsequent reads from it will return its default value.
+  public mutating func clearGrant() {_uniqueStorage()._grant = nil}
+
+  /// Why the grant was revoked. The task is held until an administrator decides.
+  public var revocation: String {
+    get {_storage._revocation}
+    set {_uniqueStorage()._revocation = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1126,6 +1148,9 @@ public nonisolated struct DeadLetterRecord: Sendable {
 
   public var failedWall: UInt64 = 0
 
+  /// (since 12)
+  public var team: String = String()
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1134,38 +1159,56 @@ public nonisolated struct DeadLetterRecord: Sendable {
 }
 
 /// Table 21, by (tenant, agent id) (since 6).
-public nonisolated struct AgentRecord: Sendable {
+public nonisolated struct AgentRecord: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
   public var spec: AgentSpec {
-    get {_spec ?? AgentSpec()}
-    set {_spec = newValue}
+    get {_storage._spec ?? AgentSpec()}
+    set {_uniqueStorage()._spec = newValue}
   }
   /// Returns true if `spec` has been explicitly set.
-  public var hasSpec: Bool {self._spec != nil}
+  public var hasSpec: Bool {_storage._spec != nil}
   /// Clears the value of `spec`. Subsequent reads from it will return its default value.
-  public mutating func clearSpec() {self._spec = nil}
+  public mutating func clearSpec() {_uniqueStorage()._spec = nil}
 
-  public var revision: UInt64 = 0
+  public var revision: UInt64 {
+    get {_storage._revision}
+    set {_uniqueStorage()._revision = newValue}
+  }
 
   /// Counts the definitions, from 1.
-  public var version: UInt32 = 0
+  public var version: UInt32 {
+    get {_storage._version}
+    set {_uniqueStorage()._version = newValue}
+  }
 
-  public var createdBy: String = String()
+  public var createdBy: String {
+    get {_storage._createdBy}
+    set {_uniqueStorage()._createdBy = newValue}
+  }
 
-  public var createdWall: UInt64 = 0
+  public var createdWall: UInt64 {
+    get {_storage._createdWall}
+    set {_uniqueStorage()._createdWall = newValue}
+  }
 
-  public var updatedBy: String = String()
+  public var updatedBy: String {
+    get {_storage._updatedBy}
+    set {_uniqueStorage()._updatedBy = newValue}
+  }
 
-  public var updatedWall: UInt64 = 0
+  public var updatedWall: UInt64 {
+    get {_storage._updatedWall}
+    set {_uniqueStorage()._updatedWall = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
-  fileprivate var _spec: AgentSpec? = nil
+  fileprivate var _storage = _StorageClass.defaultInstance
 }
 
 /// Table 8, by (tenant, task id, step ordinal, attempt). A step without a row is pending.
@@ -1497,6 +1540,12 @@ public nonisolated struct EventRecord: @unchecked Sendable {
   public var decidedBy: String {
     get {_storage._decidedBy}
     set {_uniqueStorage()._decidedBy = newValue}
+  }
+
+  /// The task's team (since 12).
+  public var team: String {
+    get {_storage._team}
+    set {_uniqueStorage()._team = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -1987,7 +2036,7 @@ nonisolated extension EventKindCode: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension WorkKindCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0WORK_KIND_CODE_UNSPECIFIED\0\u{1}WORK_KIND_CODE_RELEASE\0\u{1}WORK_KIND_CODE_SETTLE\0\u{1}WORK_KIND_CODE_FORGET\0\u{1}WORK_KIND_CODE_REWIND\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0WORK_KIND_CODE_UNSPECIFIED\0\u{1}WORK_KIND_CODE_RELEASE\0\u{1}WORK_KIND_CODE_SETTLE\0\u{1}WORK_KIND_CODE_FORGET\0\u{1}WORK_KIND_CODE_REWIND\0\u{1}WORK_KIND_CODE_REVIEW\0")
 }
 
 nonisolated extension BreakerStateCode: SwiftProtobuf._ProtoNameProviding {
@@ -2310,7 +2359,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2371,6 +2420,8 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _lastSequence: UInt64 = 0
     var _isResumable: Bool = false
     var _restore: RestoreRecord? = nil
+    var _grant: Grant? = nil
+    var _revocation: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2439,6 +2490,8 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _lastSequence = source._lastSequence
       _isResumable = source._isResumable
       _restore = source._restore
+      _grant = source._grant
+      _revocation = source._revocation
     }
   }
 
@@ -2515,6 +2568,8 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 56: try { try decoder.decodeSingularUInt64Field(value: &_storage._lastSequence) }()
         case 57: try { try decoder.decodeSingularBoolField(value: &_storage._isResumable) }()
         case 58: try { try decoder.decodeSingularMessageField(value: &_storage._restore) }()
+        case 59: try { try decoder.decodeSingularMessageField(value: &_storage._grant) }()
+        case 60: try { try decoder.decodeSingularStringField(value: &_storage._revocation) }()
         default: break
         }
       }
@@ -2701,6 +2756,12 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       try { if let v = _storage._restore {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 58)
       } }()
+      try { if let v = _storage._grant {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 59)
+      } }()
+      if !_storage._revocation.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._revocation, fieldNumber: 60)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2768,6 +2829,8 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._lastSequence != rhs_storage._lastSequence {return false}
         if _storage._isResumable != rhs_storage._isResumable {return false}
         if _storage._restore != rhs_storage._restore {return false}
+        if _storage._grant != rhs_storage._grant {return false}
+        if _storage._revocation != rhs_storage._revocation {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -3116,7 +3179,7 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DeadLetterRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}failure\0\u{1}title\0\u{3}task_type\0\u{3}created_by\0\u{1}attempts\0\u{1}revision\0\u{3}failed_wall\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}failure\0\u{1}title\0\u{3}task_type\0\u{3}created_by\0\u{1}attempts\0\u{1}revision\0\u{3}failed_wall\0\u{1}team\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3131,6 +3194,7 @@ nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       case 5: try { try decoder.decodeSingularUInt32Field(value: &self.attempts) }()
       case 6: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.failedWall) }()
+      case 8: try { try decoder.decodeSingularStringField(value: &self.team) }()
       default: break
       }
     }
@@ -3162,6 +3226,9 @@ nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     if self.failedWall != 0 {
       try visitor.visitSingularUInt64Field(value: self.failedWall, fieldNumber: 7)
     }
+    if !self.team.isEmpty {
+      try visitor.visitSingularStringField(value: self.team, fieldNumber: 8)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3173,6 +3240,7 @@ nonisolated extension DeadLetterRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     if lhs.attempts != rhs.attempts {return false}
     if lhs.revision != rhs.revision {return false}
     if lhs.failedWall != rhs.failedWall {return false}
+    if lhs.team != rhs.team {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3182,61 +3250,109 @@ nonisolated extension AgentRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
   public static let protoMessageName: String = _protobuf_package + ".AgentRecord"
   public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}revision\0\u{1}version\0\u{3}created_by\0\u{3}created_wall\0\u{3}updated_by\0\u{3}updated_wall\0")
 
+  fileprivate class _StorageClass {
+    var _spec: AgentSpec? = nil
+    var _revision: UInt64 = 0
+    var _version: UInt32 = 0
+    var _createdBy: String = String()
+    var _createdWall: UInt64 = 0
+    var _updatedBy: String = String()
+    var _updatedWall: UInt64 = 0
+
+      // This property is used as the initial default value for new instances of the type.
+      // The type itself is protecting the reference to its storage via CoW semantics.
+      // This will force a copy to be made of this reference when the first mutation occurs;
+      // hence, it is safe to mark this as `nonisolated(unsafe)`.
+      static nonisolated(unsafe) let defaultInstance = _StorageClass()
+
+    private init() {}
+
+    init(copying source: _StorageClass) {
+      _spec = source._spec
+      _revision = source._revision
+      _version = source._version
+      _createdBy = source._createdBy
+      _createdWall = source._createdWall
+      _updatedBy = source._updatedBy
+      _updatedWall = source._updatedWall
+    }
+  }
+
+  fileprivate mutating func _uniqueStorage() -> _StorageClass {
+    if !isKnownUniquelyReferenced(&_storage) {
+      _storage = _StorageClass(copying: _storage)
+    }
+    return _storage
+  }
+
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
-      case 2: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
-      case 3: try { try decoder.decodeSingularUInt32Field(value: &self.version) }()
-      case 4: try { try decoder.decodeSingularStringField(value: &self.createdBy) }()
-      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.createdWall) }()
-      case 6: try { try decoder.decodeSingularStringField(value: &self.updatedBy) }()
-      case 7: try { try decoder.decodeSingularUInt64Field(value: &self.updatedWall) }()
-      default: break
+    _ = _uniqueStorage()
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      while let fieldNumber = try decoder.nextFieldNumber() {
+        // The use of inline closures is to circumvent an issue where the compiler
+        // allocates stack space for every case branch when no optimizations are
+        // enabled. https://github.com/apple/swift-protobuf/issues/1034
+        switch fieldNumber {
+        case 1: try { try decoder.decodeSingularMessageField(value: &_storage._spec) }()
+        case 2: try { try decoder.decodeSingularFixed64Field(value: &_storage._revision) }()
+        case 3: try { try decoder.decodeSingularUInt32Field(value: &_storage._version) }()
+        case 4: try { try decoder.decodeSingularStringField(value: &_storage._createdBy) }()
+        case 5: try { try decoder.decodeSingularUInt64Field(value: &_storage._createdWall) }()
+        case 6: try { try decoder.decodeSingularStringField(value: &_storage._updatedBy) }()
+        case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._updatedWall) }()
+        default: break
+        }
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    try { if let v = self._spec {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
-    } }()
-    if self.revision != 0 {
-      try visitor.visitSingularFixed64Field(value: self.revision, fieldNumber: 2)
-    }
-    if self.version != 0 {
-      try visitor.visitSingularUInt32Field(value: self.version, fieldNumber: 3)
-    }
-    if !self.createdBy.isEmpty {
-      try visitor.visitSingularStringField(value: self.createdBy, fieldNumber: 4)
-    }
-    if self.createdWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.createdWall, fieldNumber: 5)
-    }
-    if !self.updatedBy.isEmpty {
-      try visitor.visitSingularStringField(value: self.updatedBy, fieldNumber: 6)
-    }
-    if self.updatedWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.updatedWall, fieldNumber: 7)
+    try withExtendedLifetime(_storage) { (_storage: _StorageClass) in
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every if/case branch local when no optimizations
+      // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+      // https://github.com/apple/swift-protobuf/issues/1182
+      try { if let v = _storage._spec {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+      } }()
+      if _storage._revision != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._revision, fieldNumber: 2)
+      }
+      if _storage._version != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._version, fieldNumber: 3)
+      }
+      if !_storage._createdBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._createdBy, fieldNumber: 4)
+      }
+      if _storage._createdWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._createdWall, fieldNumber: 5)
+      }
+      if !_storage._updatedBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._updatedBy, fieldNumber: 6)
+      }
+      if _storage._updatedWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._updatedWall, fieldNumber: 7)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: AgentRecord, rhs: AgentRecord) -> Bool {
-    if lhs._spec != rhs._spec {return false}
-    if lhs.revision != rhs.revision {return false}
-    if lhs.version != rhs.version {return false}
-    if lhs.createdBy != rhs.createdBy {return false}
-    if lhs.createdWall != rhs.createdWall {return false}
-    if lhs.updatedBy != rhs.updatedBy {return false}
-    if lhs.updatedWall != rhs.updatedWall {return false}
+    if lhs._storage !== rhs._storage {
+      let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
+        let _storage = _args.0
+        let rhs_storage = _args.1
+        if _storage._spec != rhs_storage._spec {return false}
+        if _storage._revision != rhs_storage._revision {return false}
+        if _storage._version != rhs_storage._version {return false}
+        if _storage._createdBy != rhs_storage._createdBy {return false}
+        if _storage._createdWall != rhs_storage._createdWall {return false}
+        if _storage._updatedBy != rhs_storage._updatedBy {return false}
+        if _storage._updatedWall != rhs_storage._updatedWall {return false}
+        return true
+      }
+      if !storagesAreEqual {return false}
+    }
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3575,7 +3691,7 @@ nonisolated extension EvictionBucketRecord: SwiftProtobuf.Message, SwiftProtobuf
 
 nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".EventRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}kind_code\0\u{3}occurred_wall\0\u{1}tenant\0\u{3}task_id\0\u{1}revision\0\u{3}created_by\0\u{1}attempt\0\u{3}node_id\0\u{3}step_number\0\u{3}step_id\0\u{1}agent\0\u{1}summary\0\u{1}failure\0\u{3}quality_ppm\0\u{3}duration_milliseconds\0\u{3}result_sha256\0\u{3}result_length\0\u{1}title\0\u{3}task_type\0\u{1}priority\0\u{3}node_name\0\u{3}node_status_code\0\u{1}trace\0\u{1}provider\0\u{3}decided_by\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}kind_code\0\u{3}occurred_wall\0\u{1}tenant\0\u{3}task_id\0\u{1}revision\0\u{3}created_by\0\u{1}attempt\0\u{3}node_id\0\u{3}step_number\0\u{3}step_id\0\u{1}agent\0\u{1}summary\0\u{1}failure\0\u{3}quality_ppm\0\u{3}duration_milliseconds\0\u{3}result_sha256\0\u{3}result_length\0\u{1}title\0\u{3}task_type\0\u{1}priority\0\u{3}node_name\0\u{3}node_status_code\0\u{1}trace\0\u{1}provider\0\u{3}decided_by\0\u{1}team\0")
 
   fileprivate class _StorageClass {
     var _kindCode: EventKindCode = .unspecified
@@ -3603,6 +3719,7 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
     var _trace: TraceContext? = nil
     var _provider: ProviderChange? = nil
     var _decidedBy: String = String()
+    var _team: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -3638,6 +3755,7 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       _trace = source._trace
       _provider = source._provider
       _decidedBy = source._decidedBy
+      _team = source._team
     }
   }
 
@@ -3681,6 +3799,7 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
         case 23: try { try decoder.decodeSingularMessageField(value: &_storage._trace) }()
         case 24: try { try decoder.decodeSingularMessageField(value: &_storage._provider) }()
         case 25: try { try decoder.decodeSingularStringField(value: &_storage._decidedBy) }()
+        case 26: try { try decoder.decodeSingularStringField(value: &_storage._team) }()
         default: break
         }
       }
@@ -3768,6 +3887,9 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
       if !_storage._decidedBy.isEmpty {
         try visitor.visitSingularStringField(value: _storage._decidedBy, fieldNumber: 25)
       }
+      if !_storage._team.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._team, fieldNumber: 26)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -3802,6 +3924,7 @@ nonisolated extension EventRecord: SwiftProtobuf.Message, SwiftProtobuf._Message
         if _storage._trace != rhs_storage._trace {return false}
         if _storage._provider != rhs_storage._provider {return false}
         if _storage._decidedBy != rhs_storage._decidedBy {return false}
+        if _storage._team != rhs_storage._team {return false}
         return true
       }
       if !storagesAreEqual {return false}

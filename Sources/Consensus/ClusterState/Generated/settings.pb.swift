@@ -142,6 +142,12 @@ public nonisolated struct Settings: @unchecked Sendable {
     set {_uniqueStorage()._eventRetentionDays = newValue}
   }
 
+  /// Users see and control only what belongs to their teams (since 12).
+  public var separatesTeams: Bool {
+    get {_storage._separatesTeams}
+    set {_uniqueStorage()._separatesTeams = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -170,7 +176,7 @@ fileprivate nonisolated let _protobuf_package = "amas.state.v1"
 
 nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Settings"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}result_limit_bytes\0\u{3}admission_limit_bytes\0\u{3}admission_limit_tasks\0\u{3}retained_limit_bytes\0\u{3}eviction_grace_milliseconds\0\u{3}tombstone_milliseconds\0\u{3}tombstone_limit\0\u{3}idempotency_milliseconds\0\u{3}idempotency_limit\0\u{3}cancel_timeout_milliseconds\0\u{3}event_window_count\0\u{3}event_window_bytes\0\u{3}default_max_attempts\0\u{3}poison_node_deaths\0\u{3}tasks_per_user\0\u{3}type_limits\0\u{3}learned_selection\0\u{3}task_retention_days\0\u{3}event_retention_days\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}result_limit_bytes\0\u{3}admission_limit_bytes\0\u{3}admission_limit_tasks\0\u{3}retained_limit_bytes\0\u{3}eviction_grace_milliseconds\0\u{3}tombstone_milliseconds\0\u{3}tombstone_limit\0\u{3}idempotency_milliseconds\0\u{3}idempotency_limit\0\u{3}cancel_timeout_milliseconds\0\u{3}event_window_count\0\u{3}event_window_bytes\0\u{3}default_max_attempts\0\u{3}poison_node_deaths\0\u{3}tasks_per_user\0\u{3}type_limits\0\u{3}learned_selection\0\u{3}task_retention_days\0\u{3}event_retention_days\0\u{3}separates_teams\0")
 
   fileprivate class _StorageClass {
     var _resultLimitBytes: UInt64 = 0
@@ -192,6 +198,7 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _learnedSelection: UInt32 = 0
     var _taskRetentionDays: UInt32 = 0
     var _eventRetentionDays: UInt32 = 0
+    var _separatesTeams: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -221,6 +228,7 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _learnedSelection = source._learnedSelection
       _taskRetentionDays = source._taskRetentionDays
       _eventRetentionDays = source._eventRetentionDays
+      _separatesTeams = source._separatesTeams
     }
   }
 
@@ -258,6 +266,7 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 17: try { try decoder.decodeSingularUInt32Field(value: &_storage._learnedSelection) }()
         case 18: try { try decoder.decodeSingularUInt32Field(value: &_storage._taskRetentionDays) }()
         case 19: try { try decoder.decodeSingularUInt32Field(value: &_storage._eventRetentionDays) }()
+        case 20: try { try decoder.decodeSingularBoolField(value: &_storage._separatesTeams) }()
         default: break
         }
       }
@@ -323,6 +332,9 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       if _storage._eventRetentionDays != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._eventRetentionDays, fieldNumber: 19)
       }
+      if _storage._separatesTeams != false {
+        try visitor.visitSingularBoolField(value: _storage._separatesTeams, fieldNumber: 20)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -351,6 +363,7 @@ nonisolated extension Settings: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._learnedSelection != rhs_storage._learnedSelection {return false}
         if _storage._taskRetentionDays != rhs_storage._taskRetentionDays {return false}
         if _storage._eventRetentionDays != rhs_storage._eventRetentionDays {return false}
+        if _storage._separatesTeams != rhs_storage._separatesTeams {return false}
         return true
       }
       if !storagesAreEqual {return false}

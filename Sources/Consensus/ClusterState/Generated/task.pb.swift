@@ -428,6 +428,24 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._concurrencyLimit = newValue}
   }
 
+  /// The remaining fields are used since 12. Without a team, the task is its creator's.
+  public var team: String {
+    get {_storage._team}
+    set {_uniqueStorage()._team = newValue}
+  }
+
+  /// The ID of the API key that submitted it; empty for a login.
+  public var apiKey: String {
+    get {_storage._apiKey}
+    set {_uniqueStorage()._apiKey = newValue}
+  }
+
+  /// Its concurrency key is that of its team or creator alone.
+  public var separatesConcurrency: Bool {
+    get {_storage._separatesConcurrency}
+    set {_uniqueStorage()._separatesConcurrency = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -538,6 +556,12 @@ public nonisolated struct AgentSpec: Sendable {
   /// Model turns of an agent with MCP tools; 0 for the default (since 11).
   public var maxTurns: UInt32 = 0
 
+  /// Without a team, the agent is its creator's (since 12).
+  public var team: String = String()
+
+  /// All teams may see it and give it tasks (since 12).
+  public var isShared: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -610,7 +634,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -638,6 +662,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _automation: TaskAutomation? = nil
     var _concurrencyKey: String = String()
     var _concurrencyLimit: UInt32 = 0
+    var _team: String = String()
+    var _apiKey: String = String()
+    var _separatesConcurrency: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -673,6 +700,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _automation = source._automation
       _concurrencyKey = source._concurrencyKey
       _concurrencyLimit = source._concurrencyLimit
+      _team = source._team
+      _apiKey = source._apiKey
+      _separatesConcurrency = source._separatesConcurrency
     }
   }
 
@@ -716,6 +746,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 23: try { try decoder.decodeSingularMessageField(value: &_storage._automation) }()
         case 24: try { try decoder.decodeSingularStringField(value: &_storage._concurrencyKey) }()
         case 25: try { try decoder.decodeSingularUInt32Field(value: &_storage._concurrencyLimit) }()
+        case 26: try { try decoder.decodeSingularStringField(value: &_storage._team) }()
+        case 27: try { try decoder.decodeSingularStringField(value: &_storage._apiKey) }()
+        case 28: try { try decoder.decodeSingularBoolField(value: &_storage._separatesConcurrency) }()
         default: break
         }
       }
@@ -803,6 +836,15 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       if _storage._concurrencyLimit != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._concurrencyLimit, fieldNumber: 25)
       }
+      if !_storage._team.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._team, fieldNumber: 26)
+      }
+      if !_storage._apiKey.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._apiKey, fieldNumber: 27)
+      }
+      if _storage._separatesConcurrency != false {
+        try visitor.visitSingularBoolField(value: _storage._separatesConcurrency, fieldNumber: 28)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -837,6 +879,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._automation != rhs_storage._automation {return false}
         if _storage._concurrencyKey != rhs_storage._concurrencyKey {return false}
         if _storage._concurrencyLimit != rhs_storage._concurrencyLimit {return false}
+        if _storage._team != rhs_storage._team {return false}
+        if _storage._apiKey != rhs_storage._apiKey {return false}
+        if _storage._separatesConcurrency != rhs_storage._separatesConcurrency {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -997,7 +1042,7 @@ nonisolated extension Failure: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
 
 nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AgentSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1014,6 +1059,8 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 7: try { try decoder.decodeSingularStringField(value: &self.queue) }()
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.mcpTools) }()
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.maxTurns) }()
+      case 10: try { try decoder.decodeSingularStringField(value: &self.team) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.isShared) }()
       default: break
       }
     }
@@ -1047,6 +1094,12 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if self.maxTurns != 0 {
       try visitor.visitSingularUInt32Field(value: self.maxTurns, fieldNumber: 9)
     }
+    if !self.team.isEmpty {
+      try visitor.visitSingularStringField(value: self.team, fieldNumber: 10)
+    }
+    if self.isShared != false {
+      try visitor.visitSingularBoolField(value: self.isShared, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1060,6 +1113,8 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.queue != rhs.queue {return false}
     if lhs.mcpTools != rhs.mcpTools {return false}
     if lhs.maxTurns != rhs.maxTurns {return false}
+    if lhs.team != rhs.team {return false}
+    if lhs.isShared != rhs.isShared {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -277,6 +277,12 @@ public nonisolated struct JobRecord: @unchecked Sendable {
     set {_uniqueStorage()._expiries = newValue}
   }
 
+  /// The users of a queue take turns.
+  public var user: String {
+    get {_storage._user}
+    set {_uniqueStorage()._user = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -307,9 +313,20 @@ public nonisolated struct Lease: Sendable {
   /// A model call was refused because the task's budget did not cover it.
   public var isOverBudget: Bool = false
 
+  public var grant: Grant {
+    get {_grant ?? Grant()}
+    set {_grant = newValue}
+  }
+  /// Returns true if `grant` has been explicitly set.
+  public var hasGrant: Bool {self._grant != nil}
+  /// Clears the value of `grant`. Subsequent reads from it will return its default value.
+  public mutating func clearGrant() {self._grant = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _grant: Grant? = nil
 }
 
 /// The estimated cost of a model call that is running.
@@ -387,9 +404,21 @@ public nonisolated struct JobsClaimed: Sendable {
   /// (since 12)
   public var isProtocolTwo: Bool = false
 
+  /// The worker's user and key (since 12).
+  public var grant: Grant {
+    get {_grant ?? Grant()}
+    set {_grant = newValue}
+  }
+  /// Returns true if `grant` has been explicitly set.
+  public var hasGrant: Bool {self._grant != nil}
+  /// Clears the value of `grant`. Subsequent reads from it will return its default value.
+  public mutating func clearGrant() {self._grant = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
+
+  fileprivate var _grant: Grant? = nil
 }
 
 /// The leader has had no heartbeat for these leases. Refused if the proposer's term is not the current one.
@@ -763,7 +792,7 @@ nonisolated extension NoteCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}queue\0\u{3}due_at\0\u{3}offered_wall\0\u{3}resume_at\0\u{1}lease\0\u{1}claims\0\u{1}failures\0\u{1}losses\0\u{1}agent\0\u{3}needs_protocol_two\0\u{1}expiries\0\u{1}user\0")
 
   fileprivate class _StorageClass {
     var _step: UInt32 = 0
@@ -778,6 +807,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     var _agent: String = String()
     var _needsProtocolTwo: Bool = false
     var _expiries: UInt32 = 0
+    var _user: String = String()
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -800,6 +830,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       _agent = source._agent
       _needsProtocolTwo = source._needsProtocolTwo
       _expiries = source._expiries
+      _user = source._user
     }
   }
 
@@ -830,6 +861,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         case 10: try { try decoder.decodeSingularStringField(value: &_storage._agent) }()
         case 11: try { try decoder.decodeSingularBoolField(value: &_storage._needsProtocolTwo) }()
         case 12: try { try decoder.decodeSingularUInt32Field(value: &_storage._expiries) }()
+        case 13: try { try decoder.decodeSingularStringField(value: &_storage._user) }()
         default: break
         }
       }
@@ -878,6 +910,9 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       if _storage._expiries != 0 {
         try visitor.visitSingularUInt32Field(value: _storage._expiries, fieldNumber: 12)
       }
+      if !_storage._user.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._user, fieldNumber: 13)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -899,6 +934,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
         if _storage._agent != rhs_storage._agent {return false}
         if _storage._needsProtocolTwo != rhs_storage._needsProtocolTwo {return false}
         if _storage._expiries != rhs_storage._expiries {return false}
+        if _storage._user != rhs_storage._user {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -910,7 +946,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Lease"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -925,12 +961,17 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isProtocolTwo) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.reservations) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isOverBudget) }()
+      case 8: try { try decoder.decodeSingularMessageField(value: &self._grant) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.sha256.isEmpty {
       try visitor.visitSingularBytesField(value: self.sha256, fieldNumber: 1)
     }
@@ -952,6 +993,9 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if self.isOverBudget != false {
       try visitor.visitSingularBoolField(value: self.isOverBudget, fieldNumber: 7)
     }
+    try { if let v = self._grant {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -963,6 +1007,7 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if lhs.isProtocolTwo != rhs.isProtocolTwo {return false}
     if lhs.reservations != rhs.reservations {return false}
     if lhs.isOverBudget != rhs.isOverBudget {return false}
+    if lhs._grant != rhs._grant {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1074,7 +1119,7 @@ nonisolated extension BudgetReserved: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".JobsClaimed"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}queues\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}lease_sha256\0\u{1}agents\0\u{3}is_protocol_two\0\u{1}grant\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1088,12 +1133,17 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 4: try { try decoder.decodeRepeatedBytesField(value: &self.leaseSha256) }()
       case 5: try { try decoder.decodeRepeatedStringField(value: &self.agents) }()
       case 6: try { try decoder.decodeSingularBoolField(value: &self.isProtocolTwo) }()
+      case 7: try { try decoder.decodeSingularMessageField(value: &self._grant) }()
       default: break
       }
     }
   }
 
   public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
     if !self.queues.isEmpty {
       try visitor.visitRepeatedStringField(value: self.queues, fieldNumber: 1)
     }
@@ -1112,6 +1162,9 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.isProtocolTwo != false {
       try visitor.visitSingularBoolField(value: self.isProtocolTwo, fieldNumber: 6)
     }
+    try { if let v = self._grant {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1122,6 +1175,7 @@ nonisolated extension JobsClaimed: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.leaseSha256 != rhs.leaseSha256 {return false}
     if lhs.agents != rhs.agents {return false}
     if lhs.isProtocolTwo != rhs.isProtocolTwo {return false}
+    if lhs._grant != rhs._grant {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

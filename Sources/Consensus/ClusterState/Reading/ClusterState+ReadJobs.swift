@@ -20,14 +20,22 @@ extension ClusterState {
     /// Every job that a worker has.
     public var leasedJobs: some Sequence<JobView> { indexes.jobs.leases.lazy.compactMap { view($0.value) } }
 
-    /// The job that the next claim gets.
+    /// The waiting job that is due first.
     public func firstJob(tenant: String, queue: String) -> JobView? {
         indexes.jobs.first(in: BytesKey([tenant.utf8, queue.utf8]), for: .all).flatMap(view)
     }
 
-    /// The classes of a queue that have waiting jobs.
+    /// The classes of a queue that have jobs which can be claimed now.
     public func jobClasses(tenant: String, queue: String) -> [(jobClass: JobClass, waiting: Int)] {
-        indexes.jobs.classes(in: BytesKey([tenant.utf8, queue.utf8]))
+        let key = BytesKey([tenant.utf8, queue.utf8])
+        guard mayStartWork, !isThrottled(key) else { return [] }
+        let classes = indexes.jobs.classes(in: key)
+        guard areLeasesLimited else { return classes }
+        return classes.filter { indexes.jobs.turn(after: "", among: [$0.jobClass], mayLease: mayLease) != nil }
+    }
+
+    public func queue(tenant: String, name: String) -> QueueRecord {
+        tables.queues[BytesKey([tenant.utf8, name.utf8])] ?? QueueRecord()
     }
 
     public func jobCounts(tenant: String, queue: String) -> QueueCounts {

@@ -124,6 +124,11 @@ extension ClusterState {
         case .checkpoints:
             guard let (_, record) = tables.checkpoints.restore(key: key, record: record) else { return false }
             return restorePayloads(of: record)
+        case .revocations: return tables.revocations.restore(key: key, record: record) != nil
+        case .queues:
+            guard let (key, record) = tables.queues.restore(key: key, record: record) else { return false }
+            indexes.queueChanged(key, from: nil, to: record)
+            return true
         case .models: return tables.models.restore(key: key, record: record) != nil
         }
     }

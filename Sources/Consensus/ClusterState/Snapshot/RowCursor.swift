@@ -55,6 +55,8 @@ struct RowCursor: Sendable {
         case .documents: append(tables.documents, to: &bytes, limit)
         case .deletions: append(tables.deletions, to: &bytes, limit)
         case .checkpoints: append(tables.checkpoints, to: &bytes, limit)
+        case .revocations: append(tables.revocations, to: &bytes, limit)
+        case .queues: append(tables.queues, to: &bytes, limit)
         }
     }
 

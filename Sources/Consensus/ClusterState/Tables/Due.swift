@@ -26,6 +26,8 @@ struct Timers: Sendable {
         case documentExpiry(BytesKey)
         /// A job of the task can be claimed again.
         case jobResumption(TaskKey)
+        /// A queue's rate limit allows the next claim.
+        case queueResumption(BytesKey)
     }
 
     var deadlines = OrderedSet<Due<TaskKey>>()
@@ -38,11 +40,13 @@ struct Timers: Sendable {
     var credentialExpiries = OrderedSet<Due<BytesKey>>()
     var documentExpiries = OrderedSet<Due<BytesKey>>()
     var jobResumptions = OrderedSet<Due<TaskKey>>()
+    var queueResumptions = OrderedSet<Due<BytesKey>>()
 
     var count: Int {
         deadlines.count + cancelTimeouts.count + idempotencyExpiries.count + evictions.count + tombstoneExpiries.count
             + breakers.count + resumptions.count + credentialExpiries.count + documentExpiries.count
             + jobResumptions.count
+            + queueResumptions.count
     }
 
     var first: (time: ClusterTime, timer: Timer)? {
@@ -61,6 +65,7 @@ struct Timers: Sendable {
         if let due = credentialExpiries.first { consider(due.time, .credentialExpiry(due.subject)) }
         if let due = documentExpiries.first { consider(due.time, .documentExpiry(due.subject)) }
         if let due = jobResumptions.first { consider(due.time, .jobResumption(due.subject)) }
+        if let due = queueResumptions.first { consider(due.time, .queueResumption(due.subject)) }
         return first
     }
 }

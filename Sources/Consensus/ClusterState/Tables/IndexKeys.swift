@@ -130,3 +130,21 @@ struct OwnedKey: Comparable, Sendable {
         return left.credential.map { $0 < credential } ?? true
     }
 }
+
+/// A user's name, compared as bytes.
+struct UserKey: Comparable, Sendable {
+    let name: String
+
+    init(_ name: String) { self.name = name }
+
+    static func == (left: UserKey, right: UserKey) -> Bool { Bytes.equal(left.name, right.name) }
+    static func < (left: UserKey, right: UserKey) -> Bool { left.name.utf8.lexicographicallyPrecedes(right.name.utf8) }
+}
+
+/// What one user's tasks take.
+struct UserLoad: Equatable, Sendable {
+    /// The user's part of the admission budget.
+    var bytes: UInt64 = 0
+    var reservedBytes: UInt64 = 0
+    var slots = 0
+}

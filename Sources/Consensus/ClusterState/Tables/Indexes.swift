@@ -48,6 +48,11 @@ struct Indexes: Sendable {
     private(set) var pinnedBytes: UInt64 = 0
     /// Result bytes that admission has set aside for live tasks.
     private(set) var reservedBytes: UInt64 = 0
+    /// The part of `pinnedBytes` that PostgreSQL will free.
+    private(set) var finishedBytes: UInt64 = 0
+    private(set) var userLoads = OrderedMap<UserKey, UserLoad>()
+    /// The tasks that a revocation holds.
+    private(set) var revokedCount = 0
     private(set) var eventBytes: UInt64 = 0
     /// What rows name and the tables do not hold.
     private(set) var payloads = OrderedMap<StateHash, PayloadUse>()
@@ -81,6 +86,19 @@ struct Indexes: Sendable {
         timers.resumptions.reschedule(key, from: old?.resumeAt ?? 0, to: new?.resumeAt ?? 0)
         if let old { count(old, by: -1) }
         if let new { count(new, by: 1) }
+        // The new record comes first, so that a user's entry is not removed in between.
+        if let new { countForUser(new, by: 1) }
+        if let old { countForUser(old, by: -1) }
+    }
+
+    private mutating func countForUser(_ record: TaskRecord, by sign: Int) {
+        guard record.hasGrant, !record.isRetained else { return }
+        let user = UserKey(record.grant.user)
+        var load = userLoads[user] ?? UserLoad()
+        Self.add(record.storedBytes + record.reservedBytes + Self.taskOverheadBytes, to: &load.bytes, sign)
+        Self.add(record.reservedBytes, to: &load.reservedBytes, sign)
+        if record.isOnNode { load.slots += sign }
+        if load.bytes == 0 { userLoads.removeValue(forKey: user) } else { userLoads.updateValue(load, forKey: user) }
     }
 
     private mutating func moveInOutbox(_ key: TaskKey, from old: TaskRecord?, to new: TaskRecord?) {
@@ -194,6 +212,7 @@ struct Indexes: Sendable {
     private mutating func count(_ record: TaskRecord, by sign: Int) {
         statusCounts[Int(record.status.rawValue)] += sign
         if record.status == .pending && record.held { heldCount += sign }
+        if !record.revocation.isEmpty { revokedCount += sign }
         if record.status == .pending && !record.held && !record.unmet.isEmpty { waitingCount += sign }
         if !record.isProjected { Self.add(record.storedBytes, to: &outboxBytes, sign) }
         let cost = record.storedBytes + Self.taskOverheadBytes
@@ -201,6 +220,7 @@ struct Indexes: Sendable {
             Self.add(cost, to: &retainedBytes, sign)
         } else {
             Self.add(cost, to: &pinnedBytes, sign)
+            if record.status.isTerminal { Self.add(cost, to: &finishedBytes, sign) }
         }
         Self.add(record.reservedBytes, to: &reservedBytes, sign)
         precondition(statusCounts[Int(record.status.rawValue)] >= 0, "a task is counted once")
@@ -262,6 +282,10 @@ struct Indexes: Sendable {
 
     mutating func providerChanged(_ key: BytesKey, from old: ProviderRecord?, to new: ProviderRecord?) {
         timers.breakers.reschedule(key, from: old?.dueAt ?? 0, to: new?.dueAt ?? 0)
+    }
+
+    mutating func queueChanged(_ key: BytesKey, from old: QueueRecord?, to new: QueueRecord?) {
+        timers.queueResumptions.reschedule(key, from: old?.resumeAt ?? 0, to: new?.resumeAt ?? 0)
     }
 
     mutating func spendingChanged(_ key: BytesKey, from old: SpendingRecord?, to new: SpendingRecord?) {

@@ -3,7 +3,7 @@ public struct JobClass: Hashable, Comparable, Sendable {
     /// The tenant and the queue's name.
     let queue: BytesKey
     /// Empty for jobs that were offered before `ClusterState.journalSince`.
-    fileprivate let agent: [UInt8]
+    let agent: [UInt8]
     fileprivate let needsProtocolTwo: Bool
 
     init(_ job: JobRecord, tenant: String) {

@@ -14,7 +14,18 @@ struct JobIndex: Sendable {
         }
     }
 
+    /// A waiting job among those of its user.
+    struct Turn: Comparable, Sendable {
+        var user: UserKey
+        var place: Place
+
+        static func < (left: Turn, right: Turn) -> Bool {
+            (left.place.jobClass, left.user, left.place) < (right.place.jobClass, right.user, right.place)
+        }
+    }
+
     private(set) var waiting = OrderedSet<Place>()
+    private var turns = OrderedSet<Turn>()
     private(set) var waitingCounts = OrderedMap<JobClass, Int>()
     private(set) var leases = OrderedMap<StateHash, Place>()
     /// By tenant and queue.
@@ -38,6 +49,8 @@ struct JobIndex: Sendable {
         } else {
             count.waiting += sign
             if sign > 0 { waiting.insert(place) } else { waiting.remove(place) }
+            let turn = Turn(user: UserKey(job.user), place: place)
+            if sign > 0 { turns.insert(turn) } else { turns.remove(turn) }
             countWaiting(jobClass, by: sign)
         }
         if count == QueueCounts() {
@@ -59,6 +72,30 @@ struct JobIndex: Sendable {
     /// The classes of a queue that have waiting jobs.
     func classes(in queue: BytesKey) -> [(jobClass: JobClass, waiting: Int)] {
         waitingCounts.from(JobClass(firstOf: queue)).prefix { $0.key.queue == queue }.map { ($0.key, $0.value) }
+    }
+
+    /// The first job of the user who follows `last` in the order of names. After the last name comes the first.
+    func turn(after last: String, among accepted: [JobClass], mayLease: (String) -> Bool) -> Turn? {
+        func first(from user: String) -> Turn? {
+            let firsts = accepted.compactMap { jobClass in
+                let start = Place(jobClass: jobClass, dueAt: 0, task: TaskKey(beforeTasksOf: ""), step: 0)
+                let found = turns.first(from: Turn(user: UserKey(user), place: start))
+                return found?.place.jobClass == jobClass ? found : nil
+            }
+            return firsts.min {
+                ($0.user, $0.place.dueAt, $0.place.task, $0.place.step) < (
+                    $1.user, $1.place.dueAt, $1.place.task, $1.place.step
+                )
+            }
+        }
+        for start in [last + "\0", ""] {
+            var next = first(from: start)
+            while let turn = next {
+                if mayLease(turn.user.name) { return turn }
+                next = first(from: turn.user.name + "\0")
+            }
+        }
+        return nil
     }
 
     /// The job of a queue that is due first, among those that the filter accepts.

@@ -35,6 +35,8 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case documents = 31
     case deletions = 32
     case checkpoints = 33
+    case revocations = 34
+    case queues = 35
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the

@@ -205,6 +205,7 @@ struct WorkKey: TableKey {
         case settle(TaskKey)
         case forget(SessionKey)
         case rewind
+        case review
     }
 
     let subject: Subject
@@ -216,7 +217,7 @@ struct WorkKey: TableKey {
         switch subject {
         case .release(let session), .forget(let session): session.append(to: &bytes)
         case .settle(let task): task.append(to: &bytes)
-        case .rewind: break
+        case .rewind, .review: break
         }
         self.bytes = bytes
     }
@@ -237,6 +238,9 @@ struct WorkKey: TableKey {
         case .rewind:
             guard rest.isEmpty else { return nil }
             self.init(.rewind)
+        case .review:
+            guard rest.isEmpty else { return nil }
+            self.init(.review)
         case .unspecified, .UNRECOGNIZED:
             return nil
         }
@@ -252,6 +256,7 @@ struct WorkKey: TableKey {
         case .settle: .settle
         case .forget: .forget
         case .rewind: .rewind
+        case .review: .review
         }
     }
 }

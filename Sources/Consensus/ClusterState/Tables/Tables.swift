@@ -33,6 +33,8 @@ struct Tables: Sendable {
     var documents = Table<BytesKey, Row<DocumentRecord>>(.documents)
     var deletions = Table<TaskKey, Row<DeletionRecord>>(.deletions)
     var checkpoints = Table<CheckpointKey, Row<CheckpointRecord>>(.checkpoints)
+    var revocations = Table<BytesKey, Row<RevocationRecord>>(.revocations)
+    var queues = Table<BytesKey, Row<QueueRecord>>(.queues)
 }
 
 extension Tables {
@@ -48,7 +50,8 @@ extension Tables {
             "users": users.count, "credentials": credentials.count, "audit": audit.count,
             "audit_chain": auditChain.count, "examples": examples.count, "feedback": feedback.count,
             "models": models.count, "secrets": secrets.count, "documents": documents.count,
-            "deletions": deletions.count, "checkpoints": checkpoints.count,
+            "deletions": deletions.count, "checkpoints": checkpoints.count, "revocations": revocations.count,
+            "queues": queues.count,
         ]
     }
 

@@ -70,12 +70,31 @@ extension AccessControl {
         }
     }
 
+    /// - Parameter successor: another key of the same user, which continues this key's work; empty for none.
     /// - Throws: `rejected(unknownCredential)` also for somebody else's key.
-    public func removeKey(_ id: String, of owner: String, act: Act) async throws(AccessFailure) {
+    public func removeKey(_ id: String, of owner: String, successor: String = "", act: Act) async throws(AccessFailure) {
         try await catchUp()
         guard let key = log.state.credential(tenant: tenant, id: id), key.isKey, key.record.spec.owner == owner
         else { throw .rejected(.unknownCredential) }
-        try await commit(.credentialsRemoved(.with { $0.ids = [id] }), act: act)
+        if !successor.isEmpty { try checkSuccessor(successor, of: key) }
+        var command = CredentialsRemoved()
+        command.ids = [id]
+        command.successor = successor
+        try await commit(.credentialsRemoved(command), act: act)
+    }
+
+    public func revokeExpiredKey(_ id: String, act: Act) async throws(AccessFailure) {
+        try await commit(.credentialsRemoved(.with { $0.expiredKey = id }), act: act)
+    }
+
+    private func checkSuccessor(_ id: String, of key: CredentialView) throws(AccessFailure) {
+        let old = key.record.spec
+        guard id != key.id, let new = log.state.credential(tenant: tenant, id: id), new.isKey, new.record.spec.owner == old.owner
+        else { throw .invalid(field: "successor", reason: "must be the ID of another API key of \(old.owner)") }
+        let scopes = new.record.spec.key.scopes
+        guard scopes.isEmpty || !old.key.scopes.isEmpty && old.key.scopes.allSatisfy(scopes.contains) else {
+            throw .invalid(field: "successor", reason: "must have all scopes of the revoked key")
+        }
     }
 
     func principal(withKey text: Substring) throws(AccessRefusal) -> Principal {

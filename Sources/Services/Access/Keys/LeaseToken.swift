@@ -65,7 +65,8 @@ extension AccessControl {
         guard let job = lease.job(in: state) else {
             return .failure(state.revision < lease.revision ? .unavailable : .expired)
         }
-        let creator = job.task.spec.createdBy
+        guard !state.isRevoked(job) else { return .failure(.expired) }
+        let creator = job.task.grant.user
         return .success(
             Principal(
                 name: creator, tenant: job.task.key.tenant, credential: .lease(taskID: lease.taskID, step: lease.step),

@@ -16,6 +16,8 @@ extension AccessControl {
     }
 
     private func user(for identity: ExternalIdentity, from origin: Origin) async throws(AccessFailure) -> UserView {
+        var identity = identity
+        if !log.state.supportsTeams { identity.teams = nil }
         var name = identity.userName
         for _ in 0..<Self.attempts {
             guard !log.state.isRemoved(tenant: tenant, issuer: identity.issuer, subject: identity.subject) else {

@@ -13,6 +13,8 @@ public struct ExternalIdentity: Sendable {
     public var roles: [Role]
     /// Whether the provider decides about roles at each login, and not only for a new user.
     public var decidesRoles = true
+    /// The teams of the user's groups; nil keeps those of the last login.
+    public var teams: [String]?
 
     public init(
         issuer: String, subject: String, preferredName: String, displayName: String, email: String, roles: [Role]
@@ -33,6 +35,7 @@ public struct ExternalIdentity: Sendable {
         spec.displayName = displayName.cut(toBytes: Limits.version1.nameBytes)
         spec.email = email.cut(toBytes: Limits.version1.principalBytes)
         if known == nil || decidesRoles { spec.roles = Set(roles).map(\.rawValue).sorted() }
+        if let teams { spec.groupTeams = teams }
         return spec
     }
 

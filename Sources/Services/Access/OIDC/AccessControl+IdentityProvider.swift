@@ -76,9 +76,11 @@ extension AccessControl {
             return caller
         }
         if state.isRemoved(tenant: tenant, issuer: claims.issuer, subject: claims.subject) { throw .invalid }
-        return Principal(
+        var caller = Principal(
             name: Self.strangerPrefix + claims.subject, credential: .identityProvider,
             roles: identityProvider.settings.roles(of: claims), expiresAt: expiresAt)
+        caller.join(identityProvider.settings.teams(of: claims), under: state.settings)
+        return caller
     }
 
     /// As `current`, of a caller with a token of the identity provider.
@@ -86,7 +88,9 @@ extension AccessControl {
         if principal.name.hasPrefix(Self.strangerPrefix) {
             let subject = String(principal.name.dropFirst(Self.strangerPrefix.count))
             let issuer = identityProvider?.settings.issuer ?? ""
-            return log.state.isRemoved(tenant: tenant, issuer: issuer, subject: subject) ? nil : principal
+            var caller = principal
+            caller.join(principal.teams, under: log.state.settings)
+            return log.state.isRemoved(tenant: tenant, issuer: issuer, subject: subject) ? nil : caller
         }
         return self.principal(named: principal.name, by: .identityProvider, in: log.state, until: principal.expiresAt)
     }

@@ -42,6 +42,7 @@ extension IdentityProvider {
                 roles: settings.roles(of: claims))
             let isOmitted = settings.rolesClaim.map(claims.omits) ?? false
             identity.decidesRoles = settings.rolesClaim != nil && !isOmitted
+            identity.teams = isOmitted ? nil : settings.teams(of: claims)
             if isOmitted {
                 logger.warning(
                     "the identity provider left the groups out of a token; the user's roles are not updated",

@@ -18,6 +18,7 @@ public struct IdentityProviderSettings: Sendable {
     public var rolesClaim: String?
     /// What a group is here. One can be several things.
     public var roleMap: [(group: String, role: Role)] = []
+    public var teamMap: [(group: String, team: String)] = []
     /// What everybody is whom the provider knows.
     public var defaultRoles: [Role] = []
 
@@ -33,6 +34,11 @@ public struct IdentityProviderSettings: Sendable {
 
     /// Exempt from the rules for targets that users name.
     public var endpoint: Endpoint { url.endpoint }
+
+    func teams(of claims: ProviderClaims) -> [String] {
+        let groups = rolesClaim.map(claims.texts(at:)) ?? []
+        return Set(teamMap.filter { groups.contains($0.group) }.map(\.team)).sorted()
+    }
 
     func roles(of claims: ProviderClaims) -> [Role] {
         let groups = rolesClaim.map(claims.texts(at:)) ?? []

@@ -1,3 +1,5 @@
+public import ClusterState
+
 /// Who calls, and what they may do at this moment.
 public struct Principal: Hashable, Sendable {
     /// How the caller has shown who it is.
@@ -25,6 +27,11 @@ public struct Principal: Hashable, Sendable {
     public var expiresAt: UInt64?
     /// The worker queues of an API key; `*` stands for all.
     public var queues: [String] = []
+    public private(set) var teams: [String] = []
+    /// Nil if the caller reaches the objects of all teams.
+    public var scope: TeamScope?
+    /// The team of a new object that names none; empty for none.
+    public var defaultTeam = ""
 
     public init(
         name: String, tenant: String = "default", credential: Credential, roles: [Role] = [],
@@ -51,6 +58,21 @@ public struct Principal: Hashable, Sendable {
             reachesAllTasks: roles.contains(where: \.reachesAllTasks), expiresAt: expiresAt)
     }
 
+    mutating func join(_ teams: [String], under settings: Settings) {
+        self.teams = teams
+        // With several teams, any choice could show the object to the wrong one.
+        defaultTeam = teams.count == 1 ? teams[0] : ""
+        scope = settings.separatesTeams && !roles.contains(.admin) ? TeamScope(user: name, teams: teams) : nil
+    }
+
+    public func reaches(_ object: Ownership) -> Bool { scope?.contains(object) ?? true }
+
+    /// What the caller's new tasks, leases and secrets record, so that a revocation can find them.
+    public func grant(in state: ClusterState) -> Grant {
+        guard state.supportsTeams, case .apiKey(let id) = credential else { return Grant(user: name) }
+        return Grant(user: name, apiKey: id)
+    }
+
     public func may(_ permission: Permission) -> Bool { permissions.contains(permission) }
 
     /// Whether the caller may run the steps of a queue. Only API keys are limited to some.
@@ -59,8 +81,6 @@ public struct Principal: Hashable, Sendable {
         return may(.workQueues) && (queues.contains(queue) || queues.contains("*"))
     }
 
-    /// Whether the caller may do it with a task that somebody has made. Everybody who may read tasks may read all.
-    public func may(_ permission: Permission, toTaskOf creator: String) -> Bool {
-        may(permission) && (permission == .readTasks || reachesAllTasks || creator == name)
-    }
+    /// Whether the caller's roles allow more than reading for this user's objects.
+    func controls(objectsOf owner: String) -> Bool { reachesAllTasks || owner == name }
 }

@@ -6,6 +6,7 @@ public struct UserChange: Sendable {
     public var email: String?
     /// Who has none may do nothing.
     public var roles: [Role]?
+    public var teams: [String]?
     public var password: String?
     public var isDisabled: Bool?
 
@@ -16,6 +17,7 @@ public struct UserChange: Sendable {
         if let displayName { spec.displayName = displayName }
         if let email { spec.email = email }
         if let roles { spec.roles = Set(roles).map(\.rawValue).sorted() }
+        if let teams { spec.teams = Set(teams).sorted() }
         if let passwordHash { spec.passwordHash = passwordHash }
         if let isDisabled { spec.isDisabled = isDisabled }
         return spec

@@ -52,6 +52,22 @@ public struct FigureQueries: Sendable {
         return agents
     }
 
+    /// Everyone who has a task, including removed users. It reads one index entry for each.
+    public func creators(tenant: String, of cluster: ClusterIdentity) async throws(StorageError) -> [String] {
+        let statement = PostgresStatement(
+            """
+            WITH RECURSIVE creators (name) AS (
+                SELECT min(created_by) FROM tasks WHERE tenant = $1
+                UNION ALL
+                SELECT (SELECT min(created_by) FROM tasks WHERE tenant = $1 AND created_by > c.name)
+                FROM creators c WHERE c.name IS NOT NULL
+            )
+            SELECT name FROM creators WHERE name IS NOT NULL
+            """, [.text(tenant)])
+        return try await pool.rows(statement, of: cluster, operation: "graph_creators", timeout: limits.figuresDeadline)
+            .decoded { (row) throws(PostgresError) -> String in try row.decode("name") }
+    }
+
     /// Changes whenever a task or an execution in the database does, also if PostgreSQL goes back in time.
     public func version(of cluster: ClusterIdentity) async throws(StorageError) -> String {
         let statement = PostgresStatement(

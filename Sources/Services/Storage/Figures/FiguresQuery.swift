@@ -1,3 +1,4 @@
+public import ClusterState
 public import Telemetry
 
 /// Which tasks or executions are added up, and over what stretches of time.
@@ -24,6 +25,21 @@ public struct FiguresQuery: Sendable, Equatable {
     public var taskType: String?
     public var agent: String?
     public var bucket: Bucket
+    /// Their tasks are not counted.
+    public var hiddenCreators: [String] = []
+    /// Nil for the tasks of all teams.
+    public var scope: TeamScope?
+
+    var isRestricted: Bool { scope != nil || !hiddenCreators.isEmpty }
+
+    /// The tasks that count, apart from the time range and the agent.
+    var tasks: TaskFilter {
+        var filter = TaskFilter(tenant: tenant)
+        filter.taskType = taskType
+        filter.hiddenCreators = hiddenCreators
+        filter.scope = scope
+        return filter
+    }
 
     public init(tenant: String, from: WallTime, to: WallTime, bucket: Bucket = .day) {
         self.tenant = tenant

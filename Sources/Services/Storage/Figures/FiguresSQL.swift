@@ -9,9 +9,9 @@ enum FiguresSQL {
     /// By the time at which tasks were created.
     static func tasks(_ query: FiguresQuery) -> PostgresStatement {
         var sql = BoundSQL()
-        var filter = TaskFilter(tenant: query.tenant)
+        var filter = query.tasks
         (filter.createdAfter, filter.createdBefore) = (query.from, query.to)
-        (filter.taskType, filter.agent) = (query.taskType, query.agent)
+        filter.agent = query.agent
         let conditions = filter.conditions(&sql)
         let bucket = sql.bind(.text(query.bucket.rawValue))
         return PostgresStatement(
@@ -36,10 +36,10 @@ enum FiguresSQL {
             AND e.completed_at < \(sql.bind(.timestamptz(query.to)))
             """
         if let agent = query.agent { conditions += " AND e.agent = \(sql.bind(.text(agent.storable)))" }
-        if let type = query.taskType {
+        if query.taskType != nil || query.isRestricted {
             conditions += """
                  AND EXISTS (SELECT FROM tasks t WHERE t.tenant = e.tenant AND t.task_id = e.task_id
-                    AND t.task_type = \(sql.bind(.text(type.storable))))
+                    AND \(query.tasks.conditions(&sql)))
                 """
         }
         if let newest {

@@ -1,13 +1,15 @@
 public import Postgres
 
-/// Files in PostgreSQL, one row for each chunk, so that every node can read them.
+/// Files in PostgreSQL, one row for each chunk, so that every node can read them. With an object store, the rows
+/// of new chunks name objects instead of holding the bytes.
 public struct PostgresFiles: FileBackend {
     private static let timeout = Duration.seconds(30)
     private static let removalTimeout = Duration.seconds(120)
-    private static let isOpen = "file_id = $1 AND bytes = $2 AND sha256 IS NULL AND expires_at > 'epoch'"
+    static let isOpen = "file_id = $1 AND bytes = $2 AND sha256 IS NULL AND expires_at > 'epoch'"
 
     private let pool: PostgresPool
     private let cluster: @Sendable () -> ClusterIdentity?
+    var objectStore: @Sendable () -> ObjectStore? = { nil }
 
     public init(pool: PostgresPool, cluster: @escaping @Sendable () -> ClusterIdentity?) {
         (self.pool, self.cluster) = (pool, cluster)
@@ -25,7 +27,8 @@ public struct PostgresFiles: FileBackend {
     }
 
     public func append(_ chunk: [UInt8], to file: StoredFile) async throws(StorageError) -> Bool {
-        try await !rows(
+        if let store = objectStore(), store.settings.writes { return try await append(chunk, to: file, in: store) }
+        return try await !rows(
             """
             WITH grown AS (
                 UPDATE files SET bytes = bytes + length($3::bytea), expires_at = $4 WHERE \(Self.isOpen) RETURNING file_id
@@ -70,10 +73,12 @@ public struct PostgresFiles: FileBackend {
     }
 
     public func chunk(at start: Int, of id: String) async throws(StorageError) -> [UInt8]? {
-        try await rows(
+        let stored = try await rows(
             "SELECT data FROM file_chunks WHERE file_id = $1 AND start = $2", [.text(id), .int8(Int64(start))]
         )
         .decoded { row throws(PostgresError) -> [UInt8] in try row.decode("data") }.first
+        if let stored { return stored }
+        return try await object(at: start, of: id)
     }
 
     public func uploads(tenant: String, owner: String) async throws(StorageError) -> [StoredFile] {
@@ -103,7 +108,7 @@ public struct PostgresFiles: FileBackend {
         ).decoded { row throws(PostgresError) -> String in try row.decode("file_id") }
     }
 
-    private func rows(
+    func rows(
         _ sql: String, _ values: [PostgresValue], timeout: Duration = Self.timeout
     ) async throws(StorageError) -> PostgresRows {
         guard let cluster = cluster() else { throw .unavailable(reason: "the cluster is bootstrapping") }

@@ -14,6 +14,8 @@ public struct NotificationQuery: Sendable, Equatable {
     public var decidesForOthers: Bool
     /// Of whose tasks the reader shall hear nothing.
     public var hiddenCreators: [String] = []
+    /// Nil for the tasks of all teams.
+    public var scope: TeamScope?
     public var isUnreadOnly = false
     /// 1 to 1,000.
     public var limit = 100

@@ -72,6 +72,9 @@ enum NotificationSQL {
             let names = sql.bind(.textArray(query.hiddenCreators.map(\.storable)))
             shown = " AND e.data ->> 'created_by' <> ALL (\(names))"
         }
+        if let scope = query.scope {
+            shown += " AND " + scope.condition(team: "e.data ->> 'team'", owner: "e.data ->> 'created_by'", &sql)
+        }
         let own = """
             e.tenant = \(tenant) AND e.data ->> 'created_by' = \(reader)\(shown)
             AND e.kind IN ('task_completed', 'task_failed', 'approval_required')

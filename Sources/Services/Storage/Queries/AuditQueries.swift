@@ -35,11 +35,11 @@ public final class AuditQueries: Sendable {
     /// - Parameter cluster: as the database has it.
     /// - Throws: what `records` throws.
     public func lines(
-        ofActions actions: [String], after state: ClusterState, of cluster: ClusterIdentity
+        exceptActions actions: [String], after state: ClusterState, of cluster: ClusterIdentity
     ) async throws(StorageError) -> [String] {
         let sql = """
             SELECT generation, number, line FROM audit_logs
-            WHERE action = ANY ($1) AND result = 'done' AND number > $2 AND (generation, number) > ($3::integer, $4)
+            WHERE action <> ALL ($1) AND result = 'done' AND number > $2 AND (generation, number) > ($3::integer, $4)
             ORDER BY generation, number LIMIT $5
             """
         var (lines, last): ([String], [PostgresValue]) = ([], [.int8(Int64(state.generation)), .int8(0)])

@@ -14,6 +14,9 @@ public struct TaskFilter: Sendable, Equatable {
         didSet { hidden = Set(hiddenCreators.map { Array($0.storable.utf8) }) }
     }
     private var hidden: Set<[UInt8]> = []
+    /// Nil for the tasks of all teams.
+    public var scope: TeamScope?
+    public var team: String?
     /// A plan with a step of this agent.
     public var agent: String?
     public var priority: UInt32?
@@ -39,12 +42,14 @@ public struct TaskFilter: Sendable, Equatable {
         if let createdBefore, created >= createdBefore { return false }
         if !Self.equal(tenant, task.key.tenant) { return false }
         if !failure.matches(task) { return false }
-        if taskType == nil, createdBy == nil, hidden.isEmpty, agent == nil, text == nil { return true }
+        if taskType == nil, createdBy == nil, hidden.isEmpty, agent == nil, scope == nil, team == nil, text == nil { return true }
         // Of a task that ended a while ago each look decodes it.
         let spec = task.spec
         if let taskType, !Self.equal(taskType, spec.taskType) { return false }
         if let createdBy, !Self.equal(createdBy, spec.createdBy) { return false }
         if !hidden.isEmpty, hidden.contains(Array(spec.createdBy.storable.utf8)) { return false }
+        if let scope, !scope.contains(spec.ownership) { return false }
+        if let team, !Self.equal(team, spec.team) { return false }
         if let agent, !spec.steps.contains(where: { Self.equal(agent, $0.agent) }) { return false }
         return text?.matches([spec.title, spec.description_p]) ?? true
     }
@@ -64,6 +69,9 @@ public struct TaskFilter: Sendable, Equatable {
             let names = sql.bind(.textArray(hiddenCreators.map(\.storable)))
             conditions.append("t.created_by <> ALL (\(names))")
         }
+        let teamColumn = "t.execution_metadata ->> 'team'"
+        if let scope { conditions.append(scope.condition(team: teamColumn, owner: "t.created_by", &sql)) }
+        if let team { conditions.append("\(teamColumn) = \(sql.bind(.text(team.storable)))") }
         if let priority { conditions.append("t.priority = \(sql.bind(.int8(Int64(priority))))") }
         if let agent { conditions.append("t.assigned_agents @> \(sql.bind(.textArray([agent.storable])))") }
         if let createdAfter { conditions.append("t.created_at >= \(sql.bind(.timestamptz(createdAfter.clamped)))") }
@@ -74,6 +82,13 @@ public struct TaskFilter: Sendable, Equatable {
         }
         conditions += failure.conditions(&sql)
         return conditions.joined(separator: " AND ")
+    }
+}
+
+extension TeamScope {
+    /// `contains` in SQL. The expression for the team is null where there is none.
+    func condition(team: String, owner: String, _ sql: inout BoundSQL) -> String {
+        "(\(team) = ANY (\(sql.bind(.textArray(teams)))) OR \(team) IS NULL AND \(owner) = \(sql.bind(.text(user.storable))))"
     }
 }
 

@@ -14,9 +14,9 @@ struct RollupSQL {
     let source: Source
     let query: FiguresQuery
 
-    /// Nil for a filter on the empty text, which in the rollups stands for all values.
+    /// Nil for a filter on the empty text, which in the rollups stands for all values. They know no creators or teams either.
     init?(_ source: Source, _ query: FiguresQuery) {
-        guard query.taskType != "", query.agent != "" else { return nil }
+        guard query.taskType != "", query.agent != "", !query.isRestricted else { return nil }
         (self.source, self.query) = (source, query)
     }
 

@@ -36,7 +36,7 @@ extension StoredTask {
             failure: Failure(record),
             createdAt: WallTime(stored: record.createdWall), updatedAt: WallTime(stored: record.updatedWall),
             startedAt: WallTime(optional: record.startedWall), completedAt: WallTime(optional: record.completedWall),
-            createdBy: spec.createdBy, executions: executions)
+            createdBy: spec.createdBy, team: spec.team, executions: executions)
         execution.providers = currentExecutions.compactMap(\.provider).withoutRepetition
     }
 

@@ -38,6 +38,8 @@ public struct StoredTask: Sendable, Equatable {
     public var startedAt: WallTime?
     public var completedAt: WallTime?
     public var createdBy: String
+    /// Empty for none.
+    public var team = ""
     /// Every attempt at every step, by step, then attempt.
     public var executions: [StoredExecution]
 
@@ -133,4 +135,8 @@ public struct StoredExecution: Sendable, Equatable {
     /// Millionths.
     public var qualityPpm: UInt32?
     public var failure: StoredTask.Failure?
+}
+
+extension StoredTask {
+    public var ownership: Ownership { Ownership(owner: createdBy, team: team) }
 }

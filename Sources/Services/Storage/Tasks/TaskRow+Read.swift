@@ -17,6 +17,7 @@ extension TaskRow {
             ORDER BY s.place) AS step_agents,
         ARRAY(SELECT translate(s.value ->> 'needs', '[]', '')
             FROM json_array_elements(t.plan) WITH ORDINALITY AS s (value, place) ORDER BY s.place) AS step_needs,
+        coalesce(t.execution_metadata ->> 'team', '') AS team,
         t.execution_metadata ->> 'node' AS node,
         (t.execution_metadata ->> 'attempt')::bigint AS attempt,
         (t.execution_metadata ->> 'run_attempt')::bigint AS run_attempt,
@@ -65,7 +66,7 @@ extension StoredTask {
             durationMilliseconds: try row.optional("duration_milliseconds"), execution: try Execution(row),
             failure: try Failure(row), createdAt: try row.time("created_at"),
             updatedAt: try row.time("updated_at"), startedAt: try row.optionalTime("started_at"),
-            completedAt: try row.optionalTime("completed_at"), createdBy: try row.decode("created_by"), executions: [])
+            completedAt: try row.optionalTime("completed_at"), createdBy: try row.decode("created_by"), team: try row.decode("team"), executions: [])
     }
 
     private static func plan(_ row: PostgresRow) throws(PostgresError) -> [PlannedStep] {

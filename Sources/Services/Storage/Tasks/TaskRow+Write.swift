@@ -14,7 +14,7 @@ enum TaskRow {
         "output_tokens": .int8, "cost": .int8, "late_cost": .int8, "reason": .text, "message": .text, "subject": .text,
         "created_at": .timestamptz, "updated_at": .timestamptz, "started_at": .timestamptz, "completed_at": .timestamptz,
         "created_by": .text, "words": .text, "content_bytes": .int8, "selection": .text, "spec": .bytea,
-        "created_revision": .int8,
+        "created_revision": .int8, "team": .text,
     ])
 
     /// Writes each task unless PostgreSQL has it from the same or a later revision.
@@ -47,7 +47,8 @@ enum TaskRow {
                 'node', node, 'attempt', attempt, 'run_attempt', run_attempt, 'epoch', epoch,
                 'providers', providers::text[], 'tokens', jsonb_build_object('input', input_tokens, 'output', output_tokens),
                 'cost_usd', round(cost / 1000000.0, 6), 'cost_micro_usd', cost,
-                'late_cost_micro_usd', late_cost, 'selection', selection),
+                'late_cost_micro_usd', late_cost, 'selection', selection)
+                || CASE WHEN team = '' THEN '{}'::jsonb ELSE jsonb_build_object('team', team) END,
             CASE WHEN reason IS NOT NULL THEN jsonb_build_object('reason', reason, 'message', message, 'subject', subject) END,
             created_at, updated_at, started_at, completed_at, created_by,
             array_to_tsvector(words::text[]), content_bytes\#(columns)
@@ -99,7 +100,7 @@ enum TaskRow {
             .timestamptz(task.createdAt), .timestamptz(task.updatedAt), .timestamptz(task.startedAt),
             .timestamptz(task.completedAt), .text(task.createdBy.storable),
             .arrayLiteral(SearchText.words(of: [task.title, task.description])), .int8(Int64(task.contentBytes)),
-            .json(run.selection), archive.map { .bytea($0.spec) } ?? .null, .int8(archive?.createdRevision.rawValue),
+            .json(run.selection), archive.map { .bytea($0.spec) } ?? .null, .int8(archive?.createdRevision.rawValue), .text(task.team.storable),
         ]
     }
 

@@ -172,7 +172,7 @@ struct PolicyAgentTests {
                 for permission in Permission.allCases {
                     for owner in [nil, "ann", "bob"] {
                         let decision = await agent.decides(.test(ann, permission, owner: owner))
-                        let isAllowed = owner.map { ann.may(permission, toTaskOf: $0) } ?? ann.may(permission)
+                        let isAllowed = ann.may(permission) && (permission == .readTasks || owner.map(ann.controls) ?? true)
                         #expect(decision == isAllowed, "\(roles) \(permission.rawValue) \(owner ?? "")")
                     }
                 }

@@ -19,6 +19,7 @@ extension CommandGenerator {
     /// Workers claim, store checkpoints, request approvals, report and die. Executors store checkpoints too.
     mutating func workerCommand(_ state: ClusterState) -> Command.OneOf_Body {
         let job = Array(state.leasedJobs).randomElement(using: &random)
+        if state.supportsTeams, random.chance(12) { return sharingCommand(state) }
         if state.keepsJournal, random.chance(25), let command = journalCommand(state, job) { return command }
         if random.chance(job == nil ? 70 : 15) {
             var claim = JobsClaimed()
@@ -26,6 +27,7 @@ extension CommandGenerator {
             claim.timeoutMilliseconds = random.chance(98) ? 3_000 : 0
             claim.leaseSha256 = (0..<random.below(4)).map { _ in lease(random.below(200)) }
             claim.isProtocolTwo = state.keepsJournal && random.chance(70)
+            if state.supportsTeams { claim.grant = Grant(user: anyUser(state)) }
             return .jobsClaimed(claim)
         }
         var holder = StepHolder()
@@ -60,6 +62,29 @@ extension CommandGenerator {
             if random.chance(60) { report.finish = random.chance(50) ? .resultOfStep(holder.step) : .failed }
             return .jobReported(.with { ($0.leaseSha256, $0.report) = (holder.leaseSha256, report) })
         }
+    }
+
+    private mutating func anyUser(_ state: ClusterState) -> String {
+        anyTask(state) { !$0.isTerminal }?.grant.user ?? "olga"
+    }
+
+    /// Administrators disable and enable users, decide about held tasks, limit queues and delete their agents.
+    private mutating func sharingCommand(_ state: ClusterState) -> Command.OneOf_Body {
+        let held = state.tasks(tenant: "default", limit: 2) { !$0.record.revocation.isEmpty }.tasks
+        let disabled = state.users(tenant: "default").first { $0.record.spec.isDisabled }?.name
+        if disabled == nil, !held.isEmpty {
+            var command = HeldTasksDecided()
+            command.taskIds = held.map(\.key.id)
+            command.user = random.chance(70) ? anyUser(state) : ""
+            return .heldTasksDecided(command)
+        }
+        if disabled != nil || random.chance(30) {
+            return state.putting(disabled ?? anyUser(state)) { $0.isDisabled = disabled == nil }
+        }
+        let id = anyTask(state) { !$0.isTerminal }?.spec.steps.first?.agent ?? "a0"
+        guard state.agent(tenant: "default", id: id) != nil else { return .defining(id, queue: "q0") }
+        if random.chance(30) { return .agentRemoved(.with { $0.agentID = id }) }
+        return .limiting("q0", to: UInt32(random.below(3) * 30))
     }
 
     /// Workers store and forget errors and reserve budget; users resume tasks, and the leader restores them.

@@ -32,6 +32,7 @@ enum Invariants {
         for (key, row) in tables.deletions.rows { indexes.deletionChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.flows.rows { indexes.flowChanged(key, from: nil, to: row.record) }
         for (key, row) in tables.deadLetters.rows { indexes.deadLetterChanged(key, from: nil, to: row.record) }
+        for (key, row) in tables.queues.rows { indexes.queueChanged(key, from: nil, to: row.record) }
         for (key, _) in tables.work.rows {
             if case .release(let boot) = key.subject { indexes.releaseChanged(boot, isPending: true) }
         }
@@ -83,6 +84,10 @@ enum Invariants {
         compare("held", kept.heldCount == right.heldCount)
         compare("waiting", kept.waitingCount == right.waitingCount)
         compare("outbox bytes", kept.outboxBytes == right.outboxBytes)
+        compare("finished bytes", kept.finishedBytes == right.finishedBytes)
+        compare("user bytes", kept.userLoads.elementsEqual(right.userLoads) { $0 == $1 })
+        compare("revoked", kept.revokedCount == right.revokedCount)
+        compare("queue resumptions", kept.timers.queueResumptions.elementsEqual(right.timers.queueResumptions))
         compare("pinned bytes", kept.pinnedBytes == right.pinnedBytes)
         compare("retained bytes", kept.retainedBytes == right.retainedBytes)
         compare("reserved bytes", kept.reservedBytes == right.reservedBytes)
@@ -109,13 +114,14 @@ enum Invariants {
             let isWaiting =
                 record.status == .pending && record.routeCode != .withWorkers
                 && (record.held || !record.unmet.isEmpty || record.resumeAt != 0 || !record.awaitedPermit.isEmpty
-                    || record.isRestoring)
+                    || record.isRestoring || !record.revocation.isEmpty)
             let places = [
                 queued.contains(key), onNode.contains(key), isWaiting, record.status == .waitingApproval,
                 record.status.isTerminal, record.routeCode == .withWorkers && !record.jobs.isEmpty,
             ]
             if places.count(where: { $0 }) != 1 { problems.append("\(key) is in \(places)") }
             if waiting.contains(key) != !record.unmet.isEmpty { problems.append("\(key) waits for nothing") }
+            if !record.revocation.isEmpty, record.isOnNode || !record.jobs.isEmpty { problems.append("\(key) runs although revoked") }
             if !record.isSound { problems.append("\(key) is unsound") }
             var bytes = Int(
                 (state.tables.specs.rows[key]?.footprint ?? 0) + (state.tables.results.rows[key]?.footprint ?? 0))

@@ -1,0 +1,66 @@
+/// Whom an object belongs to: to its team, or without one, to its owner.
+public struct Ownership: Hashable, Codable, Sendable {
+    public var owner: String
+    /// Empty for none.
+    public var team: String
+
+    /// What the object may use: what its team has, and what its owner has without a team.
+    public var scope: TeamScope { TeamScope(user: owner, teams: [team]) }
+
+    /// No user's scope contains it.
+    public static let unknown = Ownership(owner: "")
+
+    public init(owner: String, team: String = "") {
+        self.owner = owner
+        self.team = team
+    }
+}
+
+/// What a user can reach while the cluster separates teams.
+public struct TeamScope: Hashable, Sendable {
+    public let user: String
+    public let teams: [String]
+
+    public init(user: String, teams: [String]) {
+        self.user = user
+        self.teams = teams
+    }
+
+    public func contains(_ object: Ownership) -> Bool {
+        object.team.isEmpty ? Bytes.equal(object.owner, user) : teams.contains { Bytes.equal($0, object.team) }
+    }
+}
+
+public enum TeamName {
+    public static let pattern = "^[a-z0-9._-]{1,64}$"
+    public static let expectation = "1 to 64 characters of a-z, 0-9 and . _ -"
+
+    public static func isValid(_ name: String) -> Bool {
+        (1...64).contains(name.utf8.count)
+            && name.utf8.allSatisfy("abcdefghijklmnopqrstuvwxyz0123456789._-".utf8.contains)
+    }
+}
+
+extension UserSpec {
+    /// Its direct teams and those of its groups.
+    public var allTeams: [String] { groupTeams.isEmpty ? teams : Set(teams + groupTeams).sorted() }
+}
+
+extension TaskSpec {
+    public var ownership: Ownership { Ownership(owner: createdBy, team: team) }
+}
+
+extension EventRecord {
+    public var ownership: Ownership { Ownership(owner: createdBy, team: team) }
+}
+
+extension DeadLetterRecord {
+    public var ownership: Ownership { Ownership(owner: createdBy, team: team) }
+}
+
+extension AgentRecord {
+    public var ownership: Ownership { Ownership(owner: createdBy, team: spec.team) }
+
+    /// - Parameter scope: nil for a user who reaches all teams.
+    public func isUsable(in scope: TeamScope?) -> Bool { spec.isShared || scope?.contains(ownership) != false }
+}

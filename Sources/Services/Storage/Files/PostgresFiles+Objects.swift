@@ -1,0 +1,85 @@
+import Postgres
+
+/// Chunks in an object store. Each is one object, whose key and digest are in `file_objects`.
+extension PostgresFiles {
+    private static let deletionBatch = 16
+    /// A write that has timed out may still arrive, and must not follow the deletion of its object.
+    private static let minimumObjectAge = "10 minutes"
+    /// Offsets are padded, so that the keys of a file sort in the order of its bytes.
+    private static let offsetDigits = 13
+
+    /// Returns a backend that also uses an object store.
+    /// - Parameter isActive: whether the cluster's state machine version has `file_objects`.
+    public func using(_ store: ObjectStore?, isActive: @escaping @Sendable () -> Bool) -> PostgresFiles {
+        var files = self
+        files.objectStore = { isActive() ? store : nil }
+        return files
+    }
+
+    /// Deletes one batch of the objects of deleted files, and returns their number.
+    public func deleteUnusedObjects() async throws(StorageError) -> Int {
+        guard let store = objectStore() else { return 0 }
+        let keys = try await rows(
+            """
+            SELECT object_key FROM file_objects
+            WHERE file_id IS NULL AND created_at < now() - interval '\(Self.minimumObjectAge)'
+            ORDER BY created_at LIMIT \(Self.deletionBatch)
+            """, []
+        ).decoded { row throws(PostgresError) -> String in try row.decode("object_key") }
+        let deleted = await withTaskGroup(of: String?.self, returning: [String].self) { group in
+            // The store reports a failure in its health, and the row stays for the next pass.
+            for key in keys { group.addTask { (try? await store.delete(key)) == nil ? nil : key } }
+            var deleted: [String] = []
+            for await case let key? in group { deleted.append(key) }
+            return deleted
+        }
+        guard !deleted.isEmpty else { return 0 }
+        _ = try await rows("DELETE FROM file_objects WHERE object_key = ANY ($1)", [.textArray(deleted)])
+        return deleted.count
+    }
+
+    /// The row comes first, so that a crash leaves no unrecorded object. No reader sees it before the file is complete.
+    func append(_ chunk: [UInt8], to file: StoredFile, in store: ObjectStore) async throws(StorageError) -> Bool {
+        let offset = String(file.bytes)
+        let padding = String(repeating: "0", count: max(0, Self.offsetDigits - offset.count))
+        let key = "\(store.settings.prefix)\(file.id)-\(padding)\(offset)"
+        let inserted = try await rows(
+            """
+            WITH grown AS (UPDATE files SET bytes = bytes + $3, expires_at = $4 WHERE \(Self.isOpen) RETURNING file_id)
+            INSERT INTO file_objects (object_key, file_id, start, sha256)
+            SELECT $5, file_id, $2, $6 FROM grown RETURNING start
+            """,
+            [
+                .text(file.id), .int8(Int64(file.bytes)), .int8(Int64(chunk.count)),
+                .timestamptz(PostgresTimestamp(microsecondsSinceUnixEpoch: file.expiresAt)), .text(key),
+                .text(S3Bucket.digest(of: chunk)),
+            ])
+        guard !inserted.isEmpty else { return false }
+        try await store.put(chunk, as: key)
+        return true
+    }
+
+    /// Returns nil if the object is missing or does not match its digest.
+    func object(at start: Int, of id: String) async throws(StorageError) -> [UInt8]? {
+        let found: [(key: String, sha256: String)]
+        do throws(StorageError) {
+            found = try await rows(
+                "SELECT object_key, sha256 FROM file_objects WHERE file_id = $1 AND start = $2",
+                [.text(id), .int8(Int64(start))]
+            ).decoded { row throws(PostgresError) -> (key: String, sha256: String) in
+                (try row.decode("object_key"), try row.decode("sha256"))
+            }
+        } catch {
+            guard error == .notMigrated else { throw error }
+            return nil
+        }
+        guard let object = found.first else { return nil }
+        guard let store = objectStore() else {
+            throw .unavailable(reason: "the file is in an object store; set files.s3.endpoint on every node")
+        }
+        guard let bytes = try await store.get(object.key), S3Bucket.digest(of: bytes) == object.sha256 else {
+            return nil
+        }
+        return bytes
+    }
+}
