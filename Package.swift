@@ -89,6 +89,7 @@ let shims: [Target] = [
 ]
 
 let base: [Target] = [
+    room("Patches"),
     room("TextEncoding", also: alwaysOptimized),
     room("Digests", imports: ["COpenSSL"]),
     room("Threads", imports: ["CPlatform"]),
@@ -125,11 +126,11 @@ let consensus: [Target] = [
 let services: [Target] = [
     room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams], also: alwaysOptimized),
     room(
-        "Integrations", imports: ["AnalysisKit", "CCmark", "COpenSSL", "Digests", "Egress", "JSON", "TextEncoding"],
+        "Integrations", imports: ["AnalysisKit", "CCmark", "COpenSSL", "Digests", "Egress", "JSON", "Patches", "TextEncoding"],
         also: optimizedForSize),
     room(
         "AgentRuntime",
-        imports: ["AnalysisKit", "CArchive", "CPlatform", "Egress", "JSON", "TextEncoding", "Threads"]),
+        imports: ["AnalysisKit", "CArchive", "CPlatform", "Egress", "JSON", "Patches", "TextEncoding", "Threads"]),
     room(
         "Access",
         imports: [
@@ -145,7 +146,7 @@ let services: [Target] = [
         "Storage",
         imports: [
             "Postgres", "ClusterState", "Digests", "JSON", "Raft", "Secrets", "Telemetry", "TextEncoding", "Threads",
-            logging, protobuf,
+            "Egress", logging, protobuf,
         ]),
     room("Learning"),
     room("Graph", imports: ["Bolt", "ClusterState", "JSON", "Postgres", "Storage", "Telemetry", logging]),
@@ -186,7 +187,7 @@ let engine: [Target] = [
         imports: [
             "Access", "AgentRuntime", "AnalysisKit", "ClusterState", "Egress", "Integrations", "JSON",
             "Orchestration", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TextEncoding", "Threads",
-            logging, protobuf,
+            "Patches", logging, protobuf,
         ], also: optimizedForSize),
     room(
         "Workers",
@@ -242,7 +243,7 @@ let command: [Target] = [
         imports: [
             "API", "APICore", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON", "Node",
             "Orchestration", "Postgres", "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TextEncoding",
-            "Graph", "WriteAheadLog", logging, protobuf, yams,
+            "Graph", "Patches", "WriteAheadLog", logging, protobuf, yams,
             .product(name: "NIOHTTP1", package: "swift-nio"),
             .product(name: "NIOWebSocket", package: "swift-nio"),
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
@@ -317,7 +318,7 @@ let testTargets: [Target] = [
     tests(of: "WriteAheadLog", with: ["TestSupport"]),
     tests(of: "Postgres", with: ["TestSupport", logging]),
     tests(of: "Redis", with: ["LoopbackServer", "TestSupport", logging] + nio),
-    tests(of: "MCP", with: ["JSON"]),
+    tests(of: "MCP", with: ["Egress", "JSON", "LoopbackServer", logging]),
     tests(of: "Cache", with: ["LoopbackServer", "Redis", "Telemetry", "TestSupport", logging]),
     tests(
         of: "Telemetry",
@@ -363,7 +364,7 @@ let testTargets: [Target] = [
         name: "AgentsTests",
         dependencies: agentBase + agentModules + [
             "CArchive", "CCmark", "Digests", "Integrations", "LoopbackServer", "PlantedFaults", "TestSupport", "faulty-worker",
-            logging,
+            "Patches", logging,
         ],
         swiftSettings: settings),
     tests(

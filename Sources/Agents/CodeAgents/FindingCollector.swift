@@ -11,15 +11,7 @@ public struct FindingCollector {
         var repeats = 0
         var places: [Location] = []
 
-        var finding: Finding {
-            guard repeats > 0 else { return first }
-            var finding = first
-            finding.title += " (and \(Grouped.count(repeats)) more like it)"
-            finding.description +=
-                " Also at \(places.map(\.description).joined(separator: ", "))"
-                + (repeats > places.count ? " and elsewhere." : ".")
-            return finding
-        }
+        var finding: Finding { first.folding(repeats, at: places.map(\.description)) }
     }
 
     /// Whether every finding is listed, including repeats and those of severity `info`.

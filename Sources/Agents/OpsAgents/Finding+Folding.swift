@@ -2,20 +2,6 @@ import AgentRuntime
 import AnalysisKit
 
 extension Finding {
-    /// This finding, standing for its repeats too. The evidence stays as it is, because the fingerprint depends on it.
-    /// - Parameter places: where the first repeats are, or their names.
-    func folding(_ repeats: Int, at places: [String], isLowerBound: Bool = false) -> Finding {
-        guard repeats > 0 else { return self }
-        let shown: ArraySlice<String> = places.prefix(10)
-        var finding: Finding = self
-        finding.title += " (and \(isLowerBound ? "at least " : "")\(Grouped.count(repeats)) more like it)"
-        if !shown.isEmpty {
-            finding.description +=
-                " Also at \(shown.joined(separator: ", "))\(repeats > shown.count ? " and elsewhere" : "")."
-        }
-        return finding
-    }
-
     /// Folds the findings of each rule into the first one. Files of different roles are kept apart.
     /// Suppressed findings stay separate, so that they are counted and take no others with them.
     static func folded(

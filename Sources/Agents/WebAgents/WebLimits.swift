@@ -25,6 +25,10 @@ public struct WebLimits: LimitGroup {
     public var questionBytes: Int = 1_000
     /// Pages that a task may name.
     public var researchPages: Int = 20
+    /// How many links lie between a named page and the farthest page that is read.
+    public var researchLinkDepth: Int = 2
+    /// Links that are followed at each depth.
+    public var researchLinks: Int = 6
     /// Hits of one search.
     public var searchHits: Int = 10
     /// Passages, the best first, whose sentences may be quoted.

@@ -100,12 +100,23 @@ public struct Limits: Sendable {
     public var reasoningTokens = 100_000
     /// Tokens that a reasoner is asked to stay below.
     public var replyTokens = 2_000
+    /// The tool calls and results that a prompt keeps, in bytes. A provider's `context_tokens` can lower it.
+    public var conversationBytes = Int.max
 
     /// The limits for an agent with MCP tools, which does its work in the model loop.
     public func forToolLoop(turns: Int) -> Limits {
         var limits = self
         (limits.reasoningRounds, limits.reasoningCalls, limits.reasoningTokens) = (turns - 1, 32, .max)
         (limits.toolResultBytes, limits.replyTokens) = (64 * 1024, 4_096)
+        return limits
+    }
+
+    /// The limits for a model that works on the step's files.
+    public func forFileTools(turns: Int) -> Limits {
+        var limits = forToolLoop(turns: turns)
+        limits.toolResultBytes = 32 * 1024
+        limits.replyTokens = replyTokens
+        limits.conversationBytes = 192 * 1024
         return limits
     }
 

@@ -8,7 +8,7 @@ public struct Credential: Sendable {
 
     public init(username: String, value: Secret) { (self.username, self.value) = (username, value) }
 
-    /// The `Authorization` header for git. Servers that take a token as the password accept any user name.
+    /// The `Authorization` header for git. Most servers that take a token as the password accept any user name.
     var basic: Secret { Secret("Basic \(encoded)") }
 
     /// The `Authorization` header for a download.

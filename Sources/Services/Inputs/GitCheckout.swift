@@ -12,6 +12,9 @@ import TextEncoding
 struct GitCheckout: Sendable {
     /// Commits of history, for change hot spots and changelogs.
     static let depth: Int = 100
+    /// To git, the last depth means the whole history.
+    private static let mergeBaseDepths = [depth, 1_000, 10_000, Int(Int32.max)]
+    private static let sha256Bytes = 32
     /// Older versions ignore `http.curloptResolve`, and would resolve the host again.
     private static let oldestVersion: [Int] = [2, 37]
     private static let listingBytes: Int = 64 << 20
@@ -25,7 +28,7 @@ struct GitCheckout: Sendable {
     let limits: FetchLimits
     let deadline: ContinuousClock.Instant
 
-    /// - Returns: the ID of the commit that `ref` names.
+    /// - Returns: the ID of the commit that `ref` names. `BASE...HEAD` names their merge base.
     func fetch(_ ref: String, _ interrupt: Interrupt) throws(AgentError) -> String {
         // "git version 2.39.5"
         let version = try git(["version"], interrupt).split(separator: " ").dropFirst(2).first ?? ""
@@ -33,14 +36,48 @@ struct GitCheckout: Sendable {
         else {
             throw .childProcess(program: "git", reason: "version \(version) is too old; git targets need 2.37 or later")
         }
-        _ = try git(["init", "--quiet", "--template="], interrupt)
-        _ = try git(
-            ["fetch", "--quiet", "--no-tags", "--no-recurse-submodules", "--depth=\(Self.depth)", "--", url.text, ref],
-            interrupt)
-        try checkPackSize()
+        let refs = ref.split(separator: "...").map(String.init)
+        let namesSHA256 = refs.contains { Hexadecimal.bytes($0)?.count == Self.sha256Bytes }
+        do throws(AgentError) {
+            return try resolve(refs, objectFormat: namesSHA256 ? "sha256" : "sha1", interrupt)
+        } catch {
+            // Only a clone adopts the server's object format, and a clone cannot fetch a commit by its ID.
+            guard case .unreachable(_, let reason, _) = error, reason.contains("mismatched algorithms") else {
+                throw error
+            }
+            ScratchDirectory.remove("\(directory)/.git")
+            return try resolve(refs, objectFormat: namesSHA256 ? "sha1" : "sha256", interrupt)
+        }
+    }
+
+    /// Fetches one ref, or the merge base of two.
+    private func resolve(_ refs: [String], objectFormat: String, _ interrupt: Interrupt) throws(AgentError) -> String {
+        _ = try git(["init", "--quiet", "--template=", "--object-format=\(objectFormat)"], interrupt)
+        let ref = try refs.count == 2 ? mergeBase(refs[0], refs[1], interrupt) : refs[0]
+        try download([ref], depth: Self.depth, interrupt)
         let commit = try git(["rev-parse", "--verify", "FETCH_HEAD^{commit}"], interrupt).trimmed
         guard Hexadecimal.bytes(commit) != nil else { throw failure("\(ref) is not a commit") }
         return commit
+    }
+
+    private func mergeBase(_ base: String, _ head: String, _ interrupt: Interrupt) throws(AgentError) -> String {
+        let range = "refs/amas/base...refs/amas/head"
+        for depth in Self.mergeBaseDepths {
+            try download(["+\(base):refs/amas/base", "+\(head):refs/amas/head"], depth: depth, interrupt)
+            // Where the history of only one side is cut off, a better merge base may lie beyond the cut.
+            if try git(["rev-list", "--max-parents=0", "--max-count=1", range], interrupt).isEmpty { break }
+        }
+        let lines = try git(["rev-parse", range], interrupt).split(separator: "\n")
+        guard let excluded = lines.first(where: { $0.hasPrefix("^") }) else {
+            throw failure("\(base) and \(head) have no common ancestor")
+        }
+        return String(excluded.dropFirst())
+    }
+
+    private func download(_ refspecs: [String], depth: Int, _ interrupt: Interrupt) throws(AgentError) {
+        let options = ["--quiet", "--no-tags", "--no-recurse-submodules", "--depth=\(depth)"]
+        _ = try git(["fetch"] + options + ["--", url.text] + refspecs, interrupt)
+        try checkPackSize()
     }
 
     /// - Returns: what the work tree lacks.
@@ -78,7 +115,7 @@ struct GitCheckout: Sendable {
             program, ["-C", directory] + arguments, environment: environment, timeLimit: limits.time,
             outputLimit: limit,
             interrupt: interrupt, mergesErrors: true
-        ) { () throws(AgentError) in
+        ) { _ throws(AgentError) in
             guard ContinuousClock.now < deadline else {
                 throw failure("the fetch took longer than \(limits.time.components.seconds) s (inputs.fetch_seconds)")
             }

@@ -29,7 +29,7 @@ public protocol InputOwner: Sendable {
 }
 
 /// Puts a step's uploads, repositories and downloads on this node's disk for as long as the step runs.
-public final class InputFetcher: Sendable {
+public final class InputFetcher: ScratchSpace {
     /// For work that takes milliseconds. Deleting must also happen for a cancelled step.
     private static let disk = BlockingThreads(name: "amas-scratch", threads: 4, waiting: .max)
     private static let concurrentCheckouts: Int = 4
@@ -61,8 +61,9 @@ public final class InputFetcher: Sendable {
             try RemoteInput.named(by: target, for: kinds)
         }
         let uploads = input.uploadParameters.sorted { $0.key < $1.key }
-        guard target != nil || !uploads.isEmpty else { return try await body(input, FetchedRoots()) }
-        let directory = try await Self.onDisk { [scratch] () throws(AgentError) in try scratch.newDirectory() }
+        let base = input.baseTarget.flatMap { try? RemoteInput.named(by: $0, for: kinds) }
+        guard target != nil || base != nil || !uploads.isEmpty else { return try await body(input, FetchedRoots()) }
+        let directory = try await createDirectory()
         let result: Result<Value, AgentError>
         do throws(AgentError) {
             var (input, roots) = (input, FetchedRoots())
@@ -77,12 +78,31 @@ public final class InputFetcher: Sendable {
                 input.parameters[parameter] = .string(copy.path == "." ? copy.root : "\(copy.root)/\(copy.path)")
                 roots.parameters.append(copy.root)
             }
+            if let base {
+                do throws(AgentError) {
+                    let copy = try await fetch(base, into: "\(directory)/base", owner, deadline)
+                    input.baseTarget = "\(copy.root)/\(copy.path)"
+                    roots.parameters.append(copy.root)
+                } catch {
+                    // The baseline's findings are known without its files, and the report says that these are missing.
+                    if error.endsWork { throw error }
+                    input.baseTarget = nil
+                }
+            }
             result = .success(try await body(input, roots))
         } catch {
             result = .failure(error)
         }
-        try await Self.onDisk { ScratchDirectory.remove(directory) }
+        await removeDirectory(directory)
         return try result.get()
+    }
+
+    public func createDirectory() async throws(AgentError) -> String {
+        try await Self.onDisk { [scratch] () throws(AgentError) in try scratch.newDirectory() }
+    }
+
+    public func removeDirectory(_ path: String) async {
+        try? await Self.onDisk { ScratchDirectory.remove(path) }
     }
 
     private struct LocalCopy {
@@ -101,7 +121,7 @@ public final class InputFetcher: Sendable {
         try await Self.onDisk { () throws(AgentError) in try ScratchDirectory.ensurePrivate(directory) }
         var (kind, outcome) = ("", "failed")
         defer { fetches.with(kind, outcome).increment() }
-        let copy: LocalCopy
+        var copy: LocalCopy
         switch remote {
         case .upload(let id):
             kind = "upload"
@@ -117,6 +137,8 @@ public final class InputFetcher: Sendable {
                 try await download.next()
             }
         }
+        let root = copy.root
+        copy.unchecked += try await Self.onDisk { LFSPointers.remove(below: root) }
         outcome = "ok"
         return copy
     }
@@ -156,6 +178,9 @@ public final class InputFetcher: Sendable {
             if Task.isCancelled { throw .cancelled }
             try await Self.onDisk { () throws(AgentError) in try ScratchDirectory.append(bytes, to: path) }
             piece = try await next()
+        }
+        if try await Self.onDisk({ LFSPointers.isPointer(path) }) {
+            throw .unreadable(path: name, reason: "it is a Git LFS pointer; upload or link the file itself")
         }
         guard isArchive else { return LocalCopy(root: directory, path: "./\(name)", origin: name) }
         let arguments = UnpackTool.arguments(archive: path, directory: directory, maximumBytes: limits.unpackedBytes)

@@ -140,7 +140,7 @@ struct ChurnTests {
         let folder = try TemporaryFolder()
         try folder.write("a.py", "x = 1\n")
         let evidence = try await run(ChurnTool(), in: folder)
-        #expect(evidence.uncheckedParts.first?.contains("not in a git work tree") == true)
+        #expect(evidence.uncheckedParts.isEmpty && evidence.notes.first?.contains("not in a git work tree") == true)
         // A `.git` file points somewhere else, which may be outside.
         try folder.write(".git", "gitdir: /etc\n")
         #expect(try await run(ChurnTool(), in: folder).findings.isEmpty)

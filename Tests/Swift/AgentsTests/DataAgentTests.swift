@@ -172,8 +172,8 @@ struct DataAgentTests {
         try folder.write("orders.csv", "[{]")
         let result = try await analyse(folder, ["format": "json"])
         #expect(!result.success && result.tools.allSatisfy { !$0.ok })
-        #expect(result.output.contains("## Notes\n\n- The tools profile, outliers, duplicates"))
-        #expect(result.output.split(separator: "is not valid JSON.").count == 2)
+        #expect(result.output.contains("## Notes\n\n- 6 tools failed: "))
+        #expect(result.output.split(separator: "tools failed: ").count == 2)
     }
 
     @Test("what lies beyond the limits is counted or refused, never read")

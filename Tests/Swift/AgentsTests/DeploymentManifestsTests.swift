@@ -39,7 +39,7 @@ struct DeploymentManifestsTests {
         let arguments: JSONValue = ["target": ".", "image": "registry.example.org:5000/shop:2.3", "replicas": 3]
         let evidence = try await run(ManifestsTool(), arguments, in: folder)
         let artifact = try #require(evidence.artifacts.first)
-        #expect(artifact.name == "shop-api.yaml")
+        #expect(artifact.name == "shop.yaml")
         #expect(try kinds(artifact) == Self.all)
         for text in [
             "image: registry.example.org:5000/shop:2.3", "runAsUser: 4242", "path: /healthz", "minReplicas: 3",
@@ -74,7 +74,7 @@ struct DeploymentManifestsTests {
             """)
         let evidence = try await run(ManifestsTool(), in: folder)
         #expect(evidence.artifacts.map(\.name) == ["web.yaml", "queue.yaml"])
-        #expect(evidence.notes == ["No manifest is generated for db: it keeps data, or reads files of the machine."])
+        #expect(evidence.notes.map { $0.contains("for db: it keeps data in /var/lib/postgresql/data") } == [true])
         let web = try #require(evidence.artifacts.first).content
         #expect(
             web.hasPrefix(

@@ -6,6 +6,7 @@ import Testing
 @testable import AgentRuntime
 @testable import AnalysisKit
 @testable import SecurityAgents
+@testable import WebAgents
 
 @Suite("Public intelligence: reading")
 struct IntelligenceReadingTests {

@@ -78,6 +78,29 @@ struct PlatformMappingTests {
         #expect(same.findings.map(\.evidence) == ["Region__c: EU"])
     }
 
+    @Test("the comment of an event arrives on every platform", arguments: IntegrationPlatform.allCases)
+    func comments(to: IntegrationPlatform) async throws {
+        let events: [(IntegrationPlatform, String)] = [
+            (.github, #"{"issue": {"title": "A"}, "comment": {"body": "Ship it", "user": {"login": "grace"}}}"#),
+            (.github, #"{"pull_request": {"title": "A"}, "review": {"body": "Ship it", "user": {"login": "grace"}}}"#),
+            (.jira, #"{"issue": {"fields": {"summary": "A"}}, "comment": {"body": "Ship it", "author": {"displayName": "grace"}}}"#),
+        ]
+        for (from, event) in events {
+            let evidence = try await map(from, to, object: event).evidence
+            #expect(evidence.artifacts[0].content.contains("Ship it") && evidence.artifacts[0].content.contains("grace"))
+            #expect(evidence.metric("lost_fields") == 0)
+        }
+    }
+
+    @Test("unknown fields and further objects are reported, without their values")
+    func unread() async throws {
+        let list = #"[{"token": "t0ps3cret", "event": {"text": "A", "pinned": true, "x": null, "polls": [{"q": "B"}]}}, {}]"#
+        let evidence = try await map(.slack, .n8n, object: list).evidence
+        #expect(evidence.findings.map(\.evidence) == ["event.pinned, event.polls.q"] && evidence.metric("lost_fields") == 2)
+        #expect(evidence.notes.last?.hasSuffix(": token.") == true && !"\(evidence)".contains("t0ps3cret"))
+        #expect(evidence.uncheckedParts == ["1 further object in the list (only the first is translated)"])
+    }
+
     @Test("without a destination the request says what it lacks")
     func destination() async throws {
         let places: [(IntegrationPlatform, String)] = [
@@ -117,7 +140,7 @@ struct PlatformMappingTests {
             try #require(try DocumentNode.read(AgentJSON.encode(value), named: "", limits: Limits()).first)
         }
         #expect(RichText(jira: try node(rich.jira)) == rich)
-        #expect(RichText(notion: try node(.array(rich.notion)).elements) == rich)
+        #expect(RichText(notion: try node(.array(rich.notionBatches[0])).elements) == rich)
         let slack = RichText(slack: "*Pay* _fails_ for a_b * 2 &lt; 3, see <https://example.com|it>, <#C1|shop>\n• `x`")
         #expect(slack.markdown == "**Pay** _fails_ for a_b \\* 2 \\< 3, see [it](https://example.com), #shop\n\n- `x`")
         #expect(slack.slack == "*Pay* _fails_ for a_b * 2 &lt; 3, see <https://example.com|it>, #shop\n\n• `x`")

@@ -308,8 +308,7 @@ struct ReasoningTests {
         let context = AgentContext(
             workspace: try Workspace(roots: [folder.path]), threads: testThreads, client: testClient, reasoner: nil)
         let result = try await Agent(.codeAnalysis()).run(AgentInput(target: "."), in: context)
-        // Without git history the result is partial in both cases.
-        #expect(content == "x" ? result.qualityScore < 0.5 : result.qualityScore == Scores.partialFactor)
+        #expect(content == "x" ? result.qualityScore < 0.5 : result.qualityScore == 1)
     }
 
     @Test("the scores follow their formula")

@@ -54,8 +54,8 @@ struct ResearchAgentTests {
         let text = ResearchSamples.pages["/tides"] ?? ""
         for row in rows {
             #expect(text.contains(row[0]), "\(row[0])")
-            #expect(row[1].hasPrefix("1, passage "))
-            #expect(summary.content.contains("- \(row[0]) (\(row[1]))"))
+            #expect(row[2].hasPrefix("1, passage "))
+            #expect(summary.content.contains("- \(row[0]) — \(row[1]) (\(row[2]))"))
         }
     }
 
@@ -169,7 +169,7 @@ struct ResearchAgentTests {
         #expect(rows.count == 3)
         limits.web.rankedPassages = 1
         let best = try await run(ResearchTool(), ["pages": two], in: folder, limits: limits).tables[0].rows
-        #expect(Set(best.map { $0[1] }).count == 1)
+        #expect(Set(best.map { $0[2] }).count == 1)
         limits.web.researchPages = 1
         await #expect(throws: AgentError.self) {
             try await run(ResearchTool(), ["pages": two], in: folder, limits: limits)

@@ -29,7 +29,7 @@ struct ResultCoverageTests {
         limits.fileBytes = 10
         let result: AgentResult = try await run(.marker, in: folder, limits: limits)
         #expect(result.coverage?.skipped == [.init(reason: .tooLarge, count: 1, examples: ["b.py"])])
-        #expect(result.summary.hasSuffix("Partial result. Not checked: 1 file above the size limit."))
+        #expect(result.summary.hasSuffix("Partial result. Not checked: 1 file above the size limit (b.py)."))
         #expect(result.qualityScore == 0.225)
     }
 

@@ -118,6 +118,69 @@ struct SecretsTests {
         #expect(try await run(SecretsTool(), in: folder).findings.map(\.evidence) == [])
     }
 
+    @Test(
+        "generated keys with punctuation are found and masked whole",
+        arguments: [
+            ("a.py", "SECRET_KEY = '…'"), ("a.py", "app.config['SECRET_KEY'] = b'…'"), (".env", "SECRET_KEY=…"),
+            ("a.py", "SECRET_KEY = (\n    \"…\"\n)"), ("a.yaml", "password: …"), ("a.php", "define('AUTH_KEY', '…');"),
+        ], ["!@#$%^&*(-_=+)", "ABCDEFGHIJKLMNOPQRSTUVWXYZ!#$%&()*+,-./:;<=>?@[]^_{|}~"])
+    func punctuation(place: (path: String, template: String), signs: String) {
+        let alphabet = Array("abcdefghijklmnopqrstuvwxyz0123456789" + signs)
+        var generator = SeededGenerator(seed: 3)
+        for _ in 0..<100 {
+            let key = "k" + String((0..<49).compactMap { _ in alphabet.randomElement(using: &generator) })
+            let text = place.template.replacing("…", with: key)
+            let source = file(place.path, text)
+            let found = SecretScanner.secrets(
+                in: source.bytes, range: source.bytes.indices, unquotedValues: source.language.isConfiguration)
+            #expect(found.map { SecretScanner.isPlausible($0, in: source.bytes) } == [true], "\(text)")
+            #expect(SecretScanner.masked(text) == place.template.replacing("…", with: "[50 characters masked]"))
+            #expect(found.allSatisfy { !source.evidence(at: $0.range.lowerBound, limit: 240).contains(key) })
+        }
+    }
+
+    @Test(
+        "bearer tokens and passwords in XML are reported",
+        arguments: [
+            "headers = {'Authorization': 'Bearer …'}", "<password>…</password>", "<db.password>…</db.password>",
+            "<property name=\"password\" value=\"…\"/>",
+        ], [("q7Lm2vRt9h4Kz" + "8wQeN0psq4z", 1), ("${env.DB_PASSWORD}", 0), ("YOUR_ACCESS_TOKEN_GOES_HERE", 0)])
+    func headersAndMarkup(template: String, value: (text: String, count: Int)) {
+        let bytes = Array(template.replacing("…", with: value.text).utf8)
+        let found = SecretScanner.secrets(in: bytes, range: bytes.indices, unquotedValues: false)
+        #expect(found.count { SecretScanner.isPlausible($0, in: bytes) } == value.count)
+        #expect(found.allSatisfy { bytes[$0.range].elementsEqual(value.text.utf8) })
+    }
+
+    @Test(
+        "short passwords with punctuation are masked whole",
+        arguments: ["password = '…'", "DB_PASS=…", "mysql://app:…@db.internal/x"],
+        ["Wint3r$2031x", "q7%Lm2#vRt9", "h4(Kz&8wQ!e", "N0p@sq4!zUw", "v8Rq[3mZ7k]"])
+    func passwords(template: String, password: String) {
+        let masked = SecretScanner.masked(template.replacing("…", with: password))
+        #expect(masked == template.replacing("…", with: "[\(password.count) characters masked]"))
+    }
+
+    @Test(
+        "templates, patterns and code are not masked",
+        arguments: [
+            "token: ${K8S_S3_V2_TOKEN}", "token = '$S3_KEY_V2X'", "token = 'v2-%s-build9x'", "token = '<base64-key>'",
+            "token = '^[a-z0-9+=]{32,64}$'", "password = request.form['pw']", "token = base64.b64encode(raw)",
+            "password: Option<Utf8String>", "f({ token: sha256Digest})", "password: &db1-anchor",
+            "http://host:8080?mail=a@b.org", "pg://u:$(DB_PW1)@db", "token = 'v1x-{user.id}'",
+        ])
+    func notMasked(text: String) { #expect(SecretScanner.masked(text) == text) }
+
+    @Test("every line of a private key is masked", arguments: ["\n", "\r\n    ", "\\n\" +\n  \"", "\", \""])
+    func keyBody(separator: String) {
+        let body = [Self.body(64), Self.body(63), Self.body(6) + "=="]
+        let lines = ["-----BEGIN PRIVATE" + " KEY-----"] + body + ["-----END PRIVATE KEY-----", "following"]
+        let text = lines.joined(separator: separator)
+        let masked = SecretScanner.masked(text)
+        #expect(!body.contains { masked.contains($0.prefix(6)) } && masked.hasSuffix("following"))
+        #expect(masked.utf8.count { $0 == Ascii.newline } == text.utf8.count { $0 == Ascii.newline })
+    }
+
     @Test("no tool's evidence shows a secret, wherever it stands on a long line")
     func maskedEverywhere() async throws {
         let secret = "ghp_" + Self.body(36)

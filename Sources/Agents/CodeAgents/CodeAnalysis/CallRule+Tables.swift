@@ -106,14 +106,11 @@ extension CallRule {
             "script.exec", [.javascript, .typescript], "exec (", .high, cwe: 78, "Shell command built from strings",
             "The string is interpreted by a shell.", fix: "Use execFile with an argument list.",
             when: .fileMentions(["child_process", "shelljs"])),
-        CallRule(
-            "script.inner-html", [.javascript, .typescript], ". innerHTML =", .medium, cwe: 79,
-            "HTML set from a string",
-            "Markup in the text becomes part of the page.", fix: "Use textContent, or sanitise the markup."),
-        CallRule(
-            "script.document-write", [.javascript, .typescript], "document . write (", .medium, cwe: 79,
-            "HTML written to the page", "Markup in the text becomes part of the page.", fix: "Use DOM functions.",
-            when: .notLiteral(argument: 0)),
+        htmlSink(". innerHTML ="), htmlSink(". innerHTML +="), htmlSink(". outerHTML ="), htmlSink(". outerHTML +="),
+        htmlSink(". srcdoc ="), htmlSink(". insertAdjacentHTML ("), htmlSink(". createContextualFragment ("),
+        htmlSink(". setHTMLUnsafe ("), htmlSink(". html ("), htmlSink(". bypassSecurityTrustHtml ("),
+        documentWrite("document . write ("), documentWrite("document . writeln ("),
+        documentWrite(". document . write ("),
         CallRule(
             "script.dangerous-html", [.javascript, .typescript], "dangerouslySetInnerHTML", .medium, cwe: 79,
             "HTML set from a string", "Markup in the text becomes part of the page.", fix: "Sanitise the markup."),
@@ -130,6 +127,19 @@ extension CallRule {
             "Timer with a code string",
             "The string is evaluated as code.", fix: "Pass a function.", when: .built),
     ]
+
+    private static func htmlSink(_ pattern: String) -> CallRule {
+        CallRule(
+            "script.inner-html", [.javascript, .typescript], pattern, .medium, cwe: 79, "HTML set from a string",
+            "Markup in the text becomes part of the page.", fix: "Use textContent, or sanitise the markup.")
+    }
+
+    private static func documentWrite(_ pattern: String) -> CallRule {
+        CallRule(
+            "script.document-write", [.javascript, .typescript], pattern, .medium, cwe: 79,
+            "HTML written to the page", "Markup in the text becomes part of the page.", fix: "Use DOM functions.",
+            when: .notLiteral(argument: 0))
+    }
 
     static let go: [CallRule] = [
         CallRule(

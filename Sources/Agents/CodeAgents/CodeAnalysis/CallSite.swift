@@ -12,7 +12,7 @@ struct CallSite {
     private var arguments: [Range<Int>] {
         let last = pattern.upperBound
         if view.symbol(last) == .openParenthesis { return view.parts(of: last, hasAngles: false) }
-        let start = view.symbol(last) == .equals ? last + 1 : last + 2
+        let start = [.equals, .plusEquals].contains(view.symbol(last)) ? last + 1 : last + 2
         return start < view.count ? [start..<view.expressionEnd(from: start)] : []
     }
 
@@ -80,7 +80,8 @@ struct CallSite {
     }
 
     private func markup(_ call: CallRule) -> Severity? {
-        guard let markup = arguments.first, !markup.isEmpty, view.symbol(markup.lowerBound) != .equals else {
+        let markup = view.text(pattern.upperBound - 1) == "insertAdjacentHTML" ? arguments.last : arguments.first
+        guard let markup, !markup.isEmpty, view.symbol(markup.lowerBound) != .equals else {
             return nil
         }
         let value = origins.value(of: markup)

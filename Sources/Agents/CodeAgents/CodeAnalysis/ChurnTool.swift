@@ -13,12 +13,11 @@ struct ChurnTool: SourceTool {
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
-        guard let path = sources.tree.path else {
-            if sources.arguments["target"] != nil { evidence.uncheckedParts = ["change history (an archive has none)"] }
-            return evidence
-        }
-        guard let top = GitLog.workTree(of: path) else {
-            evidence.uncheckedParts = ["change history (the target is not in a git work tree)"]
+        guard let path = sources.tree.path, let top = GitLog.workTree(of: path) else {
+            // A target without a history has no hot spots to miss, so the result is not partial.
+            if sources.arguments["target"] != nil, !sources.files.isEmpty {
+                evidence.notes = ["Change history was not checked: the target is not in a git work tree."]
+            }
             return evidence
         }
         guard let program = ChildProcess.git else {

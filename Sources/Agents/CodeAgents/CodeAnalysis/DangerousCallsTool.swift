@@ -10,6 +10,12 @@ public struct DangerousCallsTool: SourceTool {
     public let name: ToolName = "dangerous_calls"
     public let summary = "Finds calls and constructs that lead to known weaknesses, with their CWE ids."
 
+    /// A note and not an unchecked part, because it holds for every run and must not make each result partial.
+    private static let scopeNote =
+        "The built-in rules have not checked for path traversal, open redirects, SSRF, CSRF, "
+        + "XSS in templates and HTML files, template, NoSQL and XML injection, "
+        + "access control, or input passed between functions."
+
     public func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var findings = FindingCollector(sources)
         var counts: [String: Int] = [:]
@@ -17,9 +23,10 @@ public struct DangerousCallsTool: SourceTool {
         for file in sources.files where file.language.isProgramming {
             try sources.interrupt.check()
             let origins = ValueOrigins(CodeView(file))
-            let matches =
+            var matches =
                 CallRules.matches(origins) + CommandRule.matches(origins) + QueryRule.matches(origins)
                 + ShellRule.matches(in: origins.view)
+            matches += MarkupRule.matches(origins, besides: matches)
             guard !matches.isEmpty else { continue }
             // Build scripts handle their developers' own input, but what they download comes from others.
             let (isShipped, isReviewed) = (scope.isShipped(file), scope.isReviewed(file))
@@ -29,10 +36,12 @@ public struct DangerousCallsTool: SourceTool {
                 counts[rule.title, default: 0] += 1
                 let matters = (rule.cwe == "CWE-494" ? isReviewed : isShipped) && offset < tests
                 if file.language == .unrecognised { rule.certainty = .possible }
+                // Without a value that is known to come from outside, one review settles all places of a rule.
+                let isUnproven = rule.certainty == .possible || ["CWE-78", "CWE-79"].contains(rule.cwe)
                 findings.add(
                     matters && !file.hasWaiver(at: offset) ? rule.severity : .info,
                     file.finding(rule, at: offset, limits: sources.limits), in: file,
-                    group: rule.severity == .low || rule.certainty == .possible ? "" : file.path)
+                    group: rule.severity == .low || isUnproven ? "" : file.path)
             }
         }
         var evidence = sources.evidence(name)
@@ -46,6 +55,7 @@ public struct DangerousCallsTool: SourceTool {
             evidence.uncheckedParts = ["dangerous calls other than SQL in \(languages)"]
         }
         findings.store(in: &evidence, info: "risky constructs that are deliberate, or in tests and build scripts")
+        if sources.files.contains(where: \.language.isProgramming) { evidence.notes.append(Self.scopeNote) }
         evidence.metrics = [Metric("dangerous_calls", "dangerous constructs", Double(findings.count))]
         let common = counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(3)
         evidence.headline =

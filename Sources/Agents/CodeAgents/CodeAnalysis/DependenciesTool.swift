@@ -48,8 +48,10 @@ struct DependenciesTool: SourceTool {
                     return finding
                 }
                 if dependency.pin == .none, !isLocked, !dependency.isPeer {
+                    // In a whole project, a lower bound is its maintainers' choice rather than an omission.
+                    let isChosen = !sources.isSmall && dependency.requirement.contains(">")
                     findings.add(
-                        matters && !["mkdocs", "sphinx"].contains(where: { dependency.name.lowercased().hasPrefix($0) }) ? Self.open.severity : .info, finding(Self.open), in: file,
+                        matters && !isChosen && !["mkdocs", "sphinx"].contains(where: { dependency.name.lowercased().hasPrefix($0) }) ? Self.open.severity : .info, finding(Self.open), in: file,
                         group: file.path)
                 }
                 if dependency.isFetchedInPlain { findings.add(finding(Self.plain)) }

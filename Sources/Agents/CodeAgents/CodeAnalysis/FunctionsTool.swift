@@ -42,8 +42,12 @@ struct FunctionsTool: SourceTool {
         var coverage = Coverage(examined: 0, seen: 0)
         for file in sources.files where file.language.isProgramming {
             try sources.interrupt.check()
+            guard FunctionFinder.covers(file.language) else {
+                // Only the files that `uncheckedParts` reports are a gap.
+                if [file].unsupportedLanguages(FunctionFinder.covers) != nil { coverage.seen += file.size }
+                continue
+            }
             coverage.seen += file.size
-            guard FunctionFinder.covers(file.language) else { continue }
             coverage.examined += file.size
             guard !file.isGenerated else { continue }
             let functions = FunctionFinder.functions(in: file)

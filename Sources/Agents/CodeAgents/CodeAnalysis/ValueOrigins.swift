@@ -51,13 +51,17 @@ final class ValueOrigins {
     private static let untrustedPrefixes: [String] =
         [
             "$_GET", "$_POST", "$_REQUEST", "$_COOKIE", ".getParameter(", ".FormValue(", ".URL.Query(", ".PostForm(",
-            "Request.Query", "Request.Form", "location.hash", "location.search",
+            "Request.Query", "Request.Form", "location.hash", "location.search", "location.href", "document.URL",
+            "document.referrer", "searchParams.get(",
         ]
-        + ["args", "form", "GET", "POST", "values", "json", "get_json", "query", "cookies", "data"].map {
+        + ["args", "form", "GET", "POST", "values", "json", "get_json", "query", "cookies", "data", "headers"].map {
             "request.\($0)"
         }
-        + ["query", "body", "params", "cookies"].map { "req.\($0)" }
-    private static let escapingWords = ["quot", "escap", "sanit", "purif", "placeholder", "shellwords", "encodeuri"]
+        + ["query", "body", "params", "cookies", "headers"].map { "req.\($0)" }
+    private static let escapingWords = [
+        "quot", "escap", "sanit", "purif", "placeholder", "shellwords", "encodeuri", "htmlspecialchars", "htmlentities",
+        "htmlencode", "forhtml", "urlencode", "esc_html", "esc_attr", "bleach",
+    ]
     /// Functions that return a number, a digest or a placeholder.
     private static let harmlessFunctions: Set<String> = [
         "int", "float", "len", "parseInt", "parseFloat", "Number", "intval", "Itoa", "Atoi", "to_i", "nameof", "sizeof",
@@ -241,6 +245,15 @@ final class ValueOrigins {
                 continue
             }
             var name = position - 1
+            // `const { a, b } = value` gives each name a part of the value.
+            if view.symbol(name) == .closeBrace, let open = view.partner(name),
+                [.const, .let, .var].contains(view.symbol(open - 1))
+            {
+                for part in open..<name where view.isName(part) && view.symbol(part + 1) != .colon {
+                    found[view.text(part), default: []].append(
+                        Assignment(position: position, value: position + 1, isShared: false))
+                }
+            }
             // PHP's `.=`, and `name: Type =`.
             if view.symbol(name) == .dot { name -= 1 }
             if view.symbol(name - 1) == .colon, view.isName(name - 2), !view.newlineBefore(name) { name -= 2 }

@@ -117,10 +117,11 @@ struct DataColumn: Sendable {
     let frequent: [(text: String, count: Int)]
     /// Values that are not of the column's kind.
     let strays: Examples<(line: Int, text: String)>
-    /// The distribution of numbers, or of dates as seconds since 1970.
+    /// The distribution of numbers, or of dates as seconds since 1970. Nil if the units are mixed.
     let summary: NumberSummary?
     /// The values of the table's sampled rows, NaN where a row has none. Empty without a `summary`.
     let sample: [Double]
+    let units: ColumnUnits
     /// Nil unless the column is named like a key and was checked.
     var repeatedKeys: Examples<Repeat>?
 

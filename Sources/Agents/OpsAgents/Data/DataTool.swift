@@ -24,7 +24,12 @@ struct ExaminedData {
 
     /// Evidence about all these rows, still without findings.
     func evidence(_ tool: ToolName) -> Evidence {
-        Evidence(tool: tool, headline: "", coverage: Coverage(examined: table.rows, seen: table.rows + table.unread.count))
+        var evidence = Evidence(
+            tool: tool, headline: "", coverage: Coverage(examined: table.rows, seen: table.rows + table.unread.count))
+        if let first = table.unread.items.first {
+            evidence.uncheckedParts = ["\(Grouped.many(table.unread.count, "row")) without a JSON object, from line \(first.line)"]
+        }
+        return evidence
     }
 }
 
@@ -72,6 +77,7 @@ extension DataTool {
             var evidence = isOnlyTable ? parts[0] : combine(parts, of: data.tables, limits)
             evidence.input = data.input
             evidence.notes = data.failures + evidence.notes
+            evidence.uncheckedParts += data.failures
             // The rows of an unread file are unknown, so it counts like an average table.
             evidence.coverage.seen += data.unreadFiles * evidence.coverage.seen / data.tables.count
             return evidence

@@ -48,6 +48,12 @@ struct DriftTool: DataTool {
                 findings.append(
                     table.finding(Self.missing, line: column.firstMissingLine, evidence: evidence, limits: limits))
             }
+            let units = Set((before.units.groups + column.units.groups).map(\.unit.symbol)).sorted()
+            guard units.count <= 1 else {
+                evidence.uncheckedParts.append(
+                    "drift of \(column.name) (different units or currencies: \(units.joined(separator: ", ")))")
+                continue
+            }
             guard let index = shift(from: before, to: column) else { continue }
             rows.append([column.name, "\(Significant.rounded(index, 3))", middle(before), middle(column)])
             guard index >= 0.1 else { continue }

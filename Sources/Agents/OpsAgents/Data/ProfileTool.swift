@@ -15,6 +15,10 @@ struct ProfileTool: DataTool {
         description:
             "Most values of the column are of one kind and this one is not: programs will drop or misread it.",
         remediation: "Correct the values that do not fit their column.")
+    private static let mixedUnits = Rule(
+        id: "data.mixed-units", severity: .medium, certainty: .measured, title: "A column mixes currencies or units",
+        description: "Sums, averages and comparisons over this column have no meaning.",
+        remediation: "Convert the values to one unit, or split the table by unit.")
     private static let uneven = Rule(
         id: "data.uneven-row", severity: .medium, certainty: .measured, title: "A row of another length",
         description: "The row has more or fewer fields than the header, so its values may be in the wrong columns.",
@@ -39,6 +43,12 @@ struct ProfileTool: DataTool {
         findings += table.findings(
             Self.unread, table.unread.items.map { ($0.line, $0.text) }, count: table.unread.count, limits: limits)
         findings += strays(table, limits) + gaps(table, limits)
+        for column in table.columns where column.units.isMixed {
+            findings.append(
+                table.finding(
+                    Self.mixedUnits, line: column.units.groups[1].firstLine,
+                    evidence: "\(column.name) has values in \(column.units.symbols)", limits: limits))
+        }
         var rows: [[String]] = []
         for column in table.columns {
             try data.interrupt.check()
@@ -66,7 +76,8 @@ struct ProfileTool: DataTool {
                     .init("Greatest", isNumber: true), .init("Most frequent"),
                 ], rows: rows, limit: limits.tableRows)
         ]
-        evidence.notes = table.notes + observations(table, limits)
+        if let units = table.unitTable(limits: limits) { evidence.tables.append(units) }
+        evidence.notes = table.notes + table.unitNotes + observations(table, limits)
         if table.quantileRows < table.rows {
             evidence.notes.append(
                 "Quartiles, histograms and outlier scores are approximate, from a random sample of "

@@ -97,6 +97,10 @@ struct RelationsTool: DataTool {
         guard let x = data.arguments["x"]?.stringValue, let y = data.arguments["y"]?.stringValue else { return nil }
         guard data.isOnlyTable || Set(data.table.columns.map(\.name)).isSuperset(of: [x, y]) else { return nil }
         let (left, right) = (try data.table.column(x, for: "x"), try data.table.column(y, for: "y"))
+        for (field, column) in [("x", left), ("y", right)] where column.units.isMixed {
+            let message = "\(column.name) has different units or currencies (\(column.units.symbols))"
+            throw .invalidInput([FieldError(field: "parameters.\(field)", message: message)])
+        }
         guard let pair = pair(Ranked(left), Ranked(right)) else {
             throw .invalidInput([
                 FieldError(

@@ -1,32 +1,40 @@
 import AnalysisKit
-import TextEncoding
 
 extension Application {
-    /// - Parameters:
-    ///   - name: of the folder that holds the Dockerfile.
-    ///   - image: under which it is published; nil to propose a name.
-    init?(_ dockerfile: Dockerfile, folder: String, image: String?, port: Int?) {
-        guard let last = dockerfile.stages.last else { return nil }
-        let name = Self.name(from: folder)
+    /// Compose settings that a program depends on and that the generated manifests cannot express.
+    private static let untranslatedKeys = [
+        "volumes_from", "env_file", "secrets", "configs", "devices", "network_mode", "extends", "privileged", "cap_add",
+    ]
+    private static let portsPerRange = 32
+
+    /// - Parameter image: the published image; nil for a placeholder.
+    init(_ dockerfile: Dockerfile, name: String?, image: String?, port: Int?) throws(ManifestRefusal) {
+        let plainName = Self.name(from: name ?? "")
         self.init(
-            name: name, image: image ?? "\(name):1.0.0", origin: dockerfile.file.path, isBuilt: image == nil)
-        let exposed = dockerfile.finalStages.flatMap(\.instructions).filter { $0.keyword == "EXPOSE" }.flatMap(\.words)
-        ports = Self.ports(port.map { ["\($0)"] } ?? exposed.map(\.text))
-        user = dockerfile.last("USER").flatMap { Int($0.text.trimmed.prefix { $0 != ":" }) }
-        let health = last.instructions.last { $0.keyword == "HEALTHCHECK" }
-        healthPath = health.flatMap { Self.path(in: $0.words.map(\.text)) }
+            name: plainName, image: image ?? Self.placeholderImage(plainName), origin: dockerfile.file.path,
+            isBuilt: image == nil)
+        try read(dockerfile, knownPorts: port.map { ["\($0)"] } ?? [])
+        guard name != nil else { throw ManifestRefusal(reason: "the project's name is unknown; set parameters.image") }
+        guard !ports.isEmpty else { throw ManifestRefusal(reason: "it exposes no port; set parameters.port") }
     }
 
-    /// Nil for a service that cannot be moved as it is: it keeps data, or reads files of the machine.
-    init?(_ service: ComposeFile.Service, of compose: ComposeFile, image: String?) {
-        guard service.mounts.isEmpty, service.image != nil || service.isBuilt else { return nil }
+    /// - Parameter dockerfile: the one that the service is built from, if the target has it.
+    init(
+        _ service: ComposeFile.Service, of compose: ComposeFile, dockerfile: Dockerfile?, image: String?
+    ) throws(ManifestRefusal) {
+        try Self.checkTranslatable(service, of: compose)
         let name = Self.name(from: service.name)
         self.init(
-            name: name, image: service.image?.text ?? image ?? "\(name):1.0.0",
+            name: name, image: service.image?.text ?? image ?? Self.placeholderImage(name),
             origin: "\(compose.file.path), service \(service.name)", isBuilt: service.image == nil && image == nil)
         let node = service.node
-        ports = Self.ports(
-            service.ports.map { "\($0.target)/\($0.networkProtocol)" } + (node["expose"]?.textElements ?? []))
+        let entries = (node["ports"]?.elements ?? []) + (node["expose"]?.elements ?? [])
+        let declared = entries.map { entry -> String in
+            let text = entry.text ?? "\(entry["target"]?.text ?? "")/\(entry["protocol"]?.text ?? "tcp")"
+            return String(ShellVariables.resolved(text).split(separator: ":").last ?? "")
+        }
+        ports = try Self.ports(declared)
+        if let dockerfile { try read(dockerfile, knownPorts: declared) }
         isPublic = !service.ports.isEmpty
         environment = service.environment.map { variable in
             guard let value = variable.value.map({ ShellVariables.resolved($0) }), !value.contains("$") else {
@@ -36,20 +44,61 @@ extension Application {
         }
         command = Self.words(node["entrypoint"])
         arguments = Self.words(node["command"])
-        user = node["user"]?.text.flatMap { Int($0.prefix { $0 != ":" }) }
+        user = node["user"]?.text.flatMap { Int($0.prefix { $0 != ":" }) } ?? user
         let limit = node["mem_limit"]?.text ?? node[path: "deploy", "resources", "limits", "memory"]?.text
         memoryLimit = limit.flatMap(Self.bytes)
-        healthPath = node[path: "healthcheck", "test"].flatMap { Self.path(in: Self.words($0)) }
+        healthPath = node[path: "healthcheck", "test"].flatMap { Self.path(in: Self.words($0)) } ?? healthPath
     }
 
-    /// `8080`, `53/udp`, each once; those that a probe can ask stand first.
-    private static func ports(_ texts: [String]) -> [Port] {
+    /// The reserved domain keeps a cluster from pulling an unrelated public image of the same name.
+    private static func placeholderImage(_ name: String) -> String { "registry.example/\(name):1.0.0" }
+
+    private static func checkTranslatable(_ service: ComposeFile.Service, of compose: ComposeFile) throws(ManifestRefusal) {
+        let data = service.mounts.filter { !$0.isOfHost }.map(\.target)
+        guard data.isEmpty else { throw .storage(at: data) }
+        if let mount = service.mounts.first {
+            throw ManifestRefusal(reason: "it keeps data or reads files on the host, mounted at \(mount.target)")
+        }
+        if let image = service.image { try ManifestRefusal.check(image: image) }
+        var keys = untranslatedKeys.filter { service.node[$0] != nil && service.node[$0]?.bool != false }
+        if service.node["tmpfs"]?.textElements.contains(where: { $0 != "/tmp" }) == true { keys.append("tmpfs") }
+        guard keys.isEmpty else { throw ManifestRefusal(reason: "it would lose its \(keys.joined(separator: ", "))") }
+        guard service.image.map({ !$0.hasVariable }) ?? service.isBuilt else {
+            throw ManifestRefusal(reason: "its image is missing, or set by a variable without a default")
+        }
+        guard !compose.finishing.contains(service.name) else {
+            throw ManifestRefusal(reason: "it runs to completion, so it needs a Job")
+        }
+    }
+
+    /// - Parameter knownPorts: these come first, and replace exposed ports whose variables have no default.
+    private mutating func read(_ dockerfile: Dockerfile, knownPorts: [String]) throws(ManifestRefusal) {
+        let volumes = dockerfile.resolvedWords(of: "VOLUME").filter { $0 != "/tmp" }
+        guard volumes.isEmpty else { throw .storage(at: volumes) }
+        if let base = dockerfile.finalStages.first { try ManifestRefusal.check(image: base.image) }
+        try ManifestRefusal.check(settings: dockerfile.resolvedWords(of: "ENV"))
+        let exposed = dockerfile.resolvedWords(of: "EXPOSE").filter { knownPorts.isEmpty || !$0.contains("$") }
+        ports = try Self.ports(knownPorts + exposed)
+        user = dockerfile.resolvedWords(of: "USER").last.flatMap { Int($0.prefix { $0 != ":" }) }
+        healthPath = dockerfile.last("HEALTHCHECK").flatMap { Self.path(in: $0.words.map(\.text)) }
+    }
+
+    /// Reads `8080`, `53/udp` and `7000-7002`. TCP ports come first, because the probes use the first port.
+    private static func ports(_ texts: [String]) throws(ManifestRefusal) -> [Port] {
         var ports: [Port] = []
-        for text in texts {
+        for text in texts.flatMap({ $0.split(separator: " ") }) {
             let parts = text.split(separator: "/")
-            guard let number = parts.first.flatMap({ Int($0) }), (1...65_535).contains(number) else { continue }
-            let port = Port(number: number, networkProtocol: parts.dropFirst().first?.uppercased() ?? "TCP")
-            if !ports.contains(port) { ports.append(port) }
+            let bounds = (parts.first ?? "").split(separator: "-").map { Int($0) ?? 0 }
+            guard let low = bounds.first, let high = bounds.last, 0 < low, low <= high, high <= 65_535 else {
+                throw ManifestRefusal(reason: "its port \(text) is not a port number, or has no default")
+            }
+            guard high - low < portsPerRange else {
+                throw ManifestRefusal(reason: "its range \(text) has more than \(portsPerRange) ports")
+            }
+            for number in low...high {
+                let port = Port(number: number, networkProtocol: parts.dropFirst().first?.uppercased() ?? "TCP")
+                if !ports.contains(port) { ports.append(port) }
+            }
         }
         return ports.filter { $0.networkProtocol == "TCP" } + ports.filter { $0.networkProtocol != "TCP" }
     }

@@ -114,12 +114,20 @@ struct ComposeFile {
             // A context below the mounted working copy holds only the environment to run it in.
             let isEnvironment: Bool = service.mountsWorkingCopy && context.contains(where: \.isLetter)
             guard !name.contains("prod"), isEnvironment || !["Dockerfile", "./Dockerfile"].contains(name) else { return nil }
-            var parts: [Substring] = Array(file.path.split(separator: "/").dropLast())
-            for part in "\(context)/\(name)".split(separator: "/") where part != "." {
-                if part == ".." { _ = parts.popLast() } else { parts.append(part) }
-            }
-            return parts.joined(separator: "/")
+            return dockerfilePath(of: service)
         }
+    }
+
+    /// The path of the Dockerfile that a service is built from.
+    func dockerfilePath(of service: Service) -> String? {
+        guard let build = service.node["build"] else { return nil }
+        let context = build.text ?? build["context"]?.text ?? "."
+        let name = build["dockerfile"]?.text ?? "Dockerfile"
+        var parts = Array(file.path.split(separator: "/", omittingEmptySubsequences: false).dropLast())
+        for part in "\(context)/\(name)".split(separator: "/") where part != "." {
+            if part == ".." { _ = parts.popLast() } else { parts.append(part) }
+        }
+        return parts.joined(separator: "/")
     }
 
     /// `compose.dev.yaml`, `integration-tests`
@@ -139,12 +147,12 @@ struct ComposeFile {
             let found = opened.documents.compactMap { ComposeFile(opened.file, $0) }
             guard !found.isEmpty else { continue }
             files += found
-            lint.count(opened.file, isRead: true)
+            lint.countRead(opened.file)
         }
         // What cannot be parsed is a compose file if it is called one.
         for remark in documents.lint.remarks where hasUsualName(remark.file) {
             lint.remarks.append(remark)
-            lint.count(remark.file, isRead: false)
+            lint.countMalformed(remark)
         }
         return (files, lint)
     }

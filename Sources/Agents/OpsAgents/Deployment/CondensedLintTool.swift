@@ -1,5 +1,6 @@
 import AgentRuntime
 import AnalysisKit
+import JSON
 
 /// Runs a linter for the deployment agent. In a large target it folds repeats and only counts minor findings.
 struct CondensedLintTool: SourceTool {
@@ -25,7 +26,9 @@ struct CondensedLintTool: SourceTool {
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var lint: Lint = try linter.lint(sources)
-        guard sources.files.count > Self.smallTargetFiles, !lint.remarks.isEmpty else {
+        guard sources.files.count > Self.smallTargetFiles, !lint.remarks.isEmpty,
+            sources.arguments[Sources.unfoldedArgument] == nil
+        else {
             return linter.evidence(of: lint, in: sources) { $0 }
         }
         let project: DeployedProject = DeployedProject(sources.tree)

@@ -45,11 +45,11 @@ struct Dockerfile {
     /// What stands before the first `FROM`.
     private(set) var preamble: [Instruction] = []
     private(set) var stages: [Stage] = []
+    /// The defaults of the build arguments before the first `FROM`.
+    private var arguments: [String: String] = [:]
 
-    /// Endings of what only tells about a Dockerfile, or becomes one.
-    private static let otherEndings: Set<String> = [
-        "md", "txt", "dockerignore", "template", "tmpl", "tpl", "j2", "erb", "in",
-    ]
+    /// Extensions of files that only describe or accompany a Dockerfile.
+    private static let otherEndings: Set<String> = ["md", "txt", "adoc", "mdx", "dockerignore", "containerignore"]
 
     private static func isCalledOne(_ file: SourceFile) -> Bool {
         let ending = file.path.split(separator: ".").last?.lowercased() ?? ""
@@ -62,17 +62,22 @@ struct Dockerfile {
         let limit = sources.limits.ops.dockerfileInstructions
         for file in sources.files where isCalledOne(file) {
             try sources.interrupt.check()
+            guard !file.hasTemplateExtension else {
+                lint.uncheckedParts.append("\(file.path) (an unrendered template)")
+                continue
+            }
             let instructions = DockerfileReader(file, limit: limit).instructions
             // `Dockerfile.common` may be a part that is put behind another.
             let name = file.path.split(separator: "/").last?.lowercased() ?? ""
             let isWhole = ["dockerfile", "containerfile"].contains(name)
             guard isWhole || instructions.contains(where: { $0.keyword == "FROM" }) else { continue }
-            let fits = instructions.count <= limit
-            lint.count(file, isRead: fits)
-            if fits {
+            if instructions.count <= limit {
+                lint.countRead(file)
                 files.append(Dockerfile(file, instructions))
             } else {
-                lint.notes.append("\(file.path) not read: it has more than \(Grouped.many(limit, "instruction")).")
+                let reason = "it has more than \(Grouped.many(limit, "instruction"))"
+                lint.countUnread(file, reason: reason)
+                lint.notes.append("\(file.path) not read: \(reason).")
             }
         }
         lint.subject = Grouped.many(files.count, "Dockerfile")
@@ -82,10 +87,9 @@ struct Dockerfile {
     init(_ file: SourceFile, _ instructions: [Instruction]) {
         self.file = file
         self.instructions = instructions
-        var arguments: [String: String] = [:]
         for instruction in instructions {
             if instruction.keyword == "FROM" {
-                addStage(instruction, arguments)
+                addStage(instruction)
             } else if stages.isEmpty {
                 preamble.append(instruction)
                 guard instruction.keyword == "ARG" else { continue }
@@ -99,7 +103,7 @@ struct Dockerfile {
         }
     }
 
-    private mutating func addStage(_ instruction: Instruction, _ arguments: [String: String]) {
+    private mutating func addStage(_ instruction: Instruction) {
         let words = instruction.words.map(\.text)
         let image = ShellVariables.resolved(words.first ?? "", with: arguments)
         let name = words.count >= 3 && words[1].lowercased() == "as" ? words[2].lowercased() : nil
@@ -116,6 +120,31 @@ struct Dockerfile {
             next = stages[position].parent
         }
         return lineage
+    }
+
+    /// The words of the finished image's instructions with this keyword, with `ARG` and `ENV` values substituted.
+    func resolvedWords(of keyword: String) -> [String] {
+        var values: [String: String] = [:]
+        var environment: Set<String> = []
+        var found: [String] = []
+        for instruction in finalStages.flatMap(\.instructions) where [keyword, "ARG", "ENV"].contains(instruction.keyword) {
+            var words = instruction.words.map { ShellVariables.resolved($0.text, with: values) }
+            if instruction.keyword == keyword { found += words }
+            if instruction.keyword == "ENV", let name = words.first, !name.contains("=") {
+                words = [name + "=" + words.dropFirst().joined(separator: " ")]
+            }
+            for word in words {
+                let name = String(word.prefix { $0 != "=" })
+                let value = word.halves(at: "=")?.1
+                if instruction.keyword == "ENV" {
+                    environment.insert(name)
+                    values[name] = value
+                } else if instruction.keyword == "ARG", !environment.contains(name) {
+                    values[name] = value ?? arguments[name]
+                }
+            }
+        }
+        return found
     }
 
     /// The last instruction with that keyword that holds for the finished image.

@@ -43,12 +43,13 @@ struct DocumentFiles {
 
     /// - Parameter isOfKind: asked before a file is parsed, so that it must be quick.
     init(_ sources: Sources, where isOfKind: (SourceFile) -> Bool) throws(AgentError) {
-        var templates = 0
-        for file in sources.files where (file.language == .yaml || file.language == .json) && isOfKind(file) {
+        var templates: [String] = []
+        for file in sources.files {
+            guard file.language == .yaml || file.language == .json || file.isYAMLVariant, isOfKind(file) else { continue }
             try sources.interrupt.check()
             let hasBraces = ByteSearch.contains("{{", in: file.bytes)
-            if hasBraces, file.path.split(separator: "/").dropLast().contains("templates") {
-                templates += 1
+            if file.hasTemplateExtension || (hasBraces && file.path.split(separator: "/").dropLast().contains("templates")) {
+                templates.append(file.path)
                 continue
             }
             do throws(AgentError) {
@@ -58,17 +59,19 @@ struct DocumentFiles {
                 let (line, reason) = Self.place(of: error)
                 // `${{ }}` is an expression of GitHub Actions, in a file that has to be valid as it is.
                 if file.hasTemplateStatements || (hasBraces && !ByteSearch.contains("${{", in: file.bytes)) {
-                    templates += 1
+                    templates.append(file.path)
                     continue
                 }
                 lint.remarks.append(Remark(Self.malformed, file, line: line, masked: reason))
             }
         }
-        if templates > 0 {
+        if let example = templates.first {
             lint.notes = [
-                "\(Grouped.many(templates, "template")) not read: render them first, as with `helm template`."
+                "\(Grouped.many(templates.count, "template")) not read: render them first, as with `helm template`."
             ]
-            lint.uncheckedParts = [Grouped.many(templates, "unrendered template")]
+            lint.uncheckedParts = [
+                "\(Grouped.many(templates.count, "unrendered template")) (\(example)\(templates.count > 1 ? ", …" : ""))"
+            ]
         }
     }
 

@@ -8,8 +8,13 @@ struct ImagesTool: SourceTool {
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var users: [ImageReference: [String]] = [:]
+        var unresolved: Set<ImageReference> = []
         func add(_ image: ImageReference, _ user: String) {
-            if !image.text.isEmpty, !image.text.contains("$") { users[image, default: []].append(user) }
+            if image.hasVariable {
+                unresolved.insert(image)
+            } else if !image.text.isEmpty {
+                users[image, default: []].append(user)
+            }
         }
         let (dockerfiles, dockerLint) = try Dockerfile.read(sources)
         for dockerfile in dockerfiles {
@@ -35,12 +40,18 @@ struct ImagesTool: SourceTool {
         let coverage = Coverage(
             examined: coverages.reduce(0) { $0 + $1.examined }, seen: coverages.reduce(0) { $0 + $1.seen })
         var evidence = Evidence(tool: name, headline: "", coverage: coverage)
+        evidence.uncheckedParts = [dockerLint, composeLint, lint].flatMap(\.uncheckedParts)
         guard !users.isEmpty else { return evidence }
 
         let moving = users.keys.count { $0.isMoving }
+        let inexact = users.keys.count { !$0.isMoving && !$0.isExact }
+        let groups = [
+            (moving, "without a fixed version"), (inexact, "with a version tag that may receive updates"),
+            (unresolved.count, "more set by a variable"),
+        ]
+        let versions = groups.filter { $0.0 > 0 }.map { "\(Grouped.count($0.0)) \($0.1)" }.joined(separator: ", ")
         evidence.headline =
-            Grouped.many(users.count, "container image")
-            + (moving == 0 ? ", each with a fixed version" : ", \(Grouped.count(moving)) without a fixed version")
+            "\(Grouped.many(users.count, "container image")), \(versions.isEmpty ? "each with a fixed version" : versions)"
         evidence.metrics = [
             Metric("images", "container images", Double(users.count)),
             Metric("moving_images", "images without a fixed version", Double(moving)),

@@ -38,8 +38,8 @@ extension KubernetesView {
         let view = KubernetesView(opened, isFolder: isFolder, limit: sources.limits.ops.kubernetesObjects)
         var lint = Lint(remarks: documents.lint.remarks, notes: documents.lint.notes)
         lint.uncheckedParts = documents.lint.uncheckedParts
-        for file in opened.map(\.file) { lint.count(file, isRead: true) }
-        for remark in lint.remarks { lint.count(remark.file, isRead: false) }
+        for file in opened.map(\.file) { lint.countRead(file) }
+        for remark in lint.remarks { lint.countMalformed(remark) }
         if view.omitted > 0 {
             lint.notes.append("\(Grouped.many(view.omitted, "Kubernetes object")) beyond the limit not read.")
             lint.uncheckedParts.append("\(Grouped.many(view.omitted, "Kubernetes object")) beyond the limit")

@@ -24,9 +24,18 @@ struct Lint {
     /// The files whose content shows that they set up a developer's machine.
     var developmentPaths: Set<String> = []
 
-    mutating func count(_ file: SourceFile, isRead: Bool) {
+    mutating func countRead(_ file: SourceFile) {
         coverage.seen += file.size
-        if isRead { coverage.examined += file.size }
+        coverage.examined += file.size
+    }
+
+    mutating func countUnread(_ file: SourceFile, reason: String) {
+        coverage.seen += file.size
+        uncheckedParts.append("\(file.path) (\(reason))")
+    }
+
+    mutating func countMalformed(_ remark: Remark) {
+        countUnread(remark.file, reason: "parsing failed at line \(remark.line)")
     }
 }
 

@@ -57,17 +57,24 @@ extension ManifestSet {
 
     /// Who may connect, and to where the program may: everywhere but to the cloud's metadata service, which hands out
     /// the node's credentials.
-    var networkPolicy: DocumentNode {
-        let open = ports.compactMap { port -> DocumentNode? in
+    /// - Parameter services: the existing Services, which may target ports that no container declares.
+    func networkPolicy(services: [KubernetesObject] = []) -> DocumentNode {
+        var open = ports.compactMap { port -> DocumentNode? in
             port["containerPort"].map { ["port": $0, "protocol": port["protocol"] ?? "TCP"] }
         }
-        var rule: DocumentNode = ["ports": DocumentNode(.sequence(open))]
-        if !isPublic { rule.set("from", to: [["podSelector": [:]]]) }
+        for port in services.flatMap({ $0.spec?["ports"]?.elements ?? [] }) {
+            guard let target = port["targetPort"] ?? port["port"], target.number != nil else { continue }
+            let entry: DocumentNode = ["port": target, "protocol": port["protocol"] ?? "TCP"]
+            if !open.contains(where: { $0.says(sameAs: entry) }) { open.append(entry) }
+        }
+        // A program may listen without declaring a port, so its own namespace keeps access.
+        var rule: DocumentNode = open.isEmpty ? [:] : ["ports": DocumentNode(.sequence(open))]
+        if !isPublic || open.isEmpty { rule.set("from", to: [["podSelector": [:]]]) }
         return [
             "apiVersion": "networking.k8s.io/v1", "kind": "NetworkPolicy", "metadata": metadata(),
             "spec": [
                 "podSelector": selector, "policyTypes": ["Ingress", "Egress"],
-                "ingress": open.isEmpty ? [] : [rule],
+                "ingress": [rule],
                 "egress": [
                     [
                         "to": [

@@ -91,10 +91,12 @@ struct ManifestSet {
         ])
         let port = original["ports"]?.elements.first { $0["protocol"]?.text ?? "TCP" == "TCP" }
         if let number = port?["name"] ?? port?["containerPort"] {
-            container.fill(with: [
+            let probes: DocumentNode = [
                 "readinessProbe": ["tcpSocket": ["port": number], "periodSeconds": 5, "failureThreshold": 3],
                 "livenessProbe": ["tcpSocket": ["port": number], "periodSeconds": 10, "failureThreshold": 6],
-            ])
+            ]
+            // Kubernetes rejects a probe with two handlers, so an existing probe is not merged with these.
+            for probe in probes.members where original[probe.name] == nil { container.set(probe.name, to: probe.value) }
         }
         return Self.confined(container)
     }

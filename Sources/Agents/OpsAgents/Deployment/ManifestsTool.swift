@@ -9,6 +9,8 @@ struct ManifestsTool: SourceTool {
     let name: ToolName = "manifests"
     let summary = "Generates Deployment, Service, PodDisruptionBudget, HorizontalPodAutoscaler and NetworkPolicy."
 
+    private static let listedRefusals = 10
+
     private struct Draft {
         var set: ManifestSet
         var documents: [DocumentNode]
@@ -21,14 +23,23 @@ struct ManifestsTool: SourceTool {
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         let (view, lint) = try KubernetesView.read(sources)
         var evidence = Evidence(tool: name, headline: "", coverage: lint.coverage)
-        var drafts: [Draft] = []
+        evidence.uncheckedParts = lint.uncheckedParts
+        let drafts: [Draft]
+        var notes: [String] = []
         if view.workloads.isEmpty {
-            let (applications, coverage) = try applications(sources, notes: &evidence.notes)
-            guard !applications.isEmpty else { return evidence }
-            evidence.coverage = coverage
-            drafts = applications.map { draft($0, sources) }
+            let search = try ApplicationSearch(sources)
+            notes = search.notes
+            if !search.found.isEmpty {
+                evidence.coverage = search.lint.coverage
+                evidence.uncheckedParts += search.lint.uncheckedParts
+            }
+            drafts = search.found.map { draft($0, sources) }
         } else {
-            drafts = try self.drafts(of: view, sources)
+            drafts = try self.drafts(of: view, sources, notes: &notes)
+        }
+        evidence.notes = Array(notes.prefix(Self.listedRefusals))
+        if notes.count > Self.listedRefusals {
+            evidence.notes.append("No manifest is generated for \(notes.count - Self.listedRefusals) more.")
         }
         let limit = sources.limits.ops.generatedApplications
         for draft in drafts.prefix(limit) {
@@ -71,27 +82,33 @@ struct ManifestsTool: SourceTool {
 
     private func header(of draft: Draft) -> String {
         var lines = ["Made from \(draft.origin.filter { !$0.isNewline })."]
-        if draft.isBuilt { lines.append("The image's name is a proposal: publish the image under it, or change it.") }
+        if draft.isBuilt { lines.append("The image is a placeholder: replace it with the published image.") }
         if !draft.set.secretNames.isEmpty {
             lines.append(
                 "Needs a Secret \(draft.set.name)-secrets with \(draft.set.secretNames.joined(separator: ", ")).")
         }
+        lines.append("Assumes a stateless program that runs without root and writes only to /tmp and its volumes.")
+        if draft.original == nil, draft.set.service == nil { lines.append("No port is declared, so there is no Service.") }
         return lines.map { "# \($0)\n" }.joined()
     }
 
     // MARK: From what is deployed already
 
-    private func drafts(of view: KubernetesView, _ sources: Sources) throws(AgentError) -> [Draft] {
+    private func drafts(of view: KubernetesView, _ sources: Sources, notes: inout [String]) throws(AgentError) -> [Draft] {
         let remarks = try KubernetesLint.remarks(on: view, interrupt: sources.interrupt)
         return view.workloads.compactMap { workload in
             let (object, node) = (workload.object, workload.object.node)
-            // What holds a volume, or may not run twice, is not to be scaled.
-            let isAlone = object.spec?[path: "strategy", "type"]?.text == "Recreate" || !workload.claims.isEmpty
-            guard workload.kind == "Deployment", !view.isPatch(workload), !isAlone, !object.name.isEmpty,
+            guard workload.kind == "Deployment", !view.isPatch(workload), !object.name.isEmpty,
                 remarks.contains(where: {
                     $0.file.path == object.file.path && (node.line...node.lastLine).contains($0.line)
                 })
             else { return nil }
+            do throws(ManifestRefusal) {
+                try ManifestRefusal.check(workload)
+            } catch {
+                notes.append(error.note(for: object.name))
+                return nil
+            }
             let least = max(2, min(view.leastReplicas(of: workload), 1_000))
             let set = ManifestSet(
                 completing: node.withOctalModes(in: object.file), leastReplicas: least, isPublic: true)
@@ -99,7 +116,9 @@ struct ManifestsTool: SourceTool {
             if view.services(of: workload).isEmpty, let service = set.service { documents.append(service) }
             if view.budgets(of: workload).isEmpty { documents.append(set.disruptionBudget) }
             if view.autoscalers(of: workload).isEmpty { documents.append(set.autoscaler) }
-            if view.networkPolicies(of: workload).isEmpty { documents.append(set.networkPolicy) }
+            if view.networkPolicies(of: workload).isEmpty {
+                documents.append(set.networkPolicy(services: view.services(of: workload)))
+            }
             return Draft(set: set, documents: documents, original: object, origin: object.file.path)
         }
     }
@@ -111,36 +130,8 @@ struct ManifestsTool: SourceTool {
         let set = ManifestSet(
             completing: application.deployment, leastReplicas: max(2, min(least, 1_000)), isPublic: application.isPublic
         )
-        let documents = [set.deployment, set.service, set.disruptionBudget, set.autoscaler, set.networkPolicy]
+        let documents = [set.deployment, set.service, set.disruptionBudget, set.autoscaler, set.networkPolicy()]
         return Draft(
             set: set, documents: documents.compactMap(\.self), origin: application.origin, isBuilt: application.isBuilt)
-    }
-
-    private func applications(
-        _ sources: Sources, notes: inout [String]
-    ) throws(AgentError) -> (found: [Application], coverage: Coverage) {
-        let image = sources.arguments["image"]?.stringValue
-        let (files, lint) = try ComposeFile.read(sources)
-        let services = files.filter { !$0.isForDevelopment }.flatMap { file in file.services.map { (file, $0) } }
-        var found: [Application] = []
-        for (file, service) in services {
-            if let application = Application(service, of: file, image: image) {
-                found.append(application)
-            } else {
-                notes.append(
-                    "No manifest is generated for \(service.name): it keeps data, or reads files of the machine.")
-            }
-        }
-        guard found.isEmpty else { return (found, lint.coverage) }
-        let (dockerfiles, reading) = try Dockerfile.read(sources)
-        let port = sources.arguments["port"]?.integerValue.map { Int(clamping: $0) }
-        let root = sources.tree.path?.root.split(separator: "/").last.map(String.init)
-        for dockerfile in dockerfiles where !dockerfile.file.isTest {
-            let folder = dockerfile.file.path.split(separator: "/").dropLast().last.map(String.init) ?? root ?? "app"
-            if let application = Application(dockerfile, folder: folder, image: image, port: port) {
-                found.append(application)
-            }
-        }
-        return (found, reading.coverage)
     }
 }

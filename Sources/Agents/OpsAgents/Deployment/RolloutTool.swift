@@ -19,6 +19,7 @@ struct RolloutTool: SourceTool {
             return Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
         }
         var evidence = Evidence(tool: name, headline: "", coverage: lint.coverage)
+        evidence.uncheckedParts = lint.uncheckedParts
         let counts = RolloutStrategy.allCases.compactMap { strategy -> String? in
             let count = plans.count { $0.strategy == strategy }
             return count > 0 ? "\(strategy.rawValue) (\(Grouped.count(count)))" : nil

@@ -1,6 +1,20 @@
 import AnalysisKit
 
 extension SourceFile {
+    var hasTemplateExtension: Bool {
+        [".template", ".tmpl", ".tpl", ".j2", ".jinja", ".jinja2", ".erb", ".in"].contains { path.hasSuffix($0) }
+    }
+
+    /// Whether this is a YAML template, or a Compose file with a second extension such as `compose.yml.prod`.
+    var isYAMLVariant: Bool {
+        let parts = (path.split(separator: "/").last ?? "").split(separator: ".")
+        guard language == .text, let last = parts.last, parts.contains("yml") || parts.contains("yaml") else {
+            return false
+        }
+        let isLeftover = ["bak", "old", "orig", "rej", "patch", "diff", "disabled"].contains(last)
+        return hasTemplateExtension || (parts[0].contains("compose") && !isLeftover)
+    }
+
     /// Whether a template action uses what only Helm defines. Annotations of alerts are Go templates too, but without these.
     var usesHelmObjects: Bool {
         let names: [String] = [

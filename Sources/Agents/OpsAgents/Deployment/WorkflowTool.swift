@@ -22,13 +22,13 @@ public struct WorkflowTool: LintTool {
             try sources.interrupt.check()
             let found = opened.documents.compactMap { Workflow(opened.file, $0) }
             guard !found.isEmpty else { continue }
-            lint.count(opened.file, isRead: true)
+            lint.countRead(opened.file)
             for workflow in found { lint.remarks += WorkflowLint.remarks(on: workflow) }
             workflows += found.reduce(0) { $0 + $1.jobs.count }
             files += 1
         }
         for remark in documents.lint.remarks where Self.isInItsPlace(remark.file) {
-            lint.count(remark.file, isRead: false)
+            lint.countMalformed(remark)
             lint.remarks.append(remark)
         }
         lint.subject = "\(Grouped.many(workflows, "job")) of \(Grouped.many(files, "workflow"))"

@@ -50,6 +50,7 @@ struct QueriesTool: Tool {
         }
         var evidence = Evidence(
             tool: name, headline: "", coverage: Coverage(examined: queries.count - findings.count, seen: queries.count))
+        evidence.uncheckedParts = findings.map { "a query that failed (\($0.evidence))" }
         evidence.setFindings(findings, limit: context.limits.findingsPerTool)
         evidence.headline =
             "\(Grouped.count(queries.count - findings.count)) of "

@@ -67,6 +67,9 @@ struct LatencyTool: Tool {
         let failed = samples.count { $0.isFailed }
         var evidence = Evidence(
             tool: name, headline: "", coverage: Coverage(examined: answered.count + 1, seen: samples.count + 1))
+        if answered.count < samples.count {
+            evidence.uncheckedParts = ["latency of \(Grouped.many(samples.count - answered.count, "request")) (no response)"]
+        }
         var findings = delivery.findings(limits)
         if failed > 0 {
             var rule = Self.failures

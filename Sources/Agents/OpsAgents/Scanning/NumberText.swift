@@ -9,11 +9,27 @@ struct Readings {
 
 /// Parses numbers as programs and spreadsheets write them.
 enum NumberText {
+    enum Unit {
+        case dollar, euro, pound, yen, rupee, percent
+
+        var symbol: String {
+            switch self {
+            case .dollar: "$"
+            case .euro: "€"
+            case .pound: "£"
+            case .yen: "¥"
+            case .rupee: "₹"
+            case .percent: "%"
+            }
+        }
+    }
+
     struct Number {
         /// With a decimal point, and with a decimal comma.
         var readings: Readings
         /// The number of digits if the text has nothing else, otherwise 0.
         var plainDigits: Int = 0
+        var unit: Unit?
     }
 
     /// `-1.5e3`, `1,234.5`, `1 234,5`, `1'234.5`, `12,34,567`, `$12`, `12 €`, `12%`, `(12)`, `12-`.
@@ -88,6 +104,7 @@ enum NumberText {
     private static func formatted(_ text: Bytes) -> Number? {
         var body = text
         var isNegative = false
+        var unit: Unit?
         func dropSign() {
             let length = body.has("\u{2212}") ? 3 : body.at(0) == "-" || body.at(0) == "+" ? 1 : 0
             if length > 0, body[0] != "+" { isNegative = true }
@@ -97,7 +114,8 @@ enum NumberText {
             (body, isNegative) = (body.part(1, body.count - 1), true)
         }
         dropSign()
-        if case let length = currency(body, at: 0), length > 0 {
+        if let (symbol, length) = currency(body, at: 0) {
+            unit = symbol
             body = body.part(from: length + space(body, at: length))
             if !isNegative { dropSign() }
         }
@@ -108,8 +126,13 @@ enum NumberText {
             let suffix = end + space(body, at: end)
             if body.part(from: end).equals("-"), !isNegative {
                 isNegative = true
-            } else if !body.part(from: suffix).equals("%") {
-                guard suffix + currency(body, at: suffix) == body.count else { return nil }
+            } else if body.part(from: suffix).equals("%") {
+                unit = .percent
+            } else if suffix < body.count {
+                guard let (symbol, length) = currency(body, at: suffix), suffix + length == body.count else {
+                    return nil
+                }
+                unit = symbol
             }
         }
         body = body.part(0, end)
@@ -118,16 +141,22 @@ enum NumberText {
         let sign: Double = isNegative ? -1 : 1
         let isPlain = body.count == text.count && text.count > 18 && text.allSatisfy(Ascii.isDigit)
         return Number(
-            readings: Readings(first: sign * point, second: sign * comma), plainDigits: isPlain ? text.count : 0)
+            readings: Readings(first: sign * point, second: sign * comma), plainDigits: isPlain ? text.count : 0,
+            unit: unit)
     }
 
-    /// The length of the currency symbol at `index`, in UTF-8 or Windows-1252.
-    private static func currency(_ text: Bytes, at index: Int) -> Int {
+    /// The currency symbol at `index`, in UTF-8 or Windows-1252.
+    private static func currency(_ text: Bytes, at index: Int) -> (unit: Unit, length: Int)? {
         switch text.at(index) {
-        case Ascii.dollar, 0x80, 0xA3, 0xA5: 1
-        case 0xC2: text.has("£", at: index) || text.has("¥", at: index) ? 2 : 0
-        case 0xE2: text.has("€", at: index) || text.has("₹", at: index) ? 3 : 0
-        default: 0
+        case Ascii.dollar: (.dollar, 1)
+        case 0x80: (.euro, 1)
+        case 0xA3: (.pound, 1)
+        case 0xA5: (.yen, 1)
+        case 0xC2 where text.has("£", at: index): (.pound, 2)
+        case 0xC2 where text.has("¥", at: index): (.yen, 2)
+        case 0xE2 where text.has("€", at: index): (.euro, 3)
+        case 0xE2 where text.has("₹", at: index): (.rupee, 3)
+        default: nil
         }
     }
 

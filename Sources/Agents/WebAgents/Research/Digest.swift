@@ -5,6 +5,8 @@ import AnalysisKit
 struct Digest: Sendable {
     struct Quote: Sendable {
         var sentence: String
+        /// The two nearest headings above it.
+        var section: String
         /// Both from 1.
         var source: Int
         var passage: Int
@@ -20,8 +22,9 @@ struct Digest: Sendable {
 
     /// Words that stand for the topic where nobody asked a question.
     private static let topics = 12
-    /// Fewer words say nothing, more are no sentence.
-    private static let words = 5...80
+    /// Shorter sentences and code are quoted only in answer to a question, and rank lower.
+    private static let fewestWords = 5
+    private static let quoteBytes = 500
 
     init(
         of sources: [ReadablePage], question: String, limits: Limits, _ interrupt: Interrupt
@@ -31,12 +34,8 @@ struct Digest: Sendable {
             page.passages.indices.map { (source: source, passage: $0) }
         }
         // A heading belongs to what stands below it.
-        let index = PassageIndex(
-            passages.map { place in
-                let passage = sources[place.source].passages[place.passage]
-                return "\(passage.heading)\n\(passage.text)"
-            })
-        let asked = Set(Words.of(question))
+        let index = PassageIndex(passages.map { sources[$0.source].passages[$0.passage].textWithHeadings })
+        let asked = Set(Words.terms(question))
         let wanted = asked.isEmpty ? index.topics(Self.topics) : asked
         var scores = index.scores(wanted)
         if asked.isEmpty {
@@ -48,35 +47,57 @@ struct Digest: Sendable {
             return
         }
         try interrupt.check()
-        var candidates: [(quote: Quote, relevance: Double)] = []
+        let ranker = SentenceRanker(question: question, terms: wanted, index: index)
+        var candidates: [(quote: Quote, score: Double)] = []
         for (place, score) in zip(passages, scores).sorted(by: { $0.1 > $1.1 }).prefix(limits.web.rankedPassages)
         where score > 0 {
-            for sentence in Words.sentences(sources[place.source].passages[place.passage].text)
-            where Self.words.contains(sentence.split(separator: " ").count) && !Self.isCode(sentence) {
+            try interrupt.check()
+            let passage = sources[place.source].passages[place.passage]
+            let context = SentenceRanker.Context(passage)
+            let section = passage.headings.suffix(2).joined(separator: " › ")
+            for (sentence, weight) in passage.blocks.flatMap(Self.sentences) where weight == 1 || !asked.isEmpty {
                 let quote = Quote(
-                    sentence: sentence.shortened(toBytes: 500), source: place.source + 1, passage: place.passage + 1)
-                candidates.append((quote, score / best))
+                    sentence: sentence.shortened(toBytes: Self.quoteBytes), section: section, source: place.source + 1,
+                    passage: place.passage + 1)
+                // A sentence counts more in a passage that is about the question as a whole.
+                let relevance = (asked.isEmpty ? 1 : 3) + score / best
+                candidates.append((quote, ranker.score(quote.sentence, in: context) * weight * relevance))
             }
         }
-        try interrupt.check()
-        let ranks = PassageIndex(candidates.map(\.quote.sentence)).scores(wanted)
-        // A sentence counts more in a passage that is about the question as a whole.
-        let order = candidates.indices.filter { ranks[$0] > 0 }.sorted { left, right in
-            let (first, second) = (
-                ranks[left] * (1 + candidates[left].relevance), ranks[right] * (1 + candidates[right].relevance)
-            )
-            return first != second ? first > second : left < right
+        let ranked = candidates.filter { $0.score > 0 }.sorted { $0.score > $1.score }.map(\.quote)
+        quotes = Self.distinct(ranked, limit: limits.web.quotedSentences)
+    }
+
+    /// The quotable parts of a block, each with a weight of at most 1.
+    private static func sentences(of block: TextBlock) -> [(text: String, weight: Double)] {
+        switch block.kind {
+        case .code:
+            return [(block.text, 0.6)]
+        case .row:
+            guard block.text.utf8.count > quoteBytes else { return [(block.text, 1)] }
+            // Each part of a long row repeats the first cell, which names its subject.
+            let subject = String(block.text.prefix { $0 != ";" }).shortened(toBytes: 80)
+            return Words.sentences(block.text).enumerated().map { ($0 == 0 ? $1 : "\(subject); … \($1)", 1) }
+        case .prose:
+            return Words.sentences(block.text).map { sentence in
+                (sentence, sentence.split(separator: " ").count < fewestWords || isCode(sentence) ? 0.9 : 1)
+            }
         }
+    }
+
+    /// Drops sentences that repeat a better one, and keeps at most two of each passage.
+    private static func distinct(_ ranked: [Quote], limit: Int) -> [Quote] {
         var chosen: [(quote: Quote, words: Set<String>)] = []
-        for place in order where chosen.count < limits.web.quotedSentences {
-            let quote = candidates[place].quote
+        for quote in ranked where chosen.count < limit {
             let words = Set(Words.of(quote.sentence))
-            // The same in other words is no news, and a third sentence of one passage leaves no room for other passages.
-            let isKnown = chosen.contains { 2 * $0.words.intersection(words).count > min($0.words.count, words.count) }
+            let numbers = SentenceRanker.numbers(in: quote.sentence)
+            let isKnown = chosen.contains {
+                2 * $0.words.intersection(words).count > words.count && numbers.isSubset(of: $0.words)
+            }
             let fromPassage = chosen.count { $0.quote.source == quote.source && $0.quote.passage == quote.passage }
             if !isKnown, fromPassage < 2 { chosen.append((quote, words)) }
         }
-        quotes = chosen.map(\.quote)
+        return chosen.map(\.quote)
     }
 
     /// Examples between the sentences of a manual.
@@ -88,8 +109,8 @@ struct Digest: Sendable {
         EvidenceTable(
             title: question.isEmpty
                 ? "What the sources say" : "What the sources say to: \(question.shortened(toBytes: 200))",
-            columns: [.init("Sentence"), .init("Source")], rows: quotes.map { [$0.sentence, $0.citation] },
-            limit: limits.tableRows)
+            columns: [.init("Sentence"), .init("Section"), .init("Source")],
+            rows: quotes.map { [$0.sentence, $0.section, $0.citation] }, limit: limits.tableRows)
     }
 
     func sourceTable(_ limits: Limits) -> EvidenceTable {
@@ -102,7 +123,10 @@ struct Digest: Sendable {
 
     var markdown: String {
         let title = question.isEmpty ? "Summary" : SafeMarkdown.text(question)
-        let lines = quotes.map { "- \(SafeMarkdown.text($0.sentence)) (\($0.citation))" }
+        let lines = quotes.map { quote in
+            let section = quote.section.isEmpty ? "" : " — \(SafeMarkdown.text(quote.section))"
+            return "- \(SafeMarkdown.text(quote.sentence))\(section) (\(quote.citation))"
+        }
         let places = cited.map {
             "- \($0): \(SafeMarkdown.text(sources[$0 - 1].title)), \(SafeMarkdown.code(sources[$0 - 1].address))"
         }

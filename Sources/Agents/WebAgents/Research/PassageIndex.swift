@@ -9,7 +9,7 @@ struct PassageIndex: Sendable {
     private let spread: [String: Int]
 
     init(_ texts: [String]) {
-        let words = texts.map(Words.of)
+        let words = texts.map(Words.terms)
         counts = words.map { words in words.reduce(into: [:]) { $0[$1, default: 0] += 1 } }
         lengths = words.map(\.count)
         meanLength = max(1, Double(lengths.reduce(0, +)) / Double(max(1, texts.count)))
@@ -32,7 +32,7 @@ struct PassageIndex: Sendable {
     }
 
     /// Rare words tell more.
-    private func weight(_ word: String) -> Double {
+    func weight(_ word: String) -> Double {
         let (all, having) = (Double(counts.count), Double(spread[word] ?? 0))
         return log(1 + (all - having + 0.5) / (having + 0.5))
     }

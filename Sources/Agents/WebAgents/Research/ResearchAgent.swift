@@ -27,6 +27,8 @@ extension AgentDeclaration {
                 ParameterDeclaration(
                     "search", .text(maximumBytes: 100),
                     "where to search: arxiv, github, npm, crates; all of them if no page is given"),
+                ParameterDeclaration(
+                    "follow_links", .flag, "whether to follow the pages' links within their sites; true by default"),
             ]
                 + SearchService.allCases.map {
                     ParameterDeclaration(

@@ -9,10 +9,12 @@ struct ResearchRequest: Sendable {
     var question: String
     var pages: [EgressURL]
     var services: [SearchService]
+    var followsLinks: Bool
 
     /// - Throws: `invalidInput`, naming the argument.
     init(_ arguments: JSONValue, limits: Limits) throws(AgentError) {
         question = arguments["question"]?.stringValue?.trimmed ?? ""
+        followsLinks = arguments["follow_links"]?.boolValue ?? true
         pages = []
         var texts: [String] = arguments["target"]?.stringValue.map { [$0] } ?? []
         texts += arguments["pages"]?.stringValue?.split { $0.isWhitespace || $0 == "," }.map(String.init) ?? []

@@ -21,18 +21,31 @@ extension ToolContext {
     func read(pagesOf request: ResearchRequest) async throws(AgentError) -> ResearchSources {
         var sources = ResearchSources()
         let limits = limits
+        var named: [(place: Int, page: ReadablePage)] = []
         for (place, page) in try await answers(to: request.pages.map(WebRequest.init), &sources) {
             let text = try await threads.run(deadline: deadline) { _ throws(AgentError) in
                 ReadablePage(page, limits: limits)
             }
-            if let text, !text.passages.isEmpty {
-                sources.pages.append(text)
-                sources.answered += 1
+            if let text {
+                named.append((place, text))
             } else {
-                let reason = text == nil ? "\(page.mediaType) cannot be read" : "has no text without its scripts"
-                sources.problems.append((request.pages[place].description, reason))
+                sources.problems.append((request.pages[place].description, "\(page.mediaType) cannot be read"))
             }
         }
+        var linked: [ReadablePage] = []
+        if request.followsLinks {
+            var crawler = SiteCrawler(request, context: self)
+            linked = try await crawler.pages(linkedFrom: named.map(\.page)).filter { !$0.passages.isEmpty }
+        }
+        for (place, page) in named {
+            // A table of contents has no text of its own.
+            if page.passages.isEmpty, page.links.isEmpty || linked.isEmpty {
+                sources.problems.append((request.pages[place].description, "has no text without its scripts"))
+            } else {
+                sources.answered += 1
+            }
+        }
+        sources.pages = named.map(\.page).filter { !$0.passages.isEmpty } + linked
         return sources
     }
 

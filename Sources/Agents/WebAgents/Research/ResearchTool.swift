@@ -14,8 +14,12 @@ struct ResearchTool: Tool {
             "question": ["type": "string"], "target": ["type": "string", "description": "the URL of a page"],
             "pages": ["type": "string", "description": "URLs of more pages"],
             "search": ["type": "string", "description": "where to search: arxiv, github, npm, crates"],
+            "follow_links": ["type": "boolean", "description": "whether to follow links within the pages' sites"],
         ],
     ]
+
+    /// The text of all sources together that the model can search and read.
+    private static let documentBytes = 8 << 20
 
     private static let unread = Rule(
         id: "research.unread-source", severity: .low, certainty: .measured, title: "A page that could not be read",
@@ -40,6 +44,11 @@ struct ResearchTool: Tool {
             if let error = pages.passing ?? found.passing { throw error }
             evidence.notes = pages.problems.map { "\($0.place): \($0.reason)." }
             return evidence
+        }
+        evidence.uncheckedParts = (pages.problems + found.problems).map { "\($0.place) (\($0.reason))" }
+        evidence.documents = sources.map {
+            let text = $0.plainText.shortened(toBytes: Self.documentBytes / sources.count, atLine: true)
+            return Artifact($0.address, mediaType: "text/plain", content: text)
         }
         let question = request.question
         let digest = try await context.threads.run(deadline: context.deadline) { interrupt throws(AgentError) in

@@ -1,3 +1,5 @@
+import AnalysisKit
+
 /// The words of a text, as far as they tell what it is about.
 enum Words {
     private static let empty: Set<String> = [
@@ -23,6 +25,30 @@ enum Words {
             }
             return String(part)
         }
+    }
+
+    /// What texts are ranked by: the stems of the words, followed by identifiers such as `flush_interval` as a whole.
+    static func terms(_ text: String) -> [String] {
+        let identifiers = text.utf8.split { !Ascii.isName($0) && $0 != UInt8(ascii: "-") }.compactMap { name -> String? in
+            let parts = name.split { !Ascii.isLetter($0) && !Ascii.isDigit($0) && $0 < 128 }
+            guard parts.count > 1 else { return nil }
+            return parts.map { String(decoding: $0, as: UTF8.self).lowercased() }.joined(separator: "_")
+        }
+        return of(text).filter { !questionWords.contains($0) }.map { synonyms[$0] ?? stem($0) } + identifiers
+    }
+
+    private static let questionWords: Set<String> = ["i", "many", "my"]
+    private static let synonyms = [
+        "maximum": "max", "largest": "max", "highest": "max", "biggest": "max", "longest": "max", "minimum": "min",
+        "smallest": "min", "lowest": "min", "shortest": "min",
+    ]
+
+    /// `close`, `closed` and `closing` have one stem, as do `stop` and `stopped`.
+    private static func stem(_ word: String) -> String {
+        let suffix = ["ing", "ed", "e"].first { word.hasSuffix($0) && word.utf8.count >= $0.utf8.count + 3 }
+        var stem = word.dropLast(suffix?.count ?? 0)
+        if stem.utf8.count > 3, stem.last == stem.dropLast().last, stem.last?.isLetter == true { stem.removeLast() }
+        return String(stem)
     }
 
     /// A text in sentences. Each line ends one.

@@ -27,43 +27,18 @@ public struct Agent: Sendable {
         guard problems.isEmpty else { throw .invalidInput(problems) }
 
         var gathered = try await gather(input, in: context)
-        gathered.hide(input.baseline)
-        var result = try await compose(&gathered, for: input, in: context)
-        result.tools = gathered.runs
+        gathered.hideBaseline(of: input)
+        var run = ModelRun(declaration: declaration, input: input, context: context, gathered: gathered)
+        var result = try await run.result()
         result.durationSeconds = (ContinuousClock.now - started).seconds
         context.progress(AgentProgress(percent: 100, step: "done"))
-        return result.redacted(by: context.redact).fitted(to: context.limits)
+        return result.redacted(by: context.redact).fitted(to: context.limits, spareBytes: context.spareResultBytes)
     }
 
     private static let paths = PathResolver()
 
-    private struct Gathered {
-        var evidence: [Evidence] = []
-        var runs: [ToolRun] = []
-        /// The ids of the findings that the baseline has.
-        var baselineIDs: [String] = []
-
-        mutating func hide(_ baseline: Set<String>) {
-            guard !baseline.isEmpty else { return }
-            for place in evidence.indices {
-                baselineIDs += evidence[place].findings.filter { baseline.contains($0.fingerprint) }.map(\.id)
-                evidence[place].findings.removeAll { baseline.contains($0.fingerprint) }
-            }
-        }
-
-        /// What a tool has found when it looked closer, and not before.
-        mutating func add(_ closer: [(tool: ToolName, findings: [Finding])]) {
-            guard !closer.isEmpty else { return }
-            var known = Set(evidence.flatMap { $0.findings.map(\.id) + $0.suppressedIDs } + baselineIDs)
-            for more in closer {
-                guard let place = evidence.firstIndex(where: { $0.tool == more.tool }) else { continue }
-                evidence[place].findings += more.findings.filter { known.insert($0.id).inserted }
-            }
-        }
-    }
-
-    private func gather(_ input: AgentInput, in context: AgentContext) async throws(AgentError) -> Gathered {
-        guard !declaration.tools.isEmpty else { return Gathered() }
+    private func gather(_ input: AgentInput, in context: AgentContext) async throws(AgentError) -> GatheredEvidence {
+        guard !declaration.tools.isEmpty else { return GatheredEvidence() }
         // Composing takes the last share of the bar.
         let (names, shares) = (declaration.tools.map(\.name.rawValue), declaration.tools.count + 1)
         let session = ToolSession(deadline: context.deadline, effects: context.effects) { place in
@@ -73,70 +48,23 @@ public struct Agent: Sendable {
         // An agent without this parameter, such as a custom one, reports all that its tools find.
         if !declaration.declares("include_info") { input.parameters["include_info"] = true }
         let outcomes = try await context.tools.run(declaration.tools, input.arguments, in: session)
-        return Gathered(evidence: outcomes.compactMap(\.evidence), runs: outcomes.map(\.run))
+        var gathered = GatheredEvidence()
+        for outcome in outcomes { gathered.add(outcome) }
+        guard context.sandbox != nil || input.parameters[AgentDeclaration.sarifParameter] != nil else { return gathered }
+        guard let access = InputAccess(input, in: context) else {
+            guard input.parameters[AgentDeclaration.sarifParameter] != nil else { return gathered }
+            throw .invalidInput([FieldError(field: "parameters.sarif", message: "needs a target with files")])
+        }
+        let files = gathered.evidence.compactMap(\.input?.filesRead).max() ?? 0
+        var known = gathered.evidence.flatMap(\.findings)
+        for var outcome in try await Linters(declaration, access).run() {
+            let unfolded = outcome.evidence?.findings ?? []
+            outcome.evidence?.condense(known: known, includesInfo: input.parameters["include_info"]?.boolValue, inputFiles: files)
+            known += unfolded
+            gathered.add(outcome)
+        }
+        return gathered
     }
-
-    private func compose(
-        _ gathered: inout Gathered, for input: AgentInput, in context: AgentContext
-    ) async throws(AgentError) -> AgentResult {
-        let share = declaration.tools.count * 100 / (declaration.tools.count + 1)
-        guard declaration.remoteTools.isEmpty else {
-            return try await runToolLoop(&gathered, for: input, in: context, startPercent: share)
-        }
-        let synthesiser = Synthesiser(declaration: declaration, limits: context.limits)
-        let result = synthesiser.compose(
-            input: input, evidence: gathered.evidence, runs: gathered.runs, inBaseline: gathered.baselineIDs.count)
-        guard let reasoner = context.reasoner, result.success else {
-            context.progress(AgentProgress(percent: share, step: "composing"))
-            return result
-        }
-        context.progress(AgentProgress(percent: share, step: "reasoning"))
-        let prompt = ReasoningPrompt(declaration: declaration, input: input, limits: context.limits)
-        let loop = ReasoningLoop(declaration: declaration, input: input, reasoner: reasoner, context: context, startPercent: share)
-        let course = try await loop.run(prompt.request(evidence: gathered.evidence, deadline: context.deadline))
-        gathered.add(course.closer)
-        gathered.hide(input.baseline)
-        var reasoned = synthesiser.compose(
-            input: input, evidence: gathered.evidence, runs: gathered.runs, inBaseline: gathered.baselineIDs.count,
-            models: course.participation)
-        gathered.runs += course.runs
-        reasoned.apply(course, limits: context.limits)
-        return reasoned
-    }
-
-    /// An agent with MCP tools has no result without its model.
-    private func runToolLoop(
-        _ gathered: inout Gathered, for input: AgentInput, in context: AgentContext, startPercent: Int
-    ) async throws(AgentError) -> AgentResult {
-        guard let reasoner = context.reasoner else {
-            throw .unavailable(reason: "an agent with MCP tools needs a model, and no provider is configured", mayPass: false)
-        }
-        var context = context
-        context.limits = context.limits.forToolLoop(turns: declaration.maxTurns)
-        let prompt = ReasoningPrompt(declaration: declaration, input: input, limits: context.limits)
-        let loop = ReasoningLoop(
-            declaration: declaration, input: input, reasoner: reasoner, context: context, startPercent: startPercent)
-        let course = try await loop.run(prompt.request(evidence: gathered.evidence, deadline: context.deadline))
-        if let failure = course.failure {
-            throw .unavailable(reason: "no model answered: \(failure)", mayPass: !course.isRefused)
-        }
-        gathered.add(course.closer)
-        gathered.hide(input.baseline)
-        var result =
-            declaration.tools.isEmpty
-            ? AgentResult(summary: "", output: "", provider: course.provider)
-            : Synthesiser(declaration: declaration, limits: context.limits).compose(
-                input: input, evidence: gathered.evidence, runs: gathered.runs, inBaseline: gathered.baselineIDs.count)
-        result.apply(course, limits: context.limits)
-        result.success = true
-        result.notes += context.remoteTools.notes
-        if course.isTruncated { result.notes.append("The model's answer was cut off at the token limit.") }
-        gathered.runs += course.runs.suffix(Self.listedCalls)
-        return result
-    }
-
-    /// The newest tool calls that a result lists.
-    private static let listedCalls: Int = 100
 
     static func checkTime(_ deadline: ContinuousClock.Instant?) throws(AgentError) {
         if Task.isCancelled { throw .cancelled }

@@ -20,14 +20,15 @@ extension AgentCatalog {
     /// What follows from an agent's tools.
     private func template(_ names: [ToolName]) -> AgentDeclaration? {
         let tools = names.compactMap(tool)
-        guard tools.count == names.count else { return nil }
+        let fileTools = FileTool.allCases.filter { names.contains(ToolName(rawValue: $0.rawValue)) }
+        guard tools.count == names.count(where: { FileTool(rawValue: $0.rawValue) == nil }) else { return nil }
         let owners = names.compactMap(owner)
         var parameters: [ParameterDeclaration] = []
         for parameter in owners.flatMap(\.parameters) where !parameters.contains(where: { $0.name == parameter.name }) {
             parameters.append(parameter)
         }
         // Clients read these as part of the stored agent, so they stay as they were released.
-        parameters.removeAll { $0.name == "include_info" }
+        parameters.removeAll { ["include_info", AgentDeclaration.fixParameter, AgentDeclaration.sarifParameter].contains($0.name) }
         if let code = parameters.firstIndex(where: { $0.name == "code" }) {
             parameters[code].type = .text(maximumBytes: 64 << 10)
         }
@@ -35,8 +36,9 @@ extension AgentCatalog {
         func common(_ needs: [[String]]) -> [String] { needs.allSatisfy { $0 == needs[0] } ? needs.first ?? [] : [] }
         return AgentDeclaration(
             id: AgentID(rawValue: ""), name: "", description: "", taskTypes: [], tools: tools, prompt: "",
-            target: owners.reduce([]) { $0.union($1.target) }, parameters: parameters,
-            needsOneOf: common(owners.map(\.needsOneOf)), needsAnyOf: common(owners.map(\.needsAnyOf)))
+            target: owners.reduce(fileTools.isEmpty ? [] : [.workspacePath]) { $0.union($1.target) }, parameters: parameters,
+            needsOneOf: common(owners.map(\.needsOneOf)), needsAnyOf: common(owners.map(\.needsAnyOf))
+        ).using(fileTools)
     }
 
     /// Every tool, once, in the order of the agents.

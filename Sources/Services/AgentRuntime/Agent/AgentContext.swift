@@ -17,6 +17,15 @@ public struct AgentContext: Sendable {
     /// Makes the model loop durable; nil outside a cluster.
     public var checkpoints: (any CheckpointLog)?
     public var remoteTools = RemoteTools()
+    public var source = SourcePolicy()
+    /// Nil if the operator has declared no command.
+    public var sandbox: Sandbox?
+    /// Holds the copies of the input on which commands run and patches are checked.
+    public var scratch: (any ScratchSpace)?
+    /// The most that the step's model calls may cost.
+    public var budgetMicroUSD: Int64?
+    /// What the cluster accepts beyond `limits.resultBytes`. Only a patch uses it.
+    public var spareResultBytes = 0
     /// Called after each tool call that a model has requested. Must not block.
     public var recordToolCall: @Sendable (FinishedToolCall) -> Void = { _ in }
     /// Takes out of the result's texts what may not be kept.

@@ -29,13 +29,19 @@ public struct AgentDeclaration: Sendable {
     public var queue: String = ""
     /// The MCP tools that its model may call, as `SERVER/TOOL`.
     public var remoteTools: [String] = []
+    /// The tools with which its model works on the step's input.
+    public var fileTools: [FileTool] = []
+    /// Tells the model what to write.
+    var writingGoal = ""
+    /// Whether the writing tools are offered when the task does not set `fix`.
+    var writesByDefault = true
     /// Bounds the model loop of an agent with MCP tools.
     public var maxTurns: Int = AgentDeclaration.defaultTurns
 
     public static let defaultTurns: Int = 25
 
     /// Whether it also accepts undeclared parameters, and any target if it declares none.
-    public var takesAnyInput: Bool { !queue.isEmpty || !remoteTools.isEmpty }
+    public var takesAnyInput: Bool { !queue.isEmpty || needsModel }
 
     public init(
         id: AgentID, name: String, description: String, taskTypes: [TaskType], tools: [any Tool], prompt: String,

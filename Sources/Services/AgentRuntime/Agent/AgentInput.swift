@@ -14,6 +14,11 @@ public struct AgentInput: Sendable, Hashable {
     public var earlier: [EarlierResult]
     /// Fingerprints of known findings, which the result counts but does not list.
     public var baseline: Set<String>
+    /// The titles of those findings by fingerprint. The title of a folded finding has its number of repeats.
+    public var baselineTitles: [String: String] = [:]
+    public var hasBaseline = false
+    /// The path of the input as the baseline task has read it, if that is available.
+    public var baseTarget: String?
     /// How the report names a target that was fetched.
     public var origin: String?
     /// For the report: remarks on how the input was fetched.

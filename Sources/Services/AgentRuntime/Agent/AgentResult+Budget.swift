@@ -5,7 +5,14 @@ extension AgentResult {
     /// stay, the others are counted. The report gets its `ReportFrame`.
     ///
     /// The findings share what the texts leave of `Limits.resultBytes`. The encoded result is never larger than that.
-    func fitted(to limits: Limits) -> AgentResult {
+    /// - Parameter spareBytes: by how much a patch may raise that limit.
+    func fitted(to limits: Limits, spareBytes: Int = 0) -> AgentResult {
+        var limits = limits
+        if let patch = artifacts.first(where: \.isPatch), let size = try? AgentJSON.encode(patch).count {
+            limits.resultBytes += min(size, spareBytes)
+            limits.artifactBytes = max(size, limits.artifactBytes + min(size, spareBytes))
+            limits.reportBytes = min(limits.reportBytes, (limits.resultBytes - size) / 2)
+        }
         var result = printable
         result.summary = result.summary.shortened(toBytes: limits.summaryBytes)
         result.recommendations = result.recommendations.prefix(limits.recommendations)
@@ -23,7 +30,9 @@ extension AgentResult {
         }
 
         let tooLarge = result.keepArtifacts(within: limits.artifactBytes)
-        let frame = ReportFrame(flags: result.safety.flags, artifacts: result.artifacts, tooLarge: tooLarge)
+        let frame = ReportFrame(
+            flags: result.safety.flags, artifacts: result.artifacts, tooLarge: tooLarge, sections: workSections)
+        result.workSections = []
         result.output = frame.around(result.output, limitBytes: limits.reportBytes)
         result.coverage = result.coverage?.shortened
 
@@ -32,6 +41,12 @@ extension AgentResult {
         guard all.count > limits.resultBytes / 100 || result.encodedBytes > limits.resultBytes else { return result }
         result.allFindings = all
         result.findings = []
+        // A long model loop leaves many calls, which the journal has too.
+        while result.encodedBytes > limits.resultBytes, result.artifacts.contains(where: \.isPatch), !result.tools.isEmpty {
+            result.tools.removeLast((result.tools.count + 1) / 2)
+            result.attempts.removeFirst(result.attempts.count / 2)
+            result.recommendations.removeLast(result.recommendations.count / 2)
+        }
         // The counter of omitted findings may gain digits.
         var room = limits.resultBytes - result.encodedBytes - 16
         var kept = 0
@@ -59,7 +74,9 @@ extension AgentResult {
         result.recommendations = recommendations.map(\.printable)
         result.notes = notes.map(\.printable)
         result.findings = findings.mappingTexts(\.printable)
-        for place in artifacts.indices { result.artifacts[place].content = artifacts[place].content.printable }
+        for place in artifacts.indices where !artifacts[place].isPatch {
+            result.artifacts[place].content = artifacts[place].content.printable
+        }
         for place in tools.indices { result.tools[place].error = tools[place].error?.printable }
         for place in attempts.indices { result.attempts[place].error = attempts[place].error?.printable }
         return result

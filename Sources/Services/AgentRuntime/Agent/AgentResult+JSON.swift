@@ -115,6 +115,7 @@ extension Finding {
             ],
             "id": text, "rule": text, "title": text, "description": text, "evidence": text, "remediation": text,
             "cwe": text, "fingerprint": text,
+            "doubt": ["type": "string", "description": "Why the model thinks that the finding is wrong."],
             "role": ["type": "string", "enum": .array(FileRole.allCases.map { .string($0.rawValue) })],
         ],
     ]

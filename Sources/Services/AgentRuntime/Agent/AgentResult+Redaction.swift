@@ -5,13 +5,16 @@ extension AgentResult {
     func redacted(by redact: (String) -> String) -> AgentResult {
         var result = self
         result.output = redact(output)
+        result.workSections = workSections.map(redact)
         result.summary = redact(summary)
         result.recommendations = recommendations.map(redact)
         result.notes = notes.map(redact)
         result.modelError = modelError.map(redact)
         result.coverage = coverage?.mappingTexts(redact)
         result.findings = findings.mappingTexts(redact)
-        for place in result.artifacts.indices { result.artifacts[place].content = redact(artifacts[place].content) }
+        for place in artifacts.indices where !artifacts[place].isPatch {
+            result.artifacts[place].content = redact(artifacts[place].content)
+        }
         for place in result.tools.indices { result.tools[place].error = tools[place].error.map(redact) }
         for place in result.attempts.indices { result.attempts[place].error = attempts[place].error.map(redact) }
         return result
@@ -36,6 +39,7 @@ extension [Finding] {
             finding.location.pointer = original.location.pointer.map(transform)
             finding.evidence = transform(original.evidence)
             finding.remediation = shared(original.remediation)
+            finding.doubt = original.doubt.map(transform)
             return finding
         }
     }

@@ -106,6 +106,7 @@ extension Finding {
             json.field("certainty", certainty.rawValue)
             json.field("cwe", ifAny: cwe)
             json.field("description", description)
+            json.field("doubt", ifAny: doubt)
             json.field("evidence", evidence)
             json.field("fingerprint", fingerprint)
             json.field("id", id)

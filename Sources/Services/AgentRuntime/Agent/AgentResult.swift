@@ -12,7 +12,7 @@ public struct AgentResult: Sendable, Hashable, Decodable {
     public var findings: [Finding]
     /// Findings that are not in `findings`, for want of room.
     public var omittedFindings: Int
-    /// All findings by severity, carried or not.
+    /// The findings by severity, carried or not, without those that a model has added or asked for.
     public var findingCounts: [Severity: Int]
     /// The most useful first.
     public var recommendations: [String]
@@ -51,6 +51,8 @@ public struct AgentResult: Sendable, Hashable, Decodable {
     public var data: [UInt8]?
     /// Where that value is stored, if it is too large for the result. A decoded result does not have it.
     public var dataFile: DataFile?
+    /// Markdown about the patch and the quotes. It is appended to `output` after that was cut.
+    var workSections: [String] = []
     /// Set where `findings` was cut.
     var uncutFindings: [Finding]?
 
@@ -156,6 +158,9 @@ public struct ProviderAttempt: Sendable, Hashable, Codable {
 
 /// Signs of an attempt to steer a reasoner through evidence, and what was removed from its answer.
 public struct SafetyReport: Sendable, Hashable, Decodable {
+    public static let unfinishedPatch = "patch_unfinished"
+    public static let failingPatch = "patch_tests_failed"
+
     public var flags: [String]
 
     public init(flags: [String] = []) {

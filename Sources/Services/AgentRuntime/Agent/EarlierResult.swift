@@ -10,6 +10,8 @@ public struct EarlierResult: Sendable, Hashable {
     /// The worst first.
     public var findings: [Finding]
     public var recommendations: [String]
+    /// The content of `changes.patch`; empty without one.
+    public var patch = ""
 
     public init(source: String, agent: String, summary: String, findings: [Finding], recommendations: [String]) {
         self.source = source

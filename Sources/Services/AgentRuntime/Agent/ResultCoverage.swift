@@ -56,7 +56,7 @@ public struct ResultCoverage: Sendable, Hashable, Decodable {
         checks += ToolFailure.among(runs).map { "\($0.names) (failed: \($0.reason))" }
         if !lacksFiles {
             checks += evidence.filter { $0.coverage.examined < $0.coverage.seen && $0.uncheckedParts.isEmpty }
-                .map { "\($0.tool.rawValue) on part of its input" }
+                .map(Self.shortfall)
         }
         var seen: Set<String> = []
         checks = checks.map(\.withoutFullStop).filter { seen.insert($0).inserted }
@@ -65,11 +65,22 @@ public struct ResultCoverage: Sendable, Hashable, Decodable {
         partial = lacksFiles || !checks.isEmpty
     }
 
+    /// Describes the gap of a tool that explains it in its notes instead of `uncheckedParts`.
+    private static func shortfall(of evidence: Evidence) -> String {
+        let percent = max(1, Int((100 * (1 - evidence.coverage.share)).rounded()))
+        let notes = evidence.notes.filter { !$0.hasPrefix(Skipped.notePrefix) }.prefix(2).map(\.withoutFullStop)
+        let reason = notes.isEmpty ? "" : " (\(notes.joined(separator: "; ")))"
+        return "\(percent) % of the input of \(evidence.tool.rawValue)\(reason)"
+    }
+
     /// The sentence that a partial result adds to its summary.
     var warning: String? {
         guard partial else { return nil }
-        let files: [String] = skipped.filter(\.reason.makesPartial).map(\.words)
-        let parts: [String] = files + checksNotRun.map { $0.shortened(toBytes: 120) }
+        let files: [String] = skipped.filter(\.reason.makesPartial).map { group in
+            guard let example = group.examples.first else { return group.words }
+            return "\(group.words) (\(example.printable)\(group.count > 1 ? ", …" : ""))"
+        }
+        let parts: [String] = (files + checksNotRun).map { $0.shortened(toBytes: 120) }
         let more: String = parts.count > 2 ? "; and \(parts.count - 2) more" : ""
         return "Partial result. Not checked: \(parts.prefix(2).joined(separator: "; "))\(more)."
     }

@@ -19,9 +19,16 @@ public struct ToolFailure: Sendable, Hashable {
         return failures
     }
 
-    /// The tools' names, as they stand in a sentence.
-    public var names: String { tools.map(\.rawValue).joined(separator: ", ") }
+    private static let listedTools = 3
+
+    /// The tools' names, or their number if the names would bury the reason.
+    var names: String {
+        tools.count > Self.listedTools ? "\(tools.count) tools" : tools.map(\.rawValue).joined(separator: ", ")
+    }
+
+    /// The error of a failed step. A reason that several tools share is about the input, so they are not named.
+    public var message: String { tools.count == 1 ? "\(names): \(reason)" : reason }
 
     /// For the notes of a report.
-    var sentence: String { "The \(tools.count == 1 ? "tool" : "tools") \(names) failed: \(reason)." }
+    var sentence: String { "\(tools.count == 1 ? "The tool " : "")\(names) failed: \(reason)." }
 }

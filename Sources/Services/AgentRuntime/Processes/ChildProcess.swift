@@ -21,12 +21,12 @@ public enum ChildProcess {
 
     /// - Parameters:
     ///   - mergesErrors: whether its standard error is part of the output.
-    ///   - watch: called regularly while it runs; it is killed if that throws.
+    ///   - watch: called regularly with its process ID; it is killed if that throws.
     /// - Throws: `childProcess` where it does not start, is ended by a signal or runs too long; `cancelled`,
     ///   `deadlineExceeded`.
     public static func run(
         _ program: String, _ arguments: [String], environment: [String], timeLimit: Duration, outputLimit: Int,
-        interrupt: Interrupt, mergesErrors: Bool = false, watch: () throws(AgentError) -> Void = {}
+        interrupt: Interrupt, mergesErrors: Bool = false, watch: (Int32) throws(AgentError) -> Void = { _ in }
     ) throws(AgentError) -> Output {
         let output = try Pipe()
         let child = try spawn(
@@ -38,7 +38,7 @@ public enum ChildProcess {
             var bytes: [UInt8] = []
             let isWhole = try read(from: reading, into: &bytes, limit: outputLimit) { () throws(AgentError) in
                 try interrupt.check()
-                try watch()
+                try watch(child)
                 if ContinuousClock.now - started > timeLimit {
                     throw failure(program, "took longer than \(timeLimit.seconds) s")
                 }

@@ -63,7 +63,7 @@ public struct ToolWorker: Sendable {
         session.fetched = fetched
         do throws(AgentError) {
             let worker = try worker.get()
-            let chosen = names.compactMap { $0 == UnpackTool().name ? UnpackTool() : worker.catalog.tool($0) }
+            let chosen = names.compactMap { worker.catalog.tool($0) ?? InternalTools.tool($0) }
             try await worker.tools.run(chosen, arguments, in: session) { line.hold(.ends($0)) }
             return .done
         } catch {

@@ -9,6 +9,8 @@ struct FindingList {
     var omitted: Int
     /// How many of those each rule has.
     var repeats: [String: Int] = [:]
+    /// The first omitted finding of each rule that the list lacks.
+    var otherRules: [Finding] = []
     /// Who has made a finding; empty where the reader knows.
     var makers: (Finding) -> [String] = { _ in [] }
 
@@ -21,17 +23,19 @@ struct FindingList {
         let items = findings.enumerated().map { place, finding -> String in
             var lines = ["\(place + 1). \(head(finding))", SafeMarkdown.code(finding.evidence)]
             if explained.insert(finding.description).inserted { lines.append(SafeMarkdown.text(finding.description)) }
+            if let doubt = finding.doubt { lines.append("The model doubts this: \(SafeMarkdown.text(doubt))") }
             if let more = repeats[finding.rule], !findings[(place + 1)...].contains(where: { $0.rule == finding.rule }) {
                 lines.append("\(Grouped.many(more, "more finding")) of \(SafeMarkdown.code(finding.rule)).")
             }
             return lines.joined(separator: "\\\n   ")
         }
         let rest = omitted > 0 ? "\n\nand \(Grouped.count(omitted)) more." : ""
-        return "## Findings\n\n" + items.joined(separator: "\n") + rest
+        let others = otherRules.isEmpty ? "" : " These are of other rules:\n" + otherRules.map { "\n- \(head($0))" }.joined()
+        return "## Findings\n\n" + items.joined(separator: "\n") + rest + others
     }
 
     private func head(_ finding: Finding) -> String {
-        let doubt = finding.certainty == .possible ? " · possible" : ""
+        let doubt = finding.rule == Finding.modelRule ? " · from the model" : finding.certainty == .possible ? " · possible" : ""
         let role = finding.isRelevant ? "" : " · \(finding.role.rawValue) file"
         let weakness = finding.cwe.map { " (\($0))" } ?? ""
         return "**\(finding.severity.rawValue)**\(doubt)\(role) · \(SafeMarkdown.text(finding.title))\(weakness) — "

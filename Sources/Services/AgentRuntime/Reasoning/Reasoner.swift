@@ -6,6 +6,13 @@ public import JSON
 public protocol Reasoner: Sendable {
     /// Answers with JSON that fits `request.answerSchema`. Ends soon after the awaiting task is cancelled.
     func reason(_ request: ReasoningRequest) async -> ReasoningOutcome
+
+    /// Whether the privacy policy lets any of its providers read source text.
+    var acceptsSourceText: Bool { get }
+}
+
+extension Reasoner {
+    public var acceptsSourceText: Bool { true }
 }
 
 /// A question over evidence. Instructions and data are apart: `instruction` is ours, `evidence` is quoted from what the
@@ -23,6 +30,8 @@ public struct ReasoningRequest: Sendable {
     public var tools: [ReasoningTool] = []
     /// Whether it may ask for tools in place of an answer.
     public var mayCall = false
+    /// Whether the conversation has, or may come to have, text of the input's files.
+    public var hasSourceText = false
     /// The JSON schema of the answer; nil for plain text from a model that does the work with its tools.
     public var answerSchema: JSONValue?
     /// Tokens the answer should stay below.

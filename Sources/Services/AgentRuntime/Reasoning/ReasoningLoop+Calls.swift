@@ -11,21 +11,44 @@ extension ReasoningLoop {
         var run: ToolRun?
         var findings: [Finding] = []
         var flag: String?
+        var change: FileWork.Change?
     }
 
     var callableTools: [any Tool] { input.target == nil ? [] : declaration.tools.filter { !$0.hasEffects } }
 
+    var offeredTools: [ReasoningTool] {
+        let schema = narrowedArguments.schema
+        let reruns = callableTools.map {
+            ReasoningTool(
+                name: $0.name.rawValue, summary: $0.summary, schema: schema, isOptional: !declaration.needsModel)
+        }
+        let remote = context.remoteTools.tools.map {
+            ReasoningTool(name: $0.modelName, summary: $0.summary, schema: $0.schema)
+        }
+        return reruns + remote + (files?.definitions ?? [])
+    }
+
     /// - Parameter name: of the call's checkpoint.
-    func result(of call: ReasoningCall, named name: String) async throws(AgentError) -> CallResult {
-        if let saved = try await context.checkpoints?.read(name, as: CallResult.self) { return saved }
+    func result(of call: ReasoningCall, named name: String, after course: Course) async throws(AgentError) -> CallResult
+    {
+        let fileTool = FileTool(rawValue: call.tool)
+        if let saved = try await context.checkpoints?.read(name, as: CallResult.self) {
+            guard files != nil || fileTool == nil || saved.run == nil else {
+                throw .unavailable(
+                    reason: "the model has read the input, which it cannot do on this node", mayPass: true)
+            }
+            return saved
+        }
         let start = ContinuousClock.now
         let result: CallResult
         if let tool = context.remoteTools.tools.first(where: { $0.modelName == call.tool }) {
             result = try await self.result(of: call, to: tool, named: name)
+        } else if let files, let fileTool, files.tools.contains(fileTool) {
+            result = try await self.result(of: call, to: fileTool, in: files, after: course)
         } else if let tool = callableTools.first(where: { $0.name.rawValue == call.tool }) {
             result = try await self.result(of: call, to: tool)
         } else {
-            let names = callableTools.map(\.name.rawValue) + context.remoteTools.tools.map(\.modelName)
+            let names = offeredTools.map(\.name)
             result = CallResult(
                 text: "There is no such tool. There are: \(names.joined(separator: ", ")).",
                 flag: "unknown_tool_requested")
@@ -38,12 +61,12 @@ extension ReasoningLoop {
         return result
     }
 
-    /// An agent without MCP tools can safely repeat its calls, so it continues without a checkpoint that is refused.
+    /// A model that only reads can safely repeat its calls, so it continues without a checkpoint that is refused.
     func save(_ name: String, _ value: some Encodable) async throws(AgentError) {
         do throws(AgentError) {
             try await context.checkpoints?.save(name, encoding: value)
         } catch {
-            if error.endsWork || hasRemoteTools { throw error }
+            if error.endsWork || declaration.needsModel || files?.canWrite == true { throw error }
         }
     }
 

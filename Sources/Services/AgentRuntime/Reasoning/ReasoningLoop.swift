@@ -1,4 +1,5 @@
 import AnalysisKit
+import Patches
 
 /// Asks a reasoner until it has answered: it may look closer with the agent's own tools first, and may correct an answer once.
 ///
@@ -10,6 +11,8 @@ struct ReasoningLoop {
     let context: AgentContext
     /// The progress that the run has reported before the loop.
     let startPercent: Int
+    /// Nil if the model may not read the input.
+    let files: FileSession?
 
     /// How an attempt has ended whose answer cannot be used.
     private static let malformed = "malformed_answer"
@@ -33,6 +36,12 @@ struct ReasoningLoop {
         /// What the tools found when they looked closer.
         var closer: [(tool: ToolName, findings: [Finding])] = []
         var runs: [ToolRun] = []
+        /// Also counts the calls that were refused before a tool ran.
+        var callCount = 0
+        var work = FileWork()
+        var costliestTurnMicroUSD: Int64 = 0
+        /// The limit that ended the model's tool calls.
+        var reachedLimit: String?
         /// The ids that the reply may refer to.
         var knownFindings: Set<String>
 
@@ -47,14 +56,31 @@ struct ReasoningLoop {
             return "without model output, after calling providers (\(asked.suffix(3).joined(separator: "; ")))"
         }
 
+        /// What the reader must know about the model's work.
+        var notes: [String] {
+            var notes: [String] = []
+            if isTruncated { notes.append("The model's answer was cut off at the token limit.") }
+            if let reachedLimit { notes.append("The model had to stop at its \(reachedLimit).") }
+            return notes + work.refusedWrites.sorted { $0.key < $1.key }.map { "A change to \($0) was refused: \($1)." }
+        }
+
+        var patchFlags: [String] {
+            guard !work.patch.files.isEmpty else { return [] }
+            let unfinished = failure != nil || reachedLimit != nil ? [SafetyReport.unfinishedPatch] : []
+            return unfinished + (work.testRuns.values.allSatisfy { $0.status == 0 } ? [] : [SafetyReport.failingPatch])
+        }
+
         fileprivate mutating func add(_ outcome: ReasoningOutcome) {
             attempts += outcome.attempts
             tokens.input += outcome.tokens.input
             tokens.output += outcome.tokens.output
             costMicroUSD += outcome.costMicroUSD
+            costliestTurnMicroUSD = max(costliestTurnMicroUSD, outcome.costMicroUSD)
         }
 
-        fileprivate mutating func add(_ result: CallResult) {
+        mutating func add(_ result: CallResult) throws(AgentError) {
+            callCount += 1
+            if let change = result.change { try work.apply(change) }
             if let flag = result.flag { self.flag(flag) }
             guard let run = result.run else { return }
             runs.append(run)
@@ -71,15 +97,17 @@ struct ReasoningLoop {
     func run(_ question: ReasoningRequest) async throws(AgentError) -> Course {
         let limits = context.limits
         var request = question
-        request.tools =
-            callableTools.map { ReasoningTool(name: $0.name.rawValue, summary: $0.summary, schema: narrowedArguments.schema) }
-            + context.remoteTools.tools.map { ReasoningTool(name: $0.modelName, summary: $0.summary, schema: $0.schema) }
+        request.tools = offeredTools
+        request.hasSourceText = files != nil
         var course = Course(flags: question.flags, knownFindings: question.knownFindings)
-        var (rounds, hasObjected) = (0, false)
+        var hasObjected = false
         while true {
-            let isWithinTokens = course.tokens.input + course.tokens.output < limits.reasoningTokens
-            request.mayCall =
-                !hasObjected && rounds < limits.reasoningRounds && isWithinTokens && !request.tools.isEmpty
+            let limit = reachedLimit(course, turns: request.turns.count)
+            if files != nil { course.reachedLimit = limit }
+            request.mayCall = !hasObjected && limit == nil && !request.tools.isEmpty
+            request.maximumCostMicroUSD = context.budgetMicroUSD.map { max(0, $0 - course.costMicroUSD) }
+            // Trimming in large steps keeps the prompt's prefix, which providers cache, the same for many turns.
+            if request.turnBytes > limits.conversationBytes { request.trimTurns(toBytes: limits.conversationBytes / 2) }
             // A turn that the loop continues from is a checkpoint. The last one is committed with the step's result.
             let turn = "turn.\(request.turns.count + 1)"
             let saved = try await context.checkpoints?.read(turn, as: ReasoningOutcome.self)
@@ -87,61 +115,98 @@ struct ReasoningLoop {
             course.add(outcome)
             try Agent.checkTime(context.deadline)
             guard let answer = outcome.answer else {
-                let errors = Dictionary(outcome.attempts.map { ($0.provider, $0.error ?? $0.outcome) }) { first, _ in
-                    first
-                }
-                let reasons = errors.sorted { $0.key < $1.key }.prefix(3).map { "\($0): \($1)" }.joined(separator: "; ")
+                course.reply = nil
                 course.isRefused = outcome.refusal != nil
-                course.failure = outcome.refusal ?? (reasons.isEmpty ? "no time was left to call a provider" : reasons)
+                course.failure = outcome.refusal ?? Self.reasons(of: outcome.attempts)
                 return course
             }
             if request.mayCall, !answer.calls.isEmpty {
-                rounds += 1
-                let calls = Array(answer.calls.prefix(limits.reasoningCalls))
-                var results: [String] = []
                 if saved == nil { try await save(turn, outcome) }
-                for (place, call) in calls.enumerated() {
-                    context.progress(AgentProgress(percent: startPercent, step: call.tool.shortened(toBytes: 64).printable))
-                    let result = try await result(of: call, named: "\(turn).call.\(place + 1)")
-                    course.add(result)
-                    results.append(result.text)
-                }
-                request.turns.append(.calls(calls, results: results, reasoning: answer.reasoning))
+                request.turns.append(try await runCalls(of: answer, in: turn, &course))
                 continue
             }
-            let reason: String
-            do throws(ReasoningReply.Misfit) {
-                let reply =
-                    try hasRemoteTools ? ReasoningReply(plain: answer.text) : ReasoningReply(text: answer.text, limits: limits)
-                if !reply.keyFindings.allSatisfy(course.knownFindings.contains) { course.flag("unknown_finding_cited") }
-                if !hasRemoteTools { try reply.check(citing: course.knownFindings, instruction: request.instruction) }
-                course.isTruncated = hasRemoteTools && answer.isTruncated
-                (course.reply, course.failure, course.isRejected) = (reply, nil, false)
-                (course.provider, course.model) = (answer.provider, answer.model)
-                return course
-            } catch {
-                reason = answer.isTruncated ? "it was cut off at the token limit" : error.reason
+            let objection: String
+            if let reason = accept(answer, to: request, &course) {
+                // The same limit would cut a second response too.
+                guard !hasObjected, !answer.isTruncated else { return course }
+                hasObjected = true
+                if saved == nil { try await save(turn, outcome) }
+                objection =
+                    declaration.needsModel
+                    ? "Call no more tools, and write your final answer now."
+                    : "This is not the JSON object that was asked for: \(reason). Answer with the whole object and nothing else."
+            } else {
+                // Checking a patch takes long, so the answer is stored first.
+                if saved == nil, !course.work.patch.files.isEmpty { try await save(turn, outcome) }
+                let failures = try await runPendingTests(&course, after: turn)
+                guard request.mayCall, !failures.isEmpty else { return course }
+                objection = "The tests fail. Correct your changes, or explain why they should fail.\n" + failures.joined(separator: "\n")
             }
+            request.turns.append(.misfit(answer: answer.text.shortened(toBytes: limits.toolResultBytes), objection: objection))
+        }
+    }
+
+    /// Nil while the model may call tools.
+    private func reachedLimit(_ course: Course, turns: Int) -> String? {
+        if turns >= context.limits.reasoningRounds { return "limit of \(context.limits.reasoningRounds + 1) turns" }
+        if course.tokens.input + course.tokens.output >= context.limits.reasoningTokens { return "limit of tokens" }
+        guard files != nil, let budget = context.budgetMicroUSD else { return nil }
+        return course.costMicroUSD + Self.reservedTurns * course.costliestTurnMicroUSD > budget ? "budget" : nil
+    }
+
+    /// The budget must cover another turn and the answer, both with a longer prompt.
+    private static let reservedTurns: Int64 = 3
+
+    private static func reasons(of attempts: [ProviderAttempt]) -> String {
+        let errors = Dictionary(attempts.map { ($0.provider, $0.error ?? $0.outcome) }) { first, _ in first }
+        let reasons = errors.sorted { $0.key < $1.key }.prefix(3).map { "\($0): \($1)" }.joined(separator: "; ")
+        return reasons.isEmpty ? "no time was left to call a provider" : reasons
+    }
+
+    private func runCalls(
+        of answer: ReasoningOutcome.Answer, in turn: String, _ course: inout Course
+    ) async throws(AgentError) -> ReasoningTurn {
+        let calls = Array(answer.calls.prefix(context.limits.reasoningCalls))
+        var results: [String] = []
+        for (place, call) in calls.enumerated() {
+            context.progress(AgentProgress(percent: startPercent, step: call.tool.shortened(toBytes: 64).printable))
+            let result = try await result(of: call, named: "\(turn).call.\(place + 1)", after: course)
+            try course.add(result)
+            results.append(result.text)
+        }
+        return .calls(calls, results: results, reasoning: answer.reasoning)
+    }
+
+    /// Records the answer as the reply, or returns why it cannot be used.
+    private func accept(_ answer: ReasoningOutcome.Answer, to request: ReasoningRequest, _ course: inout Course) -> String? {
+        // A patch is the work, so a closing sentence will do as its report.
+        let isPlain = declaration.needsModel || (!course.work.patch.files.isEmpty && !answer.text.contains("\"summary\""))
+        do throws(ReasoningReply.Misfit) {
+            let reply = try isPlain ? ReasoningReply(plain: answer.text) : ReasoningReply(text: answer.text, limits: context.limits)
+            if !reply.keyFindings.allSatisfy(course.knownFindings.contains) { course.flag("unknown_finding_cited") }
+            if !isPlain { try reply.check(citing: course.knownFindings, instruction: request.instruction) }
+            guard files?.tools.contains(.cite) != true || course.work.hasAllCitations(in: answer.text) else {
+                throw ReasoningReply.Misfit(reason: "it has a mark that cite did not return")
+            }
+            course.isTruncated = isPlain && answer.isTruncated
+            course.reply = reply
+            course.failure = nil
+            course.isRejected = false
+            course.provider = answer.provider
+            course.model = answer.model
+            return nil
+        } catch {
+            let reason = answer.isTruncated ? "it was cut off at the token limit" : error.reason
             if let last = course.attempts.lastIndex(where: { $0.provider == answer.provider }) {
                 course.attempts[last].outcome = Self.malformed
                 course.attempts[last].error = "unusable response: \(reason)"
             }
-            (course.failure, course.isRejected) = ("\(answer.provider): unusable response: \(reason)", true)
-            // The same limit would cut a second response too.
-            guard !hasObjected, !answer.isTruncated else { return course }
-            hasObjected = true
-            if saved == nil { try await save(turn, outcome) }
-            request.turns.append(
-                .misfit(
-                    answer: answer.text.shortened(toBytes: limits.toolResultBytes),
-                    objection: hasRemoteTools
-                        ? "Call no more tools, and write your final answer now."
-                        : "This is not the JSON object that was asked for: \(reason). "
-                        + "Answer with the whole object and nothing else."))
+            course.reply = nil
+            course.failure = "\(answer.provider): unusable response: \(reason)"
+            course.isRejected = true
+            return reason
         }
     }
-
-    var hasRemoteTools: Bool { !declaration.remoteTools.isEmpty }
 
     var narrowedArguments: NarrowedArguments {
         NarrowedArguments(declaration: declaration, input: input.declared(by: declaration), limits: context.limits)

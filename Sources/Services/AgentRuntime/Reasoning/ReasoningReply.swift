@@ -94,7 +94,7 @@ extension AgentResult {
         attempts = course.attempts
         tokens = course.tokens
         costMicroUSD = course.costMicroUSD
-        safety.flags = course.flags
+        safety.flags = course.flags + course.patchFlags
         modelError = course.failure
         if course.failure != nil {
             qualityScore = Scores.rounded(

@@ -6,6 +6,8 @@ public struct ReasoningTool: Sendable, Hashable {
     public var summary: String
     /// The JSON schema of its arguments: an object.
     public var schema: JSONValue
+    /// Whether it is left out when the model's context is small.
+    public var isOptional = false
 }
 
 /// What a reasoner asks of a tool. Written by a model: neither the name nor the arguments need exist.

@@ -52,7 +52,12 @@ struct Report {
                 repeats[finding.rule, default: 0] += 1
             }
         }
-        return FindingList(findings: shown, omitted: counts.values.reduce(0, +) - shown.count, repeats: repeats).markdown
+        var seen = Set(taken.keys)
+        let others = findings.filter { $0.isRelevant && $0.severity < .info && seen.insert($0.rule).inserted }
+        return FindingList(
+            findings: shown, omitted: counts.values.reduce(0, +) - shown.count, repeats: repeats,
+            otherRules: Array(others.prefix(Self.shownRows))
+        ).markdown
     }
 
     private var coveragePart: String {

@@ -8,13 +8,15 @@ struct ReportFrame {
     var artifacts: [Artifact]
     /// The names of documents that the result has no room for.
     var tooLarge: [String]
+    var sections: [String] = []
 
     /// Documents that are named.
     private static let shownArtifacts = 20
 
     /// The whole report. Where it is too long the middle is cut, never the frame.
     func around(_ report: String, limitBytes: Int) -> String {
-        let (head, foot) = (warnings, made)
+        let head = warnings
+        let foot = sections.map { "\n\($0)\n" }.joined().shortened(toBytes: limitBytes / 4 * 3, atLine: true) + made
         return head + report.shortened(toBytes: limitBytes - head.utf8.count - foot.utf8.count, atLine: true) + foot
     }
 
@@ -32,6 +34,8 @@ struct ReportFrame {
         case "unknown_tool_requested":
             "The model requested a tool that this agent does not have; the request was refused."
         case "unknown_finding_cited": "The model cited a finding that no tool reported."
+        case SafetyReport.unfinishedPatch: "The patch may be incomplete: the model did not finish."
+        case SafetyReport.failingPatch: "The tests did not pass with the patch."
         default: "This result was flagged: \(SafeMarkdown.code(flag))."
         }
     }

@@ -29,7 +29,9 @@ struct Synthesiser: Sendable {
         let tally = Tally.words(counts) + Tally.hidden(suppressed: suppressed, inBaseline: inBaseline)
         let subject = Subject(declaration: declaration, input: input)
         let recommendations = Recommendations.from(findings, limit: limits.recommendations)
-        let notes = input.notes + evidence.remarks + ToolFailure.among(runs).map(\.sentence)
+        let failures = ToolFailure.among(runs)
+        let remarks = input.notes + evidence.remarks
+        let notes = remarks + failures.map(\.sentence)
         // The Coverage section of a partial result lists the skipped files already.
         let shownNotes = notes.filter { !(coverage.partial && $0.hasPrefix(Skipped.notePrefix)) }
         let report = Report(
@@ -40,7 +42,9 @@ struct Synthesiser: Sendable {
             summary: examined
                 ? Summary.text(subject, evidence: evidence, findings: findings, tally: tally)
                     .followed(by: coverage.warning, limitBytes: limits.summaryBytes)
-                : Summary.ofNothing(subject, notes: notes, sought: runs.allSatisfy(\.ok) ? declaration.seeks : ""),
+                : Summary.ofNothing(
+                    subject, notes: failures.map(\.message.sentence) + remarks,
+                    sought: failures.isEmpty ? declaration.seeks : ""),
             findings: findings, omittedFindings: omitted, findingCounts: counts, recommendations: recommendations,
             notes: notes, artifacts: evidence.flatMap(\.artifacts),
             qualityScore: scores.quality, confidence: scores.confidence, durationSeconds: 0, provider: Self.provider,

@@ -1,4 +1,5 @@
 import JSON
+import Patches
 
 /// A document that a tool has made, ready to be saved and used: a chart, a manifest, a changelog.
 public struct Artifact: Sendable, Hashable, Codable {
@@ -12,6 +13,9 @@ public struct Artifact: Sendable, Hashable, Codable {
         self.mediaType = mediaType
         self.content = content
     }
+
+    /// A patch is checked when it is written, and stored byte for byte.
+    public var isPatch: Bool { name == Patch.artifactName }
 
     enum CodingKeys: String, CodingKey {
         case name, content

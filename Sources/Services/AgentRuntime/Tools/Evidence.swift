@@ -15,6 +15,8 @@ public struct Evidence: Sendable, Hashable {
     public var notes: [String]
     /// What the tool has made.
     public var artifacts: [Artifact]
+    /// Texts that the tool has fetched, by URL, for the model's file tools. They are not part of the result.
+    public var documents: [Artifact] = []
     public var coverage: Coverage
     /// Checks that did not run, each as a phrase that can follow "Not checked:". They make the result partial.
     public var uncheckedParts: [String] = []

@@ -12,6 +12,9 @@ public protocol SourceTool: Tool {
 
 /// What a `SourceTool` works on.
 public struct Sources {
+    /// Set when findings are compared one by one, so that repeats must not be folded.
+    public static let unfoldedArgument = "unfolded"
+
     public let tree: SourceTree
     public let arguments: JSONValue
     public let limits: Limits

@@ -54,11 +54,19 @@ public enum RemoteInput: Sendable, Hashable {
 
     private static func git(_ text: Substring) throws(AgentError) -> RemoteInput {
         let parts = text.split(separator: "#", maxSplits: 1).map(String.init)
-        let (url, ref) = (try url(parts.first ?? ""), parts.dropFirst().first)
+        var address = parts.first ?? ""
+        // Azure DevOps repeats the organization as the user name, which is then no credential.
+        let segments = address.split(separator: "/")
+        if segments.count > 2, segments[1].hasPrefix("\(segments[2])@"), !segments[2].contains(":") {
+            address = address.replacing("//\(segments[2])@", with: "//", maxReplacements: 1)
+        }
+        let (url, ref) = (try url(address), parts.dropFirst().first)
         guard !url.pathAndQuery.contains("?") else { throw invalid("a git URL cannot have a query") }
-        if let ref {
+        // `BASE...HEAD` names the merge base of two refs.
+        for ref in ref?.split(separator: "...", maxSplits: 1, omittingEmptySubsequences: false) ?? [] {
             // Anything else would be an option or a refspec to git.
-            let isName = ref.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F && !"~^:?*[\\".utf8.contains($0) }
+            let isName =
+                !ref.isEmpty && ref.utf8.allSatisfy { $0 > 0x20 && $0 != 0x7F && !"~^:?*[\\".utf8.contains($0) }
             guard isName, !ref.hasPrefix("-"), !ref.hasPrefix("+"), !ref.contains(".."), ref.utf8.count <= 255 else {
                 throw invalid("the part after # must be a branch, a tag or a full commit ID")
             }

@@ -91,7 +91,7 @@ public struct Workspace: Sendable, Hashable {
         return closed.contains { Self.holds($0, real) } ? nil : roots.first { Self.holds($0, real) }
     }
 
-    private static func holds(_ folder: String, _ path: String) -> Bool {
+    static func holds(_ folder: String, _ path: String) -> Bool {
         path == folder || folder == "/" || path.hasPrefix(folder + "/")
     }
 
@@ -108,7 +108,7 @@ public struct Workspace: Sendable, Hashable {
         return "/" + parts.joined(separator: "/")
     }
 
-    private static func realPath(_ path: String) -> String? {
+    static func realPath(_ path: String) -> String? {
         guard let resolved = realpath(path, nil) else { return nil }
         defer { free(resolved) }
         return String(cString: resolved)

@@ -35,6 +35,8 @@ public enum FileRole: String, Sendable, Hashable, Codable, CaseIterable {
     /// Whether a directory of this name holds tests.
     public static func isTestDirectory(_ name: some StringProtocol) -> Bool {
         let lowercased: String = name.lowercased()
+        // `tests_unit` and `integrationtest`, but not `test-runner`, which may be a product.
+        if qualifiedTestDirectories.contains(lowercased) { return true }
         // `CartTests`, `Cart.Test` and `e2e-tests`, but not `contests`.
         return testDirectories.contains(lowercased) || name.hasSuffix("Tests") || name.hasSuffix("Test")
             || ["-tests", "_tests", "-test", "_test", "-fixtures", "_fixtures"].contains(where: lowercased.hasSuffix)
@@ -80,6 +82,8 @@ public enum FileRole: String, Sendable, Hashable, Codable, CaseIterable {
             && Language.byExtension[String(suffix)]?.isProgramming == true
         // Perl's convention of `t/` is also followed elsewhere.
         if isSpec || names.first == "t" || places.contains(where: { isTestDirectory($0) }) { return .test }
+        // Deeper in a tree, `testing` is usually a library's support for its users' tests.
+        if names.first == "testing" { return .test }
         if packages == nil, isTestFile(name, words: words) { return .test }
         if names.contains(where: exampleDirectories.contains) { return .example }
         if words.dropFirst().contains(where: { $0 == "example" || $0 == "sample" }) { return .example }
@@ -97,6 +101,7 @@ public enum FileRole: String, Sendable, Hashable, Codable, CaseIterable {
         }
         guard Language.byExtension[String(suffix)]?.isProgramming == true else { return false }
         if suffix == "go", stem.contains("_test_") || stem.hasSuffix("_fuzz") { return true }
+        if ["_tests", "-test", "-tests"].contains(where: { stem.hasSuffix($0) }) { return true }
         let written: Substring = name.prefix { $0 != "." }
         return stem.hasPrefix("test_") || ["conftest", "tests", "test"].contains(stem) || written.hasSuffix("Tests")
             || written.hasSuffix("Test") || (stem.hasSuffix("_spec") && ["rb", "lua"].contains(suffix))
@@ -106,8 +111,21 @@ public enum FileRole: String, Sendable, Hashable, Codable, CaseIterable {
     private static let testDirectories: Set<String> = [
         "test", "tests", "__tests__", "testdata", "test-data", "test_data", "fixtures", "__fixtures__", "__mocks__",
         "__snapshots__", "testfixtures", "testutil", "testutils", "test-utils", "testsuite", "unittests", "e2e",
-        "cypress", "playwright", "benches", "benchmarks", "fuzz",
+        "cypress", "playwright", "benches", "benchmarks", "fuzz", "__test__", "__spec__", "__specs__",
     ]
+    private static let qualifiedTestDirectories: Set<String> = {
+        let qualifiers = [
+            "unit", "integration", "e2e", "functional", "acceptance", "regression", "smoke", "system", "browser",
+            "cases", "suite", "suites", "helpers", "support", "utils",
+        ]
+        var names: Set<String> = []
+        for qualifier in qualifiers {
+            for word in ["test", "tests"] {
+                names.formUnion([qualifier + word, word + qualifier, "\(word)-\(qualifier)", "\(word)_\(qualifier)"])
+            }
+        }
+        return names
+    }()
     private static let exampleDirectories: Set<String> = [
         "example", "examples", "_examples", "sample", "samples", "demo", "demos", "tutorial", "tutorials", "docs_src",
     ]

@@ -21,6 +21,11 @@ public struct Finding: Sendable, Hashable, Codable {
     public var role: FileRole
     /// Like `id`, but also independent of where the target is located. Empty in results of older versions.
     public var fingerprint: String
+    /// Why a model thinks that the finding is wrong. It changes neither the severity nor the counts.
+    public var doubt: String?
+
+    /// The rule of the findings that a model has added.
+    public static let modelRule = "model.review"
 
     public init(
         id: String, rule: String, severity: Severity, certainty: Certainty, title: String, description: String,
@@ -55,6 +60,7 @@ public struct Finding: Sendable, Hashable, Codable {
         cwe = try container.decodeIfPresent(String.self, forKey: .cwe)
         role = try container.decodeIfPresent(FileRole.self, forKey: .role) ?? .product
         fingerprint = try container.decodeIfPresent(String.self, forKey: .fingerprint) ?? ""
+        doubt = try container.decodeIfPresent(String.self, forKey: .doubt)
     }
 }
 

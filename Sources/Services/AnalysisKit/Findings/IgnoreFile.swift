@@ -40,11 +40,15 @@ public struct IgnoreFile: Sendable {
 
     /// - Parameter path: relative to the target. The last entry that matches decides.
     public func ignores(_ finding: Finding, at path: String) -> Bool {
-        if fingerprints.contains(finding.fingerprint) { return true }
+        fingerprints.contains(finding.fingerprint) || ignores(path, rule: finding.rule)
+    }
+
+    /// Without a rule, this reads the entries as those of a `.gitignore`.
+    public func ignores(_ path: String, rule: String = "") -> Bool {
         guard !entries.isEmpty else { return false }
         let components: [String] = path.split(separator: "/").map(String.init)
         let entry: Entry? = entries.last { entry in
-            (entry.rules.isEmpty || entry.rules.contains { fnmatch($0, finding.rule, 0) == 0 })
+            (entry.rules.isEmpty || entry.rules.contains { fnmatch($0, rule, 0) == 0 })
                 && Self.matches(entry, components)
         }
         return entry?.isNegated == false

@@ -15,10 +15,10 @@ extension SourceFile {
             isCut = (start > shown.startIndex, end < shown.endIndex)
             shown = shown[start..<end]
         }
-        let wide =
-            max(
-                line.startIndex, shown.startIndex - Self.maskingMargin)..<min(
-                line.endIndex, shown.endIndex + Self.maskingMargin)
+        // The name of a secret can be on the line before its value.
+        let previous = lineBytes(max(1, self.line(at: offset) - 1))
+        let wideStart = max(previous.startIndex, shown.startIndex - Self.maskingMargin)
+        let wide = wideStart..<min(line.endIndex, shown.endIndex + Self.maskingMargin)
         let secrets = SecretScanner.secrets(in: bytes, range: wide, unquotedValues: language.isConfiguration)
         let text = SecretScanner.masked(bytes, range: shown.startIndex..<shown.endIndex, secrets: secrets)
         return ((isCut.before ? "…" : "") + text).shortened(toBytes: limit + 32) + (isCut.after ? "…" : "")

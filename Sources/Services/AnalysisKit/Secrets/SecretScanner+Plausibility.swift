@@ -49,9 +49,12 @@ extension SecretScanner {
 
     private static func isCredentialValue(_ range: Range<Int>, in bytes: [UInt8]) -> Bool {
         let value = bytes[range]
-        // Translations, URLs, regular expressions and lists.
-        guard value.allSatisfy({ $0 < 128 && !"[]|".utf8.contains($0) }), !ByteSearch.contains("://", in: value) else {
-            return false
+        // Translations and URLs.
+        guard value.allSatisfy({ $0 < 128 }), !ByteSearch.contains("://", in: value) else { return false }
+        // Regular expressions and lists.
+        if value.contains(where: { "[]|".utf8.contains($0) }) {
+            let candidate = CandidateValue(value)
+            guard candidate.isRandom || (candidate.mixesDigits && !candidate.isTemplate) else { return false }
         }
         let before: [UInt8] = bytes[max(0, range.lowerBound - 80)..<range.lowerBound].map(Ascii.lowercased)
         let word = before.split { !Ascii.isName($0) && $0 != UInt8(ascii: "-") }.last ?? []

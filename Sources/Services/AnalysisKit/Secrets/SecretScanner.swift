@@ -43,11 +43,49 @@ public struct SecretScanner {
         return text
     }
 
-    /// A text with its secrets masked.
+    /// A text with its secrets masked. It keeps its line breaks. Pass whole files: a secret can span lines.
     public static func masked(_ text: String) -> String {
         let bytes = Array(text.utf8)
-        let secrets = secrets(in: bytes, range: 0..<bytes.count, unquotedValues: true)
-        return secrets.isEmpty ? text : masked(bytes, range: 0..<bytes.count, secrets: secrets)
+        let found = mergedSecrets(in: bytes, unquotedValues: true)
+        return found.isEmpty ? text : masked(bytes, range: bytes.indices, secrets: found)
+    }
+
+    /// The bytes of a whole file that must not be shown.
+    public static func maskedRanges(in bytes: [UInt8], unquotedValues: Bool) -> [Range<Int>] {
+        mergedSecrets(in: bytes, unquotedValues: unquotedValues).map { $0.range.dropFirst($0.publicPrefix) }
+    }
+
+    private static func mergedSecrets(in bytes: [UInt8], unquotedValues: Bool) -> [Secret] {
+        var found = secrets(in: bytes, range: bytes.indices, unquotedValues: unquotedValues)
+        guard !found.isEmpty else { return [] }
+        // A value without quotes can include the name of the next secret, which hides that one from the first scan.
+        found += secrets(in: bytes, range: bytes.indices, unquotedValues: false)
+        found += found.filter { $0.rule.id == SecretPattern.privateKey.id }.flatMap { keyLines(after: $0, in: bytes) }
+        var merged: [Secret] = []
+        for secret in found.sorted(by: { $0.range.lowerBound < $1.range.lowerBound }) {
+            if let last = merged.last?.range, last.overlaps(secret.range) {
+                merged[merged.count - 1].range = last.lowerBound..<max(last.upperBound, secret.range.upperBound)
+            } else {
+                merged.append(secret)
+            }
+        }
+        return merged
+    }
+
+    /// The Base64 lines that follow the header of a private key, however they are quoted or indented.
+    private static func keyLines(after header: Secret, in bytes: [UInt8]) -> [Secret] {
+        let rest = bytes[(header.range.lowerBound + header.publicPrefix)...].prefix(longestKeyBytes)
+        let footer = rest.indices.first { rest[$0...].starts(with: dashes) }
+        let words = rest[..<(footer ?? rest.endIndex)].split {
+            !Ascii.isLetter($0) && !Ascii.isDigit($0) && !"+/=".utf8.contains($0)
+        }
+        func isKeyMaterial(_ word: ArraySlice<UInt8>) -> Bool {
+            word.count >= 40 || word.starts(with: "MII".utf8) || word.starts(with: "b3Blbn".utf8)
+                || (word.count >= 16 && CandidateValue(word).mixesDigits)
+        }
+        let isComplete = footer.map { rest[$0...].starts(with: "-----END".utf8) } == true
+        return words.drop { !isKeyMaterial($0) }.filter { isComplete ? $0.count > 1 : isKeyMaterial($0) }
+            .map { Secret(rule: header.rule, range: $0.indices, publicPrefix: 0) }
     }
 
     private func scan() -> [Secret] {
@@ -76,7 +114,7 @@ public struct SecretScanner {
     }
 
     /// A secret that shows by its own bytes. Only asked at the beginning of a word or at a sign.
-    private func secret(at position: Int, byte: UInt8) -> Secret? {
+    func secret(at position: Int, byte: UInt8) -> Secret? {
         switch byte {
         case 45: return privateKey(at: position)
         case 58: return urlPassword(at: position)
@@ -139,17 +177,28 @@ public struct SecretScanner {
         while next < limit {
             switch bytes[next] {
             case 64:
-                guard let colon, next - colon - 1 >= 4, !isPlaceholder(colon + 1..<next) else { return nil }
-                return Secret(rule: SecretPattern.urlPassword, range: colon + 1..<next, publicPrefix: 0)
+                guard let colon else { return nil }
+                // The password may contain `@` itself.
+                let rest = bytes[next..<limit].prefix { Ascii.isName($0) || "@!#$%^*+-.".utf8.contains($0) }
+                let password = (colon + 1)..<(rest.lastIndex(of: UInt8(ascii: "@")) ?? next)
+                guard isURLPassword(password) else { return nil }
+                return Secret(rule: SecretPattern.urlPassword, range: password, publicPrefix: 0)
             case 58: colon = colon ?? next
-            case 47, 63, 35, Ascii.quote, Ascii.apostrophe, Ascii.backtick, 60, 62, 123, 125, 40, 41, Ascii.backslash,
-                0...32:
+            case UInt8(ascii: "?"), Ascii.hash, Ascii.openParenthesis, Ascii.closeParenthesis:
+                // After a host or a port, these end the authority.
+                guard let colon, !bytes[(colon + 1)..<next].allSatisfy(Ascii.isDigit) else { return nil }
+            case 47, Ascii.quote, Ascii.apostrophe, Ascii.backtick, 60, 62, 123, 125, Ascii.backslash, 0...32:
                 return nil
             default: break
             }
             next += 1
         }
         return nil
+    }
+
+    private func isURLPassword(_ value: Range<Int>) -> Bool {
+        let isTemplate = bytes[value].contains(Ascii.openParenthesis) && CandidateValue(bytes[value]).isTemplate
+        return value.count >= 4 && !isTemplate && !isPlaceholder(value)
     }
 
     func matches(_ mark: [UInt8], at position: Int) -> Bool {
@@ -164,6 +213,7 @@ public struct SecretScanner {
         return end
     }
 
+    private static let longestKeyBytes = 64 * 1024
     private static let keyBegin = Array("-----BEGIN ".utf8)
     private static let dashes = Array("-----".utf8)
     private static let tokenBegin = Array("eyJ".utf8)

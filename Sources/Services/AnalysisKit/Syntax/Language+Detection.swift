@@ -8,14 +8,16 @@ extension Language {
     public static func told(by path: String, _ bytes: [UInt8]) -> Language? {
         let name = path.split(separator: "/").last.map(String.init) ?? path
         if let known = byFilename[name.lowercased()] { return known }
-        if name.hasPrefix("Dockerfile") || name.hasSuffix(".Dockerfile") { return .dockerfile }
+        if ["Dockerfile", "Containerfile"].contains(name.prefix { $0 != "." && $0 != "-" }) { return .dockerfile }
         if name.hasPrefix(".env") { return .ini }
         if let dot = name.lastIndex(of: "."), dot != name.startIndex {
             let suffix = name[name.index(after: dot)...].lowercased()
             if suffix == "h" { return looksLikeCpp(bytes) ? .cpp : .c }
             if let known = byExtension[suffix] { return known }
         }
-        return byFirstLine(bytes)
+        if let known = byFirstLine(bytes) { return known }
+        let lowercased = name.lowercased()
+        return lowercased.contains("dockerfile") || lowercased.contains("containerfile") ? .dockerfile : nil
     }
 
     /// The language of code without a name: the one whose telling words are met most often, if no other is as likely.

@@ -38,7 +38,8 @@ struct LinkCheck {
             guard destination.isEmpty || !fragment.isEmpty else { return nil }
             // An empty destination is a common way to show a badge without a link.
             if destination.isEmpty { return Self.informational(Self.deadFile) }
-            return hasAnchor(fragment, in: document.anchors) || document.hasGeneratedParts ? nil : Self.deadHeading
+            if document.hasGeneratedParts { return nil }
+            return hasAnchor(fragment, in: document.anchors, from: folder) ? nil : Self.deadHeading
         }
         // DocC finds symbols and images by their names, wherever they lie.
         guard !path.contains(".docc/") else { return nil }
@@ -70,7 +71,7 @@ struct LinkCheck {
             return isUncertain ? Self.informational(Self.deadFile) : Self.deadFile
         case .present:
             guard !fragment.isEmpty, let known = anchors(of: place.path, from: place.folder) else { return nil }
-            return hasAnchor(fragment, in: known) ? nil : Self.deadHeading
+            return hasAnchor(fragment, in: known, from: folder) ? nil : Self.deadHeading
         }
     }
 
@@ -128,15 +129,20 @@ struct LinkCheck {
         }
     }
 
-    private func hasAnchor(_ fragment: String, in anchors: Set<String>) -> Bool {
+    private mutating func hasAnchor(_ fragment: String, in anchors: Set<String>, from folder: String) -> Bool {
         let name = Self.decoded(fragment)
         // `#L12` names a line, `#:~:text=` a passage; `#top` always exists.
         if name.hasPrefix(":~:") || ["top", "readme"].contains(name.lowercased()) { return true }
         if name.hasPrefix("L"), name.dropFirst().first?.isNumber == true { return true }
         let plain = name.hasPrefix("user-content-") ? String(name.dropFirst("user-content-".count)) : name
-        // Renderers differ in whether punctuation becomes a hyphen.
-        let key = MarkdownAnchor.key(plain)
-        return anchors.contains(key) || anchors.contains { $0.filter { $0 != "-" } == key.filter { $0 != "-" } }
+        if [name, plain].contains(where: { MarkdownAnchor.matches($0, in: anchors, ignoringPunctuation: false) }) {
+            return true
+        }
+        let usesMkDocs = ProjectFolder.directories(from: folder, to: project.top).contains { directory in
+            ["mkdocs.yml", "mkdocs.yaml"].contains { project.presence(of: $0, from: directory) == .present }
+        }
+        guard !usesMkDocs, isInSite(folder) else { return false }
+        return MarkdownAnchor.matches(plain, in: anchors, ignoringPunctuation: true)
     }
 
     private mutating func anchors(of path: String, from folder: String) -> Set<String>? {

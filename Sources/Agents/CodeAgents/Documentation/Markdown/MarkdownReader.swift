@@ -100,7 +100,7 @@ struct MarkdownReader {
                     if attribute == "href=" || attribute == "src=" {
                         addLink(value, line: line + place)
                     } else {
-                        document.anchors.insert(MarkdownAnchor.key(value))
+                        document.anchors.insert(value.lowercased())
                     }
                 }
             }

@@ -41,12 +41,17 @@ struct InventoryTool: SourceTool {
         var tallies: [TestCase.Framework: Tally] = [:]
         var assertions = Assertions()
         var suspects: [(finding: Finding, file: SourceFile, calls: [UInt64])] = []
+        var macros: [String: Int] = [:]
+        for file in sources.files where file.role != .vendored {
+            try sources.interrupt.check()
+            macros.merge(TestFinder.testMacros(in: file), uniquingKeysWith: min)
+        }
         for file in sources.files where PublicSymbolFinder.covers(file.language) && file.role != .vendored {
             try sources.interrupt.check()
             // Rust keeps unit tests beside the code.
-            guard file.isTest || file.language == .rust else { continue }
+            guard file.isTestCode || file.language == .rust else { continue }
             let view = CodeView(file)
-            let tests = TestFinder.tests(in: view, framework: frameworks.framework(of: file))
+            let tests = TestFinder.tests(in: view, framework: frameworks.framework(of: file), macros: macros)
             if file.isTest || !tests.isEmpty { assertions.addHelpers(in: view, tests: tests) }
             if case let cases = tests.filter({ !$0.isGroup }), let framework = cases.first?.framework {
                 for test in cases {

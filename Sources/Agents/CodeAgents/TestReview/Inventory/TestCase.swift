@@ -47,7 +47,8 @@ struct TestFinder {
 
     /// In the order of the file.
     /// - Parameter framework: the one that the file's `package.json` names.
-    static func tests(in view: CodeView, framework: TestCase.Framework?) -> [TestCase] {
+    /// - Parameter macros: the project's `testMacros`.
+    static func tests(in view: CodeView, framework: TestCase.Framework?, macros: [String: Int] = [:]) -> [TestCase] {
         var finder = TestFinder(view: view)
         switch view.file.language {
         case .swift: finder.findSwift()
@@ -55,7 +56,7 @@ struct TestFinder {
         case .javascript, .typescript: finder.findScript(declared: framework)
         case .go: finder.findGo()
         case .java: finder.findJava()
-        case .rust: finder.findRust()
+        case .rust: finder.findRust(in: 0..<view.count, macros: macros)
         default: break
         }
         return finder.found
@@ -63,7 +64,7 @@ struct TestFinder {
 
     /// The statements between the braces that open behind a position.
     func braces(after position: Int, within tokens: Int = 80) -> Range<Int>? {
-        let end = min(view.count, position + tokens)
+        let end = min(view.count, view.skip(position, before: view.count) + tokens)
         guard let open = view.first([.openBrace, .semicolon, .closeBrace], from: position, before: end),
             view.symbol(open) == .openBrace, let close = view.partner(open)
         else { return nil }
@@ -91,5 +92,22 @@ struct TestFinder {
             next = end ?? behind
         }
         return (arguments, next)
+    }
+}
+
+extension SourceFile {
+    /// Whether the file is test code by its path, or uses a test framework and declares tests.
+    var isTestCode: Bool {
+        if isTest { return true }
+        let marks: [String] =
+            switch language {
+            case .swift: ["import XCTest", "import Testing"]
+            case .java: ["junit.", "org.testng"]
+            case .python: ["TestCase)"]
+            case .javascript, .typescript: ["\ndescribe(", "\ntest(", "\nit(", "  it("]
+            default: []
+            }
+        return marks.contains { ByteSearch.contains($0, in: bytes) }
+            && !TestFinder.tests(in: CodeView(self), framework: nil).isEmpty
     }
 }

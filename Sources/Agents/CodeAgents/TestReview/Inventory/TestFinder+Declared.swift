@@ -112,7 +112,9 @@ extension TestFinder {
     /// `func TestName(t *testing.T)`.
     mutating func findGo() {
         guard view.file.path.hasSuffix("_test.go") else { return }
-        for position in 0..<view.count where view.symbol(position) == .func {
+        for position in 0..<view.count where view.isName(position) {
+            if let test = suiteMethod(at: position) ?? ginkgoSpec(at: position) { found.append(test) }
+            guard view.symbol(position) == .func else { continue }
             let name = view.text(position + 1)
             guard name.hasPrefix("Test"), name != "TestMain", name.dropFirst(4).first?.isLowercase != true,
                 view.symbol(position + 2) == .openParenthesis,
@@ -127,6 +129,30 @@ extension TestFinder {
         }
     }
 
+    /// `func (s *Suite) TestName()` of testify and gocheck, which assert through the suite's own methods.
+    private func suiteMethod(at position: Int) -> TestCase? {
+        guard view.symbol(position) == .func, let receiver = view.partner(position + 1),
+            view.text(receiver + 1).hasPrefix("Test"), let close = view.partner(receiver + 2),
+            close == receiver + 3 || view.text(close - 1) == "C", view.symbol(close + 1) == .openBrace,
+            let body = braces(after: receiver + 2)
+        else { return nil }
+        return TestCase(
+            framework: .go, name: view.text(receiver + 1), offset: view.tokens[receiver + 1].start, body: body,
+            hasExpectation: !body.isEmpty)
+    }
+
+    /// Ginkgo's `It("name", func() { … })`.
+    private func ginkgoSpec(at position: Int) -> TestCase? {
+        guard view.kind(position + 2) == .string, let close = view.partner(position + 1), close > position else {
+            return nil
+        }
+        let word = view.text(position)
+        guard ["It", "FIt", "XIt", "PIt", "Specify"].contains(word) else { return nil }
+        return TestCase(
+            framework: .go, name: view.text(position + 2).unquoted ?? word, offset: view.tokens[position].start,
+            body: (position + 3)..<close, isSkipped: word == "XIt" || word == "PIt", isFocused: word == "FIt")
+    }
+
     /// Methods with `@Test` and its relatives.
     mutating func findJava() {
         var position = 0
@@ -137,7 +163,7 @@ extension TestFinder {
             }
             let (attributes, next) = attributes(from: position)
             position = max(position + 1, next)
-            let kinds = ["Test", "ParameterizedTest", "RepeatedTest", "Property"]
+            let kinds = ["Test", "ParameterizedTest", "RepeatedTest", "Property", "TestFactory", "TestTemplate", "Theory"]
             guard let kind = kinds.first(where: { attributes[$0] != nil }),
                 let list = view.first(
                     [.openParenthesis, .openBrace, .semicolon], from: next, before: min(view.count, next + 20)),
@@ -147,31 +173,22 @@ extension TestFinder {
                 TestCase(
                     framework: .junit, name: view.text(list - 1), offset: view.tokens[list - 1].start, body: body,
                     isSkipped: attributes["Disabled"] != nil || attributes["Ignore"] != nil,
-                    hasExpectation: attributes[kind]?.contains("expected") == true))
+                    hasExpectation: attributes[kind]?.contains("expected") == true || kind == "TestFactory"))
             position = body.upperBound
         }
+        if found.isEmpty { findUnannotatedJava() }
     }
 
-    /// Functions with `#[test]`, or an attribute of a runtime that ends so.
-    mutating func findRust() {
-        var position = 0
-        while position < view.count {
-            guard view.symbol(position) == .hash else {
-                position += 1
-                continue
-            }
-            let (attributes, next) = attributes(from: position)
-            position = max(position + 1, next)
-            guard attributes["test"] != nil,
-                let function = view.first([.fn, .openBrace], from: next, before: min(view.count, next + 8)),
-                view.symbol(function) == .fn, let body = braces(after: function + 2)
+    /// JUnit 3 runs the methods `public void test…()` of a `TestCase`.
+    private mutating func findUnannotatedJava() {
+        guard (0..<view.count).contains(where: { view.text($0) == "extends" && view.text($0 + 1).hasSuffix("TestCase") })
+        else { return }
+        for name in 0..<view.count where view.symbol(name - 2) == .public && view.symbol(name - 1) == .void {
+            guard view.text(name).hasPrefix("test"), view.partner(name + 1) == name + 2,
+                let body = braces(after: name + 1)
             else { continue }
             found.append(
-                TestCase(
-                    framework: .cargo, name: view.text(function + 1), offset: view.tokens[function + 1].start,
-                    body: body,
-                    isSkipped: attributes["ignore"] != nil, hasExpectation: attributes["should_panic"] != nil))
-            position = body.upperBound
+                TestCase(framework: .junit, name: view.text(name), offset: view.tokens[name].start, body: body))
         }
     }
 }

@@ -5,13 +5,17 @@ extension TestFinder {
     private static let tests: Set<String> = ["test", "it", "fit", "xit", "xtest", "specify"]
     private static let modifiers: Set<String> = [
         "skip", "only", "each", "todo", "concurrent", "serial", "sequential", "parallel", "failing", "fails",
-        "describe",
+        "describe", "for", "skipIf", "runIf",
     ]
+    /// Modifiers with arguments of their own, before those of the test.
+    private static let calledModifiers: Set<String> = ["each", "for", "skipIf", "runIf"]
+    private static let namespaces: Set<String> = ["Deno", "QUnit", "tap"]
 
     /// Calls such as `test('name', () => { … })`, with `.skip`, `.only` and `.each`.
     mutating func findScript(declared: TestCase.Framework?) {
         let framework = importedFramework() ?? declared ?? guessedFramework()
-        for position in 0..<view.count where view.isName(position) && view.symbol(position - 1) != .dot {
+        for position in 0..<view.count where view.isName(position) {
+            if view.symbol(position - 1) == .dot, !Self.namespaces.contains(view.text(position - 2)) { continue }
             let word = view.text(position)
             var isGroup = Self.groups.contains(word)
             guard isGroup || Self.tests.contains(word) else { continue }
@@ -25,7 +29,7 @@ extension TestFinder {
             guard marks.isSubset(of: Self.modifiers) else { continue }
             isGroup = isGroup || marks.contains("describe")
             // The table of `each` stands in brackets of its own, or in a template.
-            if marks.contains("each") { next = view.skip(next, before: view.count) }
+            if !marks.isDisjoint(with: Self.calledModifiers) { next = view.skip(next, before: view.count) }
             guard view.symbol(next) == .openParenthesis, let close = view.partner(next),
                 [.string, .interpolation].contains(view.kind(next + 1)),
                 marks.contains("todo") || hasCallback(next) || (word == "it" && next + 2 == close)

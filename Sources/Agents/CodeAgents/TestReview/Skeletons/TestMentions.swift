@@ -27,7 +27,7 @@ struct TestMentions {
                 }
                 continue
             }
-            let tests = file.isTest ? 0 : file.inlineTestsOffset ?? .max
+            let tests = file.isTestCode ? 0 : file.inlineTestsOffset ?? .max
             if tests < .max { languages.insert(Self.family(file.language)) }
             take(file, testsFrom: tests)
         }

@@ -38,6 +38,7 @@ struct ColumnProfiler {
     var firstMissingLine: Int = 0
     private var greatest = GreatestValues()
     private var least = GreatestValues()
+    private var units = ColumnUnits()
     private var strays = Examples<(line: Int, text: String)>()
     /// The values of a text column that are neither numbers nor dates.
     private var words = Examples<(line: Int, text: String)>()
@@ -57,12 +58,14 @@ struct ColumnProfiler {
         votes.present &+= 1
         var (kind, readings) = (DataColumn.Kind.text, Readings(first: .nan, second: .nan))
         var isLongInteger = false
+        var unit: NumberText.Unit?
         if plan.kind == .date, let date = DateText.parse(text) {
             (kind, readings) = (.date, date)
             votes.dates.add(date, text)
         } else if let number = NumberText.parse(text) {
             (kind, readings) = (.number, number.readings)
             votes.numbers.add(readings, text)
+            unit = number.unit
             if number.plainDigits > 0 {
                 votes.plainIntegers &+= 1
                 votes.integerLengths |= 1 &<< UInt64(truncatingIfNeeded: number.plainDigits)
@@ -101,7 +104,9 @@ struct ColumnProfiler {
             values.append(value)
         }
         // Long identifiers differ in digits that a Double does not hold. Adding 0 turns -0 into 0.
-        let hash = isLongInteger ? text.fingerprint : (value + 0).bitPattern.mixed
+        var hash = isLongInteger ? text.fingerprint : (value + 0).bitPattern.mixed
+        // Equal amounts in different currencies are different values.
+        if let unit { hash &+= UInt64(units.add(value, unit: unit, line: line)) << 32 }
         counter.add(hash, text: isKey ? text : .none, budget: &budget)
         return hash
     }
@@ -113,17 +118,19 @@ struct ColumnProfiler {
     mutating func finish(plan: ColumnPlan, rows: Int, weight: Int, sample: [Int]) -> DataColumn {
         var all: [Double] = []
         swap(&all, &values)
-        let kept = plan.isQuantity ? sample.map { $0 < all.count ? all[$0] : .nan } : []
+        let kept = plan.isQuantity && !units.isMixed ? sample.map { $0 < all.count ? all[$0] : .nan } : []
         all.removeAll { $0.isNaN }
         let summary = NumberSummary(
             &all, count: present - strays.count, weight: weight, greatest: greatest.sorted,
             least: least.sorted.map { (-$0.value, $0.line) }, findsOutliers: plan.kind == .number)
+        let frequent = plan.isQuantity ? [] : counter.mostFrequent(DataColumn.frequentValues)
+        if plan.kind == .text { units.addTexts(words.items.map(\.text) + frequent.map(\.text)) }
         return DataColumn(
             name: name, kind: plan.kind, missing: rows - present, firstMissingLine: firstMissingLine,
             distinct: min(present, counter.distinct), isDistinctExact: counter.isExact,
-            frequent: plan.isQuantity ? [] : counter.mostFrequent(DataColumn.frequentValues),
+            frequent: frequent,
             strays: plan.kind == .text && holdsNumbers ? words : strays,
-            summary: summary, sample: kept)
+            summary: units.isMixed ? nil : summary, sample: kept, units: units)
     }
 
     /// Whether a text column is mostly numbers, with a few words such as `unknown` that are too frequent for its kind to

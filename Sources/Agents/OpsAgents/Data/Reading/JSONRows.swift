@@ -13,28 +13,58 @@ struct JSONRows: RowSource {
         var bytes: Int
     }
 
+    private static let searchDepth = 4
+
     /// Nil for one object on each line.
     let array: RowArray?
     let limits: Limits
 
     var usualDecimal: DecimalSign? { nil }
 
+    /// The position after the comments that some exports write before the document.
+    static func documentStart(_ head: Bytes) -> Int {
+        var index = JSONFlattener.skipSpaces(head, 0)
+        while JSONSyntaxFault.isComment(head, at: index) {
+            let terminator: StaticString = head.has("/*", at: index) ? "*/" : "\n"
+            while index < head.count, !head.has(terminator, at: index) { index += 1 }
+            index = JSONFlattener.skipSpaces(head, min(index + terminator.utf8CodeUnitCount, head.count))
+        }
+        return index
+    }
+
+    /// Why no rows were found in a document.
+    /// - Parameter isComplete: whether `head` is the whole file.
+    static func reasonForNoRows(in head: Bytes, isComplete: Bool) -> String {
+        let start = documentStart(head)
+        // The end of the head may cut a word such as `false`.
+        if let fault = JSONSyntaxFault.first(in: head, from: start), isComplete || fault.offset + 5 < head.count {
+            return fault.reason(in: head, firstLine: 1)
+        }
+        let requirement = "must be or contain an array of objects"
+        guard head.at(start) == "{" else { return "\(requirement), but is a single value" }
+        if let end = JSONFlattener.endOfValue(head, start), head.at(JSONFlattener.skipSpaces(head, end)) == "{" {
+            return "has several objects that span lines; write one on each line, or put them in an array"
+        }
+        let extent = isComplete ? "" : " and \(head.count / 1_024) KiB"
+        return "\(requirement), but is an object with no such array in its first \(searchDepth) levels\(extent)"
+    }
+
     /// Whether a complete value on the first line is followed by another line that begins with an object.
     static func hasObjectLines(_ head: Bytes) -> Bool {
-        let start = JSONFlattener.skipSpaces(head, 0)
+        let start = documentStart(head)
         guard head.at(start) == "{", let end = JSONFlattener.endOfValue(head, start) else { return false }
         return !head.part(start, end).contains(Ascii.newline) && head.at(JSONFlattener.skipSpaces(head, end)) == "{"
     }
 
     /// The document if it is an array, otherwise the longest array of objects that begins in `head`.
     static func rowArray(in head: Bytes) -> RowArray? {
-        let start = JSONFlattener.skipSpaces(head, 0)
+        let start = documentStart(head)
         if head.at(start) == "[" { return RowArray(path: "", offset: start, bytes: head.count) }
         return arrays(in: head, objectAt: start, path: []).max { $0.bytes < $1.bytes }
     }
 
     private static func arrays(in text: Bytes, objectAt start: Int, path: [String]) -> [RowArray] {
-        guard text.at(start) == "{", path.count < 4 else { return [] }
+        guard text.at(start) == "{", path.count < searchDepth else { return [] }
         var found: [RowArray] = []
         var (index, hasEscapes) = (JSONFlattener.skipSpaces(text, start + 1), false)
         while text.at(index) == "\"", let keyEnd = JSONFlattener.endOfString(text, index, &hasEscapes) {
@@ -73,22 +103,28 @@ struct JSONRows: RowSource {
             let text = Bytes(window.bytes)
             var start = JSONFlattener.skipSpaces(text, 0)
             if text.at(start) == "]" { return }
-            let isSeparated = isFirst || start == text.count || text[start] == ","
+            let firstLine = line
+            guard isFirst || start == text.count || text[start] == "," else {
+                let fault = JSONSyntaxFault(in: text, at: start, expected: .separator)
+                throw .unreadable(path: window.name, reason: fault.reason(in: text, firstLine: line))
+            }
             if !isFirst { start = JSONFlattener.skipSpaces(text, min(start + 1, text.count)) }
             let end = JSONFlattener.endOfValue(text, start)
-            if end == nil, isSeparated, !window.isAtEnd {
+            if end == nil, !window.isAtEnd {
                 try window.refill()
                 continue
             }
             line += Self.lineBreaks(text.part(0, start))
-            guard isSeparated, let end, end > start else { throw Self.invalid(window, line) }
+            guard let end, end > start, !JSONSyntaxFault.isComment(text, at: start) else {
+                throw Self.invalid(window, elementAt: start, firstLine: firstLine)
+            }
             let element = text.part(start, end)
             let innerLines = Self.lineBreaks(element)
             if element[0] != "{" {
                 let shown = element[0] == "\"" ? element.part(1, element.count - 1) : element
                 profiler.table.unread.add((line, shown.excerpt(limits.evidenceTextBytes / 2)))
             } else if try !rows.add(element, line: line, to: &profiler) {
-                throw Self.invalid(window, line)
+                throw Self.invalid(window, elementAt: start, firstLine: firstLine)
             }
             line += innerLines
             window.consume(end)
@@ -102,8 +138,11 @@ struct JSONRows: RowSource {
         return count
     }
 
-    private static func invalid(_ window: ByteWindow, _ line: Int) -> AgentError {
-        .unreadable(path: window.name, reason: "line \(line) is not valid JSON")
+    private static func invalid(_ window: ByteWindow, elementAt start: Int, firstLine: Int) -> AgentError {
+        let text = Bytes(window.bytes)
+        let fault =
+            JSONSyntaxFault.first(in: text, from: start) ?? JSONSyntaxFault(in: text, at: start, expected: .value)
+        return .unreadable(path: window.name, reason: fault.reason(in: text, firstLine: firstLine))
     }
 }
 

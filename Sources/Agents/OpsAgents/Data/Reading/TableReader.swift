@@ -20,7 +20,7 @@ enum DataFormat: String, CaseIterable, Sendable {
 
     /// By the first bytes. `[a],b` is a header, not an array.
     init(head: Bytes) {
-        let start = JSONFlattener.skipSpaces(head, 0)
+        let start = JSONRows.documentStart(head)
         let second = head.at(JSONFlattener.skipSpaces(head, start + 1))
         if head.at(start) == "{", second == "\"" || second == "}" {
             self = .json
@@ -81,7 +81,10 @@ struct TableReader {
             let array = hasLines ? nil : head.withUnsafeBufferPointer(JSONRows.rowArray)
             if !hasLines, !isTarget, 2 * (array?.bytes ?? 0) <= head.count { return [] }
             guard hasLines || array != nil || named == nil || head.allSatisfy(Ascii.isSpace) else {
-                throw .unreadable(path: file.path, reason: "must be or contain an array of objects")
+                let reason = head.withUnsafeBufferPointer {
+                    JSONRows.reasonForNoRows(in: $0, isComplete: $0.count < Self.headBytes)
+                }
+                throw .unreadable(path: file.path, reason: reason)
             }
             source = JSONRows(array: array, limits: limits)
         }

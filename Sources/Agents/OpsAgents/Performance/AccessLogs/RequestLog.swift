@@ -81,6 +81,7 @@ struct RequestLog {
         self = log
         skipped = omissions.skipped
         for failure in omissions.failures { note(failure) }
+        uncheckedParts += omissions.failures
         coverage.seen += omissions.failures.count * coverage.seen / max(1, files.count)
         if format != nil, files.isEmpty { note("No line matches parameters.format.") }
         addSummaryNotes()

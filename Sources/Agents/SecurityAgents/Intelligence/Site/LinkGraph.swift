@@ -1,6 +1,7 @@
 import AgentRuntime
 import AnalysisKit
 import Egress
+import WebAgents
 
 /// Which pages of a site link to which, and to which other sites. Pure: pages are handed in.
 struct LinkGraph: Sendable {

@@ -52,6 +52,7 @@ struct LinksTool: Tool {
         graph.connect()
         let (answered, all) = (graph.nodes.count { $0.status > 0 }, graph.nodes.count)
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: answered, seen: all))
+        if answered < all { evidence.uncheckedParts = ["\(Grouped.many(all - answered, "page")) (no response)"] }
         evidence.setFindings(
             graph.dead.map { link in
                 var finding = WebTool.finding(

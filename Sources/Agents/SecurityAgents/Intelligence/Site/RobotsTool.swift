@@ -2,6 +2,7 @@ import AgentRuntime
 import AnalysisKit
 import Egress
 import JSON
+import WebAgents
 
 /// What a site asks of crawlers, what it tells everybody by that, and what is wrong with it.
 struct RobotsTool: Tool {

@@ -2,6 +2,7 @@ import AgentRuntime
 import AnalysisKit
 import Egress
 import JSON
+import WebAgents
 
 extension ToolContext {
     /// The first page of the target, asked for once in a run. Silence is remembered, too, as a page without a status.

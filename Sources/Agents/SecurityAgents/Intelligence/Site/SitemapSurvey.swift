@@ -1,6 +1,7 @@
 import AgentRuntime
 import AnalysisKit
 import Egress
+import WebAgents
 
 /// What was found in the sitemaps of one site. Pure: pages are handed in.
 struct SitemapSurvey {
@@ -140,6 +141,7 @@ extension SitemapSurvey {
         evidence.setFindings(findings, limit: limits.findingsPerTool)
         guard read > 0 else { return evidence }
         evidence.coverage = Coverage(examined: read, seen: read + unread)
+        if unread > 0 { evidence.uncheckedParts = ["\(Grouped.many(unread, "sitemap")) beyond the limit"] }
         evidence.metrics = [Metric("sitemap_pages", "pages in sitemaps", Double(pages.count))]
         evidence.headline =
             "\(Grouped.many(pages.count, "page")) in \(Grouped.many(read, "sitemap")), \(Grouped.count(tried)) of them tried"

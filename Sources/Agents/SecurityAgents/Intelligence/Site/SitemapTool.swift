@@ -2,6 +2,7 @@ import AgentRuntime
 import AnalysisKit
 import Egress
 import JSON
+import WebAgents
 
 /// Whether a site's maps lead search engines to pages that are there.
 struct SitemapTool: Tool {

@@ -40,16 +40,16 @@ extension RequestDraft {
     private mutating func slackMessage() -> MappedRequest {
         let title = title(as: "header", atMost: 150)
         var blocks: [JSONValue] = [["type": "header", "text": ["type": "plain_text", "text": .string(title)]]]
-        let sections = RichText.pieces(of: text(as: "section").slack, atMost: 3_000)
-        for text in sections.prefix(45) {
-            blocks.append(["type": "section", "text": ["type": "mrkdwn", "text": .string(text)]])
-        }
-        if sections.count > 45 { cut("a message takes 50 blocks") }
+        let text = text(as: "section")
         let fields = details(as: "section fields", atMost: 10).map { detail -> JSONValue in
-            let value = RichText.pieces(of: RichText.slackPlain(detail.value), atMost: 1_900).first ?? ""
+            let value = fitted(RichText.slackPlain(detail.value), as: detail.label, atMost: 800)
             return ["type": "mrkdwn", "text": .string("*\(RichText.slackPlain(detail.label))*\n\(value)")]
         }
         if !fields.isEmpty { blocks.append(["type": "section", "fields": .array(fields)]) }
+        let sections = text.slackSections(beside: blocks)
+        if sections.last == RichText.shortenedNotice { cut("a message takes about 13,000 characters") }
+        blocks.insert(
+            contentsOf: sections.map { ["type": "section", "text": ["type": "mrkdwn", "text": .string($0)]] }, at: 1)
         // What notifications show, and clients without blocks.
         var body: [String: JSONValue] = ["text": .string(RichText.slackPlain(title)), "blocks": .array(blocks)]
         if let destination {
@@ -72,13 +72,11 @@ extension RequestDraft {
                 ])
         }
         text.blocks = details + text.blocks
-        if text.blocks.count > 100 {
-            cut("children takes 100 blocks, not \(text.blocks.count)")
-            text.blocks = Array(text.blocks.prefix(100))
-        }
+        let batches = text.notionBatches
+        if batches.count > 1 { cut("one request takes \(batches[0].count) of the \(batches.joined().count) blocks") }
         // The key is the property's id, which is the same whatever people call it.
         let name: JSONValue = ["title": .array(RichText.notionText([RichText.Run(text: title)]))]
-        var body: [String: JSONValue] = ["properties": ["title": name], "children": .array(text.notion)]
+        var body: [String: JSONValue] = ["properties": ["title": name], "children": .array(batches[0])]
         if let destination {
             let (kind, identifier) = destination.halves(at: ":") ?? ("page", destination)
             let key = ["database": "database_id", "data_source": "data_source_id"][kind] ?? "page_id"
@@ -90,9 +88,13 @@ extension RequestDraft {
     }
 
     private mutating func jiraIssue() -> MappedRequest {
+        let description = text(as: "fields.description")
+        if description.jira.written().count > RichText.jiraDocumentBytes {
+            cut("fields.description takes \(Grouped.count(RichText.jiraDocumentBytes)) bytes")
+        }
         var fields: [String: JSONValue] = [
             "summary": .string(title(as: "fields.summary", atMost: 255)),
-            "description": text(as: "fields.description").jira,
+            "description": description.jiraDocument(),
         ]
         let labels = take(.labels, as: "fields.labels")?.values ?? []
         // A label of Jira is one word.

@@ -81,31 +81,40 @@ struct MappingTool: Tool {
         _ draft: RequestDraft, _ request: MappedRequest, _ artifact: Artifact, named name: String, _ limits: Limits
     ) -> Evidence {
         let (object, target) = (draft.object, draft.target)
-        let (all, lost) = (object.fields.count, draft.lost)
+        let unread = object.unread.content
+        let all = object.fields.count + unread.count
+        let lost = draft.lost.count + unread.count
         func finding(_ rule: Rule, _ evidence: String, _ line: Int) -> Finding {
             var finding = WebTool.finding(rule, at: name, evidence: SecretScanner.masked(evidence), limits: limits)
             finding.location.line = line
             return finding
         }
         var findings = draft.problems.map { finding($0.rule, $0.evidence, $0.line) }
-        for index in lost {
+        for index in draft.lost {
             let field = object.fields[index]
             var rule = MappingRules.lost
             // Nobody misses it there.
             if field.meaning.isBookkeeping { rule.severity = .info }
             findings.append(finding(rule, "\(field.name): \(field.shown)", field.line))
         }
+        if let first = unread.first { findings.append(finding(MappingRules.lost, UnreadFields.list(unread), first.line)) }
         var evidence = Evidence(tool: self.name, headline: "", coverage: Coverage(examined: all, seen: all))
         evidence.setFindings(findings, limit: limits.findingsPerTool)
         evidence.artifacts = [artifact]
+        evidence.notes = object.unread.notes
+        if object.furtherItems > 0 {
+            evidence.uncheckedParts = [
+                "\(Grouped.many(object.furtherItems, "further object")) in the list (only the first is translated)"
+            ]
+        }
         evidence.metrics = [
-            Metric("mapped_fields", "mapped fields", Double(all - lost.count)),
-            Metric("lost_fields", "unmapped fields", Double(lost.count)),
+            Metric("mapped_fields", "mapped fields", Double(all - lost)),
+            Metric("lost_fields", "unmapped fields", Double(lost)),
         ]
         let article = "aeiou".contains(object.kind.prefix(1)) ? "an" : "a"
         evidence.headline =
             "\(artifact.name) for POST \(request.path), from \(article) \(object.kind) of \(object.platform.title): "
-            + "\(Grouped.many(lost.count, "field")) of \(all) without a place"
+            + "\(Grouped.many(lost, "field")) of \(all) without a place"
         evidence.tables = [
             EvidenceTable(
                 title: "From \(object.platform.title) to \(target.title)",

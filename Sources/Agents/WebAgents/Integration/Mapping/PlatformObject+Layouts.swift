@@ -13,6 +13,19 @@ extension PlatformObject {
         }
     }
 
+    /// The fields of an event that lie beside its object.
+    static func eventFields(of platform: IntegrationPlatform) -> [(path: String, meaning: FieldMeaning)] {
+        switch platform {
+        case .github:
+            [
+                ("comment.body", .comment), ("comment.user.login", .commentAuthor), ("review.body", .comment),
+                ("review.user.login", .commentAuthor),
+            ]
+        case .jira: [("comment.body", .comment), ("comment.author.displayName", .commentAuthor)]
+        case .slack, .notion, .salesforce, .n8n: []
+        }
+    }
+
     private static let githubIssue = Layout(
         kind: "issue",
         fields: [

@@ -19,7 +19,9 @@ extension PlatformObject {
         let documents = try DocumentNode.read(JSONText.withWholeCharacters(bytes), named: name, limits: limits)
         guard let root = documents.first else { throw .unreadable(path: name, reason: "is empty") }
         // n8n hands over lists of items.
-        let node = Self.unwrapped(root.elements.first ?? root, platform)
+        let payload = root.elements.first ?? root
+        let key = Self.objectKey(in: payload, platform)
+        let node = key.flatMap { payload[$0] } ?? payload
         let layout = Self.layout(of: node, platform)
         var fields = layout.fields.compactMap { Self.field($0.path, $0.meaning, in: node, platform) }
         switch platform {
@@ -28,7 +30,14 @@ extension PlatformObject {
         case .salesforce: fields += Self.ownFields(node, path: "") { $0.hasSuffix("__c") }
         case .github, .slack, .n8n: break
         }
-        (self.platform, kind, self.fields) = (platform, layout.kind, fields)
+        let event = Self.eventFields(of: platform).compactMap { Self.field($0.path, $0.meaning, in: payload, platform) }
+        let prefix = key.map { $0 + "." } ?? ""
+        let readPaths: [String] = fields.map { prefix + $0.name } + event.map(\.name)
+        self.platform = platform
+        self.fields = fields + event
+        kind = layout.kind
+        unread = UnreadFields(in: payload, readPaths: Set(readPaths))
+        furtherItems = max(0, root.elements.count - 1)
         guard self[.title] != nil || self[.text] != nil || self[.lastName] != nil else {
             let message =
                 "contains no \(layout.kind) of \(platform.title): it has neither title nor text. If the "
@@ -39,7 +48,7 @@ extension PlatformObject {
     }
 
     /// Events carry the object inside an envelope.
-    private static func unwrapped(_ node: DocumentNode, _ platform: IntegrationPlatform) -> DocumentNode {
+    private static func objectKey(in node: DocumentNode, _ platform: IntegrationPlatform) -> String? {
         let envelopes: [String]
         switch platform {
         case .github: envelopes = ["issue", "pull_request", "workflow_run"]
@@ -47,7 +56,7 @@ extension PlatformObject {
         case .jira: envelopes = ["issue"]
         case .notion, .n8n, .salesforce: envelopes = []
         }
-        return envelopes.lazy.compactMap { node[$0] }.first { !$0.members.isEmpty } ?? node
+        return envelopes.first { node[$0]?.members.isEmpty == false }
     }
 
     private static func field(
@@ -56,7 +65,7 @@ extension PlatformObject {
         let found = node.values(at: path)
         guard let first = found.first else { return nil }
         var field = ObjectField(meaning: meaning, name: path.replacing(".*", with: ""), line: first.line, values: [])
-        if meaning == .text {
+        if meaning == .text || meaning == .comment {
             field.text = text(first, platform)
             return field.text.isEmpty ? nil : field
         }
@@ -92,10 +101,11 @@ extension PlatformObject {
     /// A page keeps its fields under names that its users choose; their types tell what they are.
     private static func notionFields(_ page: DocumentNode) -> [ObjectField] {
         var fields = (page["properties"]?.members ?? []).compactMap(notionField)
-        let content = page["children"] ?? page["results"]
+        let key = page["children"] != nil ? "children" : "results"
+        let content = page[key]
         let text = RichText(notion: content?.elements ?? [])
         if let content, !text.isEmpty {
-            fields.append(ObjectField(meaning: .text, name: "children", line: content.line, values: [], text: text))
+            fields.append(ObjectField(meaning: .text, name: key, line: content.line, values: [], text: text))
         }
         return fields
     }

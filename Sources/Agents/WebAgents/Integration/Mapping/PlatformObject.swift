@@ -10,6 +10,9 @@ enum FieldMeaning: String, Sendable, Hashable {
     case jobTitle = "job title"
     case dueDate = "due date"
     case source
+    /// The comment or review that an event is about.
+    case comment
+    case commentAuthor = "comment author"
     /// Numbers and keys that people use.
     case identifier
     case created, updated
@@ -21,7 +24,7 @@ enum FieldMeaning: String, Sendable, Hashable {
         switch self {
         case .identifier, .created, .updated: true
         case .title, .text, .link, .labels, .state, .priority, .kind, .assignees, .author, .company, .email, .phone,
-            .website, .firstName, .lastName, .jobTitle, .dueDate, .source, .other:
+            .website, .firstName, .lastName, .jobTitle, .dueDate, .source, .comment, .commentAuthor, .other:
             false
         }
     }
@@ -53,12 +56,16 @@ struct PlatformObject: Sendable {
     let kind: String
     /// In the order of the platform's documentation, the user's own last.
     var fields: [ObjectField]
+    let unread: UnreadFields
+    /// The number of objects after the first, if the payload is a list.
+    let furtherItems: Int
 
     subscript(meaning: FieldMeaning) -> ObjectField? { fields.first { $0.meaning == meaning } }
 
-    /// Makes the text half as long, as far as there is one.
+    /// Halves the longest text. Returns false if there is nothing left to cut.
     mutating func shorten() -> Bool {
-        guard let place = fields.firstIndex(where: { $0.meaning == .text }) else { return false }
+        let lengths = fields.map(\.text.plain.utf8.count)
+        guard let place = lengths.indices.max(by: { lengths[$0] < lengths[$1] }) else { return false }
         let blocks = fields[place].text.blocks
         if blocks.count > 1 {
             fields[place].text = RichText(Array(blocks.prefix(blocks.count / 2)))

@@ -66,6 +66,11 @@ struct RequestDraft {
     /// The text, and below it where it comes from.
     mutating func text(as place: String) -> RichText {
         var text = take(.text, as: place)?.text ?? RichText()
+        if let comment = take(.comment, as: place) {
+            let author = take(.commentAuthor, as: place).map { " by \($0.shown)" } ?? ""
+            let heading = RichText.Run(text: "Comment\(author):", style: RichText.Style(isBold: true))
+            text.blocks += [RichText.Block(kind: .paragraph, runs: [heading])] + comment.text.blocks
+        }
         let link = take(.link, as: place)?.shown
         let identifier = take(.identifier, as: place)?.shown
         guard link != nil || identifier != nil else { return text }

@@ -140,6 +140,7 @@ struct SignatureTool: Tool {
             tool: name, headline: "the signature of \(platform.title) \(verdict.words)",
             coverage: Coverage(examined: verdict.isChecked ? 1 : 0, seen: 1))
         evidence.setFindings(verdict.findings, limit: limits.findingsPerTool)
+        if !verdict.isChecked { evidence.uncheckedParts = ["the signature (JSON Web Tokens are not verified)"] }
         evidence.notes = verdict.notes
         evidence.tables = [
             EvidenceTable(

@@ -2,37 +2,37 @@ import AnalysisKit
 import TextEncoding
 
 /// What a site asks of crawlers in its `robots.txt` (RFC 9309).
-struct RobotsFile: Sendable {
-    struct PathRule: Sendable, Hashable {
-        var allows: Bool
+public struct RobotsFile: Sendable {
+    public struct PathRule: Sendable, Hashable {
+        public var allows: Bool
         /// A beginning of paths; `*` is any text, `$` the end.
-        var pattern: String
-        var line: Int
+        public var pattern: String
+        public var line: Int
     }
 
-    struct Group: Sendable {
+    public struct Group: Sendable {
         /// In lower case.
-        var agents: [String]
-        var rules: [PathRule] = []
+        public var agents: [String]
+        public var rules: [PathRule] = []
     }
 
-    struct Fault: Sendable {
-        var line: Int
-        var text: String
-        var kind: Kind
+    public struct Fault: Sendable {
+        public var line: Int
+        public var text: String
+        public var kind: Kind
 
-        enum Kind: Sendable { case unknownField, ruleWithoutAgent, relativePath }
+        public enum Kind: Sendable { case unknownField, ruleWithoutAgent, relativePath }
     }
 
-    private(set) var groups: [Group] = []
-    private(set) var sitemaps: [(address: String, line: Int)] = []
-    private(set) var faults: [Fault] = []
+    public private(set) var groups: [Group] = []
+    public private(set) var sitemaps: [(address: String, line: Int)] = []
+    public private(set) var faults: [Fault] = []
 
     /// Crawlers read so many bytes at least, and may stop there (section 2.5).
-    static let readBytes = 500 * 1024
+    public static let readBytes = 500 * 1024
 
     /// By which the tools of this room are addressed: the name that they send as User-Agent.
-    static let ownAgent = "amas"
+    public static let ownAgent = "amas"
 
     /// In use beside the four of the standard, by some search engines.
     private static let otherFields: Set<String> = [
@@ -40,7 +40,7 @@ struct RobotsFile: Sendable {
         "visit-time",
     ]
 
-    init(_ bytes: [UInt8]) {
+    public init(_ bytes: [UInt8]) {
         var text = String(decoding: bytes.prefix(Self.readBytes), as: UTF8.self)
         if text.hasPrefix("\u{FEFF}") { text.removeFirst() }
         var isNaming = false
@@ -78,13 +78,13 @@ struct RobotsFile: Sendable {
 
 extension RobotsFile {
     /// The rules for one crawler: those that name it, else those for all.
-    func rules(for agent: String) -> [PathRule] {
+    public func rules(for agent: String) -> [PathRule] {
         let own = groups.filter { $0.agents.contains(agent) }
         return (own.isEmpty ? groups.filter { $0.agents.contains("*") } : own).flatMap(\.rules)
     }
 
     /// Whether a crawler may ask for a path. The longest rule that fits decides; of equal ones that which allows.
-    func allows(_ pathAndQuery: String, for agent: String) -> Bool {
+    public func allows(_ pathAndQuery: String, for agent: String) -> Bool {
         let path = Array(pathAndQuery.utf8)
         let fitting = rules(for: agent).filter { !$0.pattern.isEmpty && Self.matches(Array($0.pattern.utf8), path) }
         let longest = fitting.map(\.pattern.utf8.count).max()

@@ -1,0 +1,53 @@
+"""A small real model that calls tools reads a file and writes a patch. Only shapes are asserted."""
+
+import json
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+import pytest
+from harness import PROJECT, eventually, execute, free_port_range, request, running_cluster, running_server
+
+CONVERTER = PROJECT.parent / "shared/tools/granite_to_gguf.py"
+CONTEXT_TOKENS = 4096
+TIMEOUT_SECONDS = 600
+
+pytestmark = [
+    pytest.mark.skipif("TEST_SERVERS" not in os.environ, reason="installing llama.cpp requires micromamba"),
+    pytest.mark.skipif(not CONVERTER.exists(), reason="../shared, which has the model's converter, is absent"),
+]
+
+
+@pytest.fixture
+def providers(tmp_path):
+    model = tmp_path / "model.gguf"
+    execute(sys.executable, CONVERTER, os.environ["TEST_TOOL_MODEL"], model)
+    port = free_port_range()
+    url = f"http://127.0.0.1:{port}"
+    options = f"--host 127.0.0.1 --port {port} --offline --no-ui --jinja -c {CONTEXT_TOKENS} -t 1 --poll 0 --temp 0"
+    command = [Path(os.environ["TEST_SERVERS"]) / "llama.cpp/bin/llama-server", "--model", model, *options.split()]
+    entry = {"id": "llama-cpp", "tier": 6, "dialect": "openai", "base_url": f"{url}/v1", "model": "granite"}
+    entry |= {f"{name}_timeout_seconds": TIMEOUT_SECONDS for name in ["first_byte", "idle", "total"]}
+    with running_server(command, lambda: request("GET", f"{url}/health"), tmp_path / "llama.log"):
+        yield json.dumps([{**entry, "context_tokens": CONTEXT_TOKENS, "max_output_tokens": 200}])
+    model.unlink()
+
+
+def test_the_model_reads_a_file_and_writes_a_patch(providers, tmp_path):
+    project = tmp_path / "project"
+    project.mkdir()
+    (project / "greeting.py").write_text('print("Helo")\n')
+    # With this file the input is too large for the first prompt, so the model has to read.
+    (project / "words.txt").write_text("word\n" * 10_000)
+    settings = {"AMAS_PROVIDERS": providers, "AMAS_WORKSPACE_ROOTS": str(project), "AMAS_AGENTS_TURNS": "5"}
+    with running_cluster(Path(os.environ["TEST_AMAS"]), None, free_port_range(), "--nodes", "1", **settings) as cluster:
+        agent = {"name": "Editor", "task_types": ["edit"], "prompt": "You edit files."}
+        cluster.api("POST", "/agents", {**agent, "tools": ["read_file", "edit_file"]})
+        title = "First read greeting.py with read_file. Then call edit_file to replace Helo with Hello in greeting.py."
+        task_id = cluster.submit(title, task_type="edit", target=".")
+        results = eventually(lambda: cluster.api("GET", f"/tasks/{task_id}")["agent_results"], "it", TIMEOUT_SECONDS)
+    (result,) = results.values()
+    assert {tool["name"] for tool in result["tools"] if tool["ok"]} == {"read_file", "edit_file"}, result
+    (patch,) = result["artifacts"]
+    subprocess.run(["git", "apply"], input=patch["content"], text=True, cwd=project, check=True)
