@@ -5,6 +5,8 @@ public struct BoltConfiguration: Sendable {
     public var port: Int
     /// `bolt+s://` instead of `bolt://`.
     public var usesTLS = false
+    /// `neo4j://` instead of `bolt://`: a member of a cluster may forward transactions to its leader.
+    public var usesRouting = false
     /// PEM certificates to trust instead of the system's.
     public var authoritiesFile: String?
     /// Empty for a server without authentication.
@@ -21,8 +23,10 @@ public struct BoltConfiguration: Sendable {
 
 extension BoltConfiguration: CustomStringConvertible, CustomReflectable {
     public var description: String {
-        "\(usesTLS ? "bolt+s" : "bolt")://\(host.contains(":") ? "[\(host)]" : host):\(port)"
+        "\(usesRouting ? "neo4j" : "bolt")\(usesTLS ? "+s" : "")://\(address)"
     }
+
+    var address: String { "\(host.contains(":") ? "[\(host)]" : host):\(port)" }
 
     public var customMirror: Mirror { Mirror(self, children: ["url": description]) }
 }

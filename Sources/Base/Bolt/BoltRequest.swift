@@ -18,6 +18,7 @@ struct BoltRequest {
     static func logIn(_ configuration: BoltConfiguration, version: BoltVersion) -> [BoltRequest] {
         var hello: [String: BoltValue] = ["user_agent": "amas/1"]
         if version >= BoltVersion(5, 3) { hello["bolt_agent"] = ["product": "amas/1"] }
+        if configuration.usesRouting { hello["routing"] = ["address": .string(configuration.address)] }
         var credentials: [String: BoltValue] = ["scheme": "none"]
         if !configuration.user.isEmpty {
             credentials = [

@@ -26,7 +26,7 @@ public struct EgressConfiguration: Sendable, Equatable {
     /// Sent as `User-Agent` unless the request carries its own.
     public var userAgent: String
     /// The HTTP proxy for endpoints that the operator configured, nil for none. The environment's proxy variables are
-    /// never read. Targets that users name always go direct: behind a proxy their address could not be pinned.
+    /// never read. Targets that users name go direct unless a request `allowsProxy`, which cannot pin their address.
     public var proxy: EgressProxy?
     public var limits: EgressLimits
 

@@ -148,7 +148,7 @@ extension EgressClient {
         } catch {
             throw refused(request.url, error)
         }
-        let proxy = proxy(to: endpoint, for: request.purpose)
+        let proxy = proxy(to: endpoint, for: request)
         var addresses: [IPAddress] = []
         if proxy == nil {
             let limit = min(request.deadlines.connect, end - clock.now)
@@ -183,14 +183,14 @@ extension EgressClient {
         return addresses
     }
 
-    private func proxy(to endpoint: Endpoint, for purpose: EgressPurpose) -> EgressProxy? {
+    private func proxy(to endpoint: Endpoint, for request: EgressRequest) -> EgressProxy? {
         // A proxy would call its own loopback.
         guard let proxy = configuration.proxy, !endpoint.host.isLoopback,
             !proxy.bypass.contains(where: { $0.matches(endpoint.host) })
         else { return nil }
-        switch purpose {
+        switch request.purpose {
         case .operatorConfigured: return proxy
-        case .userTarget: return nil
+        case .userTarget: return request.allowsProxy ? proxy : nil
         }
     }
 

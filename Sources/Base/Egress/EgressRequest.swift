@@ -17,6 +17,8 @@ public struct EgressRequest: Sendable, Hashable {
     public var protocols: HTTPProtocols
     /// False for a request that must not be sent twice: libcurl repeats one whose reused connection breaks.
     public var reusesConnection = true
+    /// Sends a request for a user's target through the proxy. The addresses of its host name are then not checked.
+    public var allowsProxy = false
 
     public init(
         _ method: HTTPMethod, _ url: EgressURL, for purpose: EgressPurpose, headers: [HTTPHeader] = [],

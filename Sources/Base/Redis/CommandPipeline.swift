@@ -83,10 +83,7 @@ final class CommandPipeline: ChannelInboundHandler {
         queuedBytes -= pending.bytes
         if pending.completion != nil { consecutiveTimeouts = 0 }
         pending.complete(.success(reply))
-        // After a failover the endpoint leads to the new primary, but this connection still leads to the old one.
-        if case .error(let text) = reply, text.hasPrefix("READONLY") {
-            close(because: .connection("the server is a read-only replica"))
-        }
+        if case .error(let text) = reply, let failure = RedisError(unusableServer: text) { close(because: failure) }
     }
 
     func handlerAdded(context: ChannelHandlerContext) { self.context = context }

@@ -47,6 +47,8 @@ public final class RedisClient: Sendable {
     /// A connection that lasted this long resets the backoff.
     private static let stableTime = Duration.seconds(10)
     private static let errorTextLength = 200
+    /// Their hash slots lie in different thirds of a Redis Cluster. A server that serves all slots is usable.
+    private static let probeKeys = ["amas:probe:{a}", "amas:probe:{b}", "amas:probe:{c}"]
 
     public let endpoint: RedisEndpoint
     private let settings: Settings
@@ -201,6 +203,12 @@ public final class RedisClient: Sendable {
                 throw text.hasPrefix("NOAUTH") ? .authentication("NOAUTH") : serverError(text)
             }
             guard reply == .status(expected) else { throw .invalidReply("\(command[0]) did not return \(expected)") }
+        }
+        // A Sentinel and a node of a Redis Cluster also reply to PING.
+        for key in Self.probeKeys {
+            guard case .error(let text) = try await connection.send(["GET", key], timeout: timeout) else { continue }
+            if text.hasPrefix("ERR unknown command") { throw RedisError.sentinel }
+            if let failure = RedisError(unusableServer: text) { throw failure }
         }
     }
 

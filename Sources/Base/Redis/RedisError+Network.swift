@@ -19,6 +19,8 @@ extension RedisError {
             self = .connection("the connection attempt timed out")
         case let error as NIOSSLExtraError where error == .failedToValidateHostname:
             self = .wrongHost
+        case _ where "\(error)".contains("CERTIFICATE_REQUIRED"):
+            self = .connection("the server requires a client certificate; set its tls-auth-clients to no or optional")
         case NIOSSLError.handshakeFailed(let cause):
             self = .connection(
                 "\(cause)".contains("CERTIFICATE_VERIFY_FAILED")

@@ -1,4 +1,5 @@
 public import Bolt
+import ClusterState
 public import Logging
 public import Postgres
 public import Storage
@@ -49,7 +50,8 @@ public struct GraphService: Sendable {
 
     /// The JSON response to a query.
     public func response(to request: GraphRequest, of cluster: ClusterIdentity) async throws(GraphError) -> [UInt8] {
-        if let result = await neo4j?.result(of: request, cluster: cluster) {
+        // Neo4j has no teams.
+        if request.scope == nil, let result = await neo4j?.result(of: request, cluster: cluster) {
             metrics.recordQuery(.neo4j)
             return result.json(for: request, source: .neo4j)
         }
@@ -66,23 +68,6 @@ public struct GraphService: Sendable {
         }
         metrics.recordQuery(.postgresql)
         return result.json(for: request, source: .postgresql)
-    }
-
-    /// Everyone who has a task, including removed users. It reads one index entry for each.
-    public func creators(tenant: String, of cluster: ClusterIdentity) async throws(GraphError) -> [String] {
-        let statement = PostgresStatement(
-            """
-            WITH RECURSIVE creators (name) AS (
-                SELECT min(created_by) FROM tasks WHERE tenant = $1
-                UNION ALL
-                SELECT (SELECT min(created_by) FROM tasks WHERE tenant = $1 AND created_by > c.name)
-                FROM creators c WHERE c.name IS NOT NULL
-            )
-            SELECT name FROM creators WHERE name IS NOT NULL
-            """, [.text(tenant)])
-        return try await mappingErrors {
-            try await feed.pool.rows(statement, of: cluster, operation: "graph_creators").decoded { try $0.text() }
-        }
     }
 
     /// Invalidates the graph at once, on any node. The leader then rebuilds it.

@@ -19,6 +19,8 @@ public protocol Connector: Sendable {
 
     /// Why the settings and credentials do not fit together. Each field has been checked on its own.
     func problems(with account: Account) -> [FieldFault]
+    /// Why a rule on this event type could never fire; nil if it may.
+    func objection(toEvent type: String, _ config: Config) -> String?
     /// - Parameter now: seconds since 1970.
     func authorization(for account: Account, now: Int64) -> Authorization
     /// Reads only, and ends in `done` with what a user wants to know about the connection.
@@ -33,6 +35,12 @@ public protocol Connector: Sendable {
 
 extension Connector {
     public func test(account: Account) -> Step { test(account.config) }
+
+    public func objection(toEvent type: String, _ config: Config) -> String? {
+        guard !type.isWord(allowing: "._-") else { return nil }
+        return "unknown event \(type.line(limitedTo: 80)); a type has only letters, digits, dots, hyphens and "
+            + "underscores, as amas integrations events shows"
+    }
 }
 
 /// An integration's settings.

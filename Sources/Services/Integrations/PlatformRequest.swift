@@ -10,6 +10,8 @@ public struct PlatformRequest: Sendable {
     public var body: [UInt8]
     /// Statuses that the step handles itself unless the verdict is `limited`, such as 404 or 422.
     public var expectedStatuses: Set<Int>
+    /// False for the content of a repository's files, which may have secrets.
+    public var recordsBodies = true
 
     public init(
         _ method: HTTPMethod, _ path: String, headers: [HTTPHeader] = [], body: [UInt8] = [], expecting: Set<Int> = []
@@ -47,6 +49,8 @@ public enum Verdict: Sendable, Equatable {
     case unauthorized(String)
     /// It had no effect, and may be sent again after the delay.
     case limited(seconds: Int?)
+    /// It had no effect, because the platform is not ready.
+    case unavailable(String)
     /// It may have had an effect.
     case unknown(String)
 }

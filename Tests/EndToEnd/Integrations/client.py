@@ -104,6 +104,12 @@ class Amas:
         body = {"title": title, "task_type": "code_analysis", **source, **fields}
         return self.api("POST", "/tasks", body, key=unique("key-"))["task_id"]
 
+    def upload(self, path: Path, content: str | None = None) -> str:
+        """Returns the target `upload:ID`."""
+        if content is not None:
+            path.write_text(content)
+        return self.cli("uploads", "create", str(path)).strip()
+
     def task(self, task_id: str, expected: str = "completed") -> dict:
         def read() -> dict | None:
             task = self.api("GET", f"/tasks/{task_id}?consistency=strong")

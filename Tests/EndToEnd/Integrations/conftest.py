@@ -7,6 +7,7 @@ from collections.abc import Callable, Iterator
 from pathlib import Path
 
 import pytest
+import zones
 
 pytest.register_assert_rewrite("client", "mocks", "repository")
 
@@ -22,15 +23,18 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
 
 
 @pytest.fixture(scope="session")
-def shared_cluster() -> Iterator[Amas]:
+def shared_cluster(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Amas]:
     port = free_port_range()
     settings = {
         "AMAS_EGRESS_ALLOW_HTTP": "true",
         "AMAS_EGRESS_ALLOW_PRIVATE": "127.0.0.1/32",
-        "AMAS_EGRESS_ALLOW_HOSTS": "localhost",
+        "AMAS_EGRESS_ALLOW_HOSTS": "localhost,slack.test",
+        "AMAS_EGRESS_PROXY": f"http://127.0.0.1:{port + 83}",
+        "AMAS_INTEGRATIONS_USE_PROXY": "true",
         # Nothing listens there, so no DNS query leaves the machine either.
         "AMAS_EGRESS_NAME_SERVERS": f"127.0.0.1:{port + 82}",
         "AMAS_INTEGRATIONS_PUBLIC_URL": f"http://localhost:{port}",
+        "TZDIR": str(zones.compile_into(tmp_path_factory.mktemp("zoneinfo"))),
     }
     with running_cluster(Path(os.environ["TEST_AMAS"]), None, port, **settings) as cluster:
         yield Amas(cluster)

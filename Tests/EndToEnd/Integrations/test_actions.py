@@ -6,6 +6,7 @@ from dataclasses import dataclass, field
 import pytest
 from mocks import salesforce
 from mocks.github import GitHub
+from mocks.github_git import GitHubWithGit
 from mocks.jira import Jira
 from mocks.n8n import N8n
 from mocks.notion import Notion
@@ -45,6 +46,11 @@ class Write:
 def as_app(mock: GitHub) -> dict:
     mock.as_app()
     return {}
+
+
+def with_patch(mock: GitHubWithGit) -> dict:
+    mock.repository.commit({"app.py": "old\n"})
+    return {"patch": "--- a/app.py\n+++ b/app.py\n@@ -1,1 +1,1 @@\n-old\n+new\n"}
 
 
 def with_issue(mock: Jira) -> dict:
@@ -87,6 +93,8 @@ WRITES = [
           "POST .*/issues", lambda mock: mock.issues, "'labels': ['bug']"),
     Write(GitHub, "create_pr", {"title": "Fix", "head": "topic", "base": "main", "draft": True},
           "POST .*/pulls", lambda mock: mock.pulls, "'draft': True"),
+    *(Write(GitHubWithGit, "propose_patch", {"title": "Fix", "base": "main"}, request, lambda mock: mock.pulls,
+            "'ref': 'amas-", prepare=with_patch) for request in ("POST .*/git/refs", "POST .*/pulls")),
     Write(GitHub, "add_comment", {"number": 7, "body": MARKDOWN},
           "POST .*/comments", lambda mock: mock.comments, "'issue': 7"),
     Write(GitHub, "create_review", {"number": 7, "body": "Review", "commit": COMMIT, "findings": SCAN["findings"]},

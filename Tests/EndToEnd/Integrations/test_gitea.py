@@ -120,3 +120,17 @@ def test_a_pull_request_is_reviewed_at_each_commit(amas, gitea):
     eventually(lambda: "From a person" in repr(amas.events(integration)), "the person's issue")
     assert "From AMAS" not in repr(amas.events(integration))
     assert len(gitea.api("GET", f"{shop}/issues?type=issues")) == 2
+
+
+def test_a_patch_becomes_a_pull_request(amas, gitea):
+    shop = "/repos/acme/shop"
+    gitea.api("POST", "/user/repos", {"name": "shop", "private": True, "auto_init": True, "default_branch": "main"})
+    gitea.api("PUT", f"{shop}/collaborators/bot", {"permission": "write"})
+    gitea.commit("src/a.py", "old\n", branch="main")
+    patch = "--- a/src/a.py\n+++ b/src/a.py\n@@ -1,1 +1,1 @@\n-old\n+new\n"
+    patch += "--- /dev/null\n+++ b/tests/b.py\n@@ -0,0 +1,1 @@\n+pass\n"
+    amas.perform(amas.connect(gitea), "propose_patch", title="Fix", base="main", patch=patch)
+    (pull,) = gitea.api("GET", f"{shop}/pulls")
+    for path, expected in {"src/a.py": b"new\n", "tests/b.py": b"pass\n"}.items():
+        stored = gitea.api("GET", f"{shop}/contents/{path}?ref={pull['head']['ref']}")
+        assert base64.b64decode(stored["content"]) == expected

@@ -28,7 +28,9 @@ def scan(amas, repository):
 @pytest.mark.parametrize("as_app", [True, False], ids=["check run", "review"])
 def test_review_pull_requests_reports_only_new_findings(amas, start, repository, as_app):
     github = start(GitHub).as_app() if as_app else start(GitHub)
-    base = repository.commit({"old.py": OLD_FLAW})
+    fork = repository.commit({"old.py": OLD_FLAW})
+    base = repository.commit({"old.py": "# Fixed on main, after the pull request has left it.\n"})
+    repository.git("checkout", "-b", "topic", fork)
     head = repository.commit({"app.py": NEW_FLAW, "old.py": f"# Moved down.\n{OLD_FLAW}"})
     repository.commit({"later.py": NEW_FLAW})
     integration = apply(amas, "review-pull-requests", github, git_url=repository.server)
@@ -45,6 +47,17 @@ def test_review_pull_requests_reports_only_new_findings(amas, start, repository,
         assert (review["pull"], review["commit_id"]) == (7, head)
         assert [(comment["path"], comment["line"]) for comment in review["comments"]] == [("app.py", 2)]
     assert not github.received(r"(old|later)\W+py")
+
+
+def test_review_pull_requests_fails_the_check_if_the_scan_fails(amas, start, repository):
+    github = start(GitHub).as_app()
+    integration = apply(amas, "review-pull-requests", github, git_url=repository.server)
+    missing = "ab" * 20
+    payload = webhooks.pull_request("opened", repository.commit({"old.py": OLD_FLAW}), missing)
+    webhooks.github(github.webhook_secret, "pull_request", payload).deliver(amas, integration)
+    amas.deliveries(integration, 1)
+    (run,) = github.check_runs
+    assert (run["name"], run["head_sha"], run["conclusion"]) == ("AMAS security scan", missing, "failure")
 
 
 def test_file_jira_bugs_files_each_finding_once(amas, start, repository):

@@ -7,7 +7,7 @@ from typing import Any
 
 import httpx2
 from harness import FINISHED, Cluster, eventually, is_listening, running_server, unique
-from provider import Provider, Script, Turn
+from harness.provider import Provider, Script, Turn
 from sdk_server import SDKServer
 
 

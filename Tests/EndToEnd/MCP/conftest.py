@@ -9,11 +9,11 @@ from pathlib import Path
 import httpx2
 import pytest
 
-pytest.register_assert_rewrite("client", "provider")
+pytest.register_assert_rewrite("client", "harness.provider")
 
 from client import Amas, Run  # noqa: E402
 from harness import free_port_range, running_cluster  # noqa: E402
-from provider import Provider  # noqa: E402
+from harness.provider import Provider  # noqa: E402
 from sdk_server import SDKServer  # noqa: E402
 
 

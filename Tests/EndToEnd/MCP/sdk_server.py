@@ -10,6 +10,7 @@ import uvicorn
 from harness import eventually
 from mcp import types
 from mcp.server import Server
+from mcp.server.streamable_http import EventMessage, EventStore
 from starlette.datastructures import Headers
 from starlette.responses import PlainTextResponse
 
@@ -33,10 +34,29 @@ class Request:
         return json.loads(self.body or "{}")
 
 
+class MemoryEvents(EventStore):
+    """Makes a server's streams resumable. An event's ID is its position."""
+
+    def __init__(self) -> None:
+        self.events: list[tuple] = []
+
+    async def store_event(self, stream_id, message) -> str:
+        self.events.append((stream_id, message))
+        return str(len(self.events) - 1)
+
+    async def replay_events_after(self, last_event_id, send_callback) -> str:
+        last = int(last_event_id)
+        wanted = self.events[last][0]
+        for position, (stream, message) in enumerate(self.events):
+            if position > last and stream == wanted and message:
+                await send_callback(EventMessage(message, str(position)))
+        return wanted
+
+
 class SDKServer:
     """`fail` reports an error, `crash` raises one, `hold` waits for `released`. Every tool returns its `text`."""
 
-    def __init__(self, revision: str = STATELESS, token: str = "", **options: bool) -> None:
+    def __init__(self, revision: str = STATELESS, token: str = "", **options: object) -> None:
         self.revision, self.token = revision, token
         self.tools = [tool(name) for name in ("echo", "fail", "crash", "hold", "write")]
         # Appended to each result.
@@ -87,6 +107,8 @@ class SDKServer:
         self.calls.append((call.name, call.arguments))
         if call.name == "crash":
             raise RuntimeError("the tool crashed")
+        if context.close_sse_stream:
+            await context.close_sse_stream()
         try:
             while call.name == "hold" and not self.released.is_set():
                 await anyio.sleep(0.02)

@@ -1,7 +1,7 @@
 """The model loop when its node is killed."""
 
 from harness import eventually
-from provider import INPUT_PRICE, OUTPUT_PRICE, Script
+from harness.provider import INPUT_PRICE, OUTPUT_PRICE, Script
 
 
 def assert_paid_once(task: dict, script: Script) -> None:

@@ -12,9 +12,9 @@ import pytest
 from anyio.from_thread import start_blocking_portal
 from client import Amas
 from harness import NODES, eventually, unique
+from harness.provider import Script
 from mcp import Client, MCPError
 from mcp.client.streamable_http import streamable_http_client
-from provider import Script
 from schemas import needs_schemas, validate
 from sdk_server import HANDSHAKE, STATELESS
 
@@ -93,6 +93,13 @@ def test_lists_tools_and_agents(assistant):
     assert [tool.name for tool in assistant.portal.call(assistant.client.list_tools).tools] == TOOLS
     agents = assistant.call("list_agents")["agents"]
     assert any("code_analysis" in agent["task_types"] and agent["parameters"] for agent in agents)
+
+
+@pytest.mark.parametrize("empty", [None, ""])
+def test_empty_arguments_count_as_omitted(assistant, empty):
+    unused = dict.fromkeys(["agent", "title", "target", "concurrency_key", "idempotency_key", "priority"], empty)
+    assert assistant.call("submit_task", **ANALYSIS, **unused)["status"] == "completed"
+    assert "required" in assistant.error("submit_task", agent=empty, task_type=empty)
 
 
 def test_submit_waits_for_the_result(amas, assistant, server):

@@ -7,7 +7,7 @@ import sys
 
 from client import listening
 from harness import PROJECT, eventually
-from provider import Script
+from harness.provider import Script
 
 EXAMPLES = PROJECT / "docs/examples"
 

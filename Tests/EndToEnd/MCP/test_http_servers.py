@@ -7,9 +7,10 @@ from pathlib import Path
 import pytest
 from client import listening
 from harness import eventually, unique
-from provider import INPUT_PRICE, OUTPUT_PRICE, Script
+from harness.provider import INPUT_PRICE, OUTPUT_PRICE, Script
+from mcp.server.mcpserver import MCPServer
 from schemas import needs_schemas, validate
-from sdk_server import HANDSHAKE, STATELESS, tool
+from sdk_server import HANDSHAKE, STATELESS, MemoryEvents, tool
 
 
 @pytest.mark.parametrize("json_response", [False, True], ids=["events", "json"])
@@ -33,6 +34,29 @@ def test_lists_all_pages_and_calls_a_tool(amas, start, revision, stateless_http,
 
     assert bool(sessions("POST")) == (revision == HANDSHAKE and not stateless_http)
     eventually(lambda: sessions("DELETE") == sessions("POST"), "all sessions to be closed")
+
+
+def test_a_stream_that_the_server_closes_is_resumed(amas, start):
+    server = start(HANDSHAKE, event_store=MemoryEvents(), retry_interval=100)
+    name = amas.register(server, "allowed")
+    run = amas.run(name, [(f"{name}__hold", {"text": "late"})])
+    eventually(lambda: any("Last-Event-ID" in request.headers for request in server.requests), "the resumption")
+    server.released.set()
+    run.ended()
+    assert run.script.results == [("late", False)] and len(server.calls) == 1
+
+
+def test_the_sse_transport_is_named_as_unsupported(amas, server):
+    server.app = MCPServer("old").sse_app(sse_path="/mcp")
+    assert "HTTP+SSE" in amas.api("POST", "/mcp/servers", {"name": "old", "url": server.url}, 409)["detail"]
+
+
+def test_too_many_tools_fail_with_a_remedy(amas, server):
+    server.tools = [tool(f"tool{number}") for number in range(129)]
+    name = amas.register(server)
+    assert "129 MCP tools; the limit is 128" in amas.run(name).ended("failed")["error_details"]["message"]
+    amas.change(name, "tool0", policy="disabled")
+    amas.run(name).ended()
 
 
 def test_a_server_on_the_older_sdk(amas):

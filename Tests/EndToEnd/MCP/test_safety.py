@@ -1,8 +1,8 @@
 """Approvals, policies, changed tools and untrusted results."""
 
 import pytest
+from harness.provider import Script
 from mcp import types
-from provider import Script
 from sdk_server import tool
 
 

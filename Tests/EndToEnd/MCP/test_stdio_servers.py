@@ -6,7 +6,7 @@ from pathlib import Path
 
 import pytest
 from harness import eventually
-from provider import Script
+from harness.provider import Script
 from sdk_server import STATELESS
 
 

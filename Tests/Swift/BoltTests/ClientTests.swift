@@ -1,9 +1,10 @@
-import Bolt
 import LoopbackServer
 import NIOCore
 import NIOPosix
 import TestSupport
 import Testing
+
+@testable import Bolt
 
 @Suite("Bolt client", .serialized)
 struct ClientTests {
@@ -61,6 +62,17 @@ struct ClientTests {
         let text = try #require(await failure(client)).description
         #expect(text.contains("Unauthorized"))
         #expect(!(text + dumped).contains("wrong-password"))
+    }
+
+    @Test("only a neo4j:// connection sends a routing context", arguments: [false, true])
+    func routing(usesRouting: Bool) async throws {
+        var configuration = BoltConfiguration(host: "::1", port: 7687)
+        configuration.usesRouting = usesRouting
+        var expected: [String: BoltValue] = ["user_agent": "amas/1"]
+        if usesRouting { expected["routing"] = ["address": "[::1]:7687"] }
+        #expect(BoltRequest.logIn(configuration, version: BoltVersion(5, 1))[0].fields == [.map(expected)])
+        let client = try await client { $0.usesRouting = usesRouting }
+        #expect(await failure(client) == nil)
     }
 
     @Test("TLS verifies the chain and the host name")

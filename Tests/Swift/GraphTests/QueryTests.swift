@@ -88,7 +88,6 @@ extension DatabaseTests {
             result = try await run(.blastRadius, [.provider: "p"])
             #expect(result.column("agent_id") == ["a", "c"] && result.column("failures") == [1, 0])
             #expect(result.numbers("share") == [0.75, 1] && result.column("other_providers") == [["q"], []])
-            #expect(try await fixture.service.creators(tenant: "default", of: Fixture.cluster) == ["alice", "bob"])
         }
     }
 

@@ -69,9 +69,9 @@ import Testing
 
     @Test func anUpdateClearsThePageBeforeItAppends() throws {
         let parameters: JSONValue = ["page": .string(Self.page), "title": "T", "content": "a"]
-        let run = try notion.perform("update_page", parameters, [created, created, created])
+        let run = try notion.perform("update_page", parameters, [reply(["results": []]), created, created, created])
         #expect(
-            run.requests.map(\.path) == [
+            run.writes.map(\.path) == [
                 "/v1/pages/\(Self.page)", "/v1/pages/\(Self.page)/markdown", "/v1/blocks/\(Self.page)/children",
             ])
         #expect(try run.outcome == .done && notion.recover("update_page", parameters).outcome == .idempotent)

@@ -66,9 +66,10 @@ enum VendorSamples {
         let known = try #require(Hexadecimal.bytes("d75a980182b10ab7d54bfed3c964073a0ee172f3daa62325af021a68f707511a"))
         #expect(StandardWebhook.publicKey(seed: seed) == "whpk_" + KeyedHash.base64(known))
         let seeds = [seed, [UInt8](repeating: 7, count: 32)]
-        let headers = StandardWebhook.headers(id: "m1", time: 5, body: Array("{}".utf8), seeds: seeds)
+        let headers = StandardWebhook.headers(
+            id: "m1", time: 5, body: Array("{}".utf8), seeds: seeds, url: "https://a.test/")
         let signatures = try #require(headers["webhook-signature"]).split(separator: " ")
-        #expect(signatures.map { $0.prefix(4) } == ["v1a,", "v1a,"])
+        #expect(signatures.map { $0.prefix(4) } == ["v1a,", "v1a,", "v2a,", "v2a,"])
         for (seed, text) in zip(seeds, signatures) {
             let raw = try #require(KeyedHash.bytes(base64: String(StandardWebhook.publicKey(seed: seed).dropFirst(5))))
             let key = EVP_PKEY_new_raw_public_key(EVP_PKEY_ED25519, nil, raw, raw.count)

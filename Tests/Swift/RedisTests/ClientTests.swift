@@ -223,6 +223,17 @@ struct ClientTests {
         }
     }
 
+    @Test("a redirection to another node of a Redis Cluster opens the breaker")
+    func redirection() async throws {
+        try await withMockServer(replying: "-MOVED 15495 127.0.0.1:1\r\n") { address in
+            try await withClient("redis://\(address)", patientSettings { $0.heartbeatInterval = .seconds(600) }) {
+                client in
+                await #expect(throws: RedisError.self) { try await client.get("a") }
+                #expect(await eventually { client.status.breakerOpenings == 1 })
+            }
+        }
+    }
+
     @Test("a reply without a command closes the connection")
     func extraReply() async throws {
         try await withMockServer(replying: "$-1\r\n$1\r\nx\r\n") { address in

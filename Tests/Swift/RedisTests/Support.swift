@@ -66,7 +66,7 @@ func certificate(for name: String, in directory: TemporaryFolder) throws -> (cer
     return ("\(base).pem", "\(base).key")
 }
 
-/// Runs a server that replies to PING as Redis does, and to everything else with `reply`.
+/// Runs a server that replies to PING and the probes as Redis does, and to everything else with `reply`.
 func withMockServer(replying reply: String, _ body: (_ address: String) async throws -> Void) async throws {
     let channel = try await ServerBootstrap(group: MultiThreadedEventLoopGroup.singleton)
         .childChannelInitializer { $0.pipeline.addHandler(MockHandler(reply: reply)) }
@@ -83,7 +83,9 @@ private final class MockHandler: ChannelInboundHandler, Sendable {
     init(reply: String) { self.reply = reply }
 
     func channelRead(context: ChannelHandlerContext, data: NIOAny) {
-        let isPing = String(buffer: Self.unwrapInboundIn(data)).contains("PING")
+        let command = String(buffer: Self.unwrapInboundIn(data))
+        let isPing = command.contains("PING")
+        let reply = command.contains("amas:probe:") ? "$-1\r\n" : self.reply
         context.writeAndFlush(Self.wrapOutboundOut(ByteBuffer(string: isPing ? "+PONG\r\n" : reply)), promise: nil)
     }
 }

@@ -1,4 +1,5 @@
 import Bolt
+import ClusterState
 import JSON
 import Telemetry
 
@@ -29,11 +30,19 @@ struct GraphReader {
     private func rows(sql: String, cypher: String, _ parameters: [String: BoltValue] = [:]) async throws -> [Row] {
         let common: [String: BoltValue] = [
             "tenant": .string(request.tenant), "hidden": BoltValue(request.hiddenCreators),
+            "teams": BoltValue(request.scope?.teams ?? []), "user": .string(request.scope?.user ?? ""),
             "start": .integer(request.window.from.microsecondsSince1970),
             "stop": .integer(request.window.to.microsecondsSince1970), "task_type": .string(request.text(.taskType)),
             "max_tasks": BoltValue(request.integer(.maxTasks)),
         ]
         return try await execute(GraphRead(sql: sql, cypher: cypher, parameters: common.merging(parameters) { $1 }))
+    }
+
+    private func isVisible(_ table: String) -> String {
+        let isShown = "\(table).created_by <> ALL ($hidden)"
+        guard request.scope != nil else { return isShown }
+        return
+            "\(isShown) AND coalesce(\(table).execution_metadata ->> 'team' = ANY ($teams), \(table).created_by = $user)"
     }
 
     // MARK: By ID
@@ -52,7 +61,7 @@ struct GraphReader {
         let tasks = try await rows(
             sql: """
                 SELECT \(TaskSummary.sqlColumns) FROM tasks t
-                WHERE t.tenant = $tenant AND t.task_id = ANY ($ids) AND t.created_by <> ALL ($hidden)
+                WHERE t.tenant = $tenant AND t.task_id = ANY ($ids) AND \(isVisible("t"))
                 """,
             cypher: """
                 UNWIND $keys AS key MATCH (t:Task {amas_key: key}) WHERE NOT t.created_by IN $hidden
@@ -75,7 +84,7 @@ struct GraphReader {
             sql: """
                 SELECT t.task_id, n.task_id FROM tasks t, LATERAL (\(join) OFFSET 0) n
                 WHERE t.tenant = $tenant AND t.task_id = ANY ($ids)
-                    AND n.tenant = t.tenant AND n.created_by <> ALL ($hidden)
+                    AND n.tenant = t.tenant AND \(isVisible("n"))
                 ORDER BY 1, 2 LIMIT $limit
                 """,
             cypher: """
@@ -109,7 +118,7 @@ struct GraphReader {
         """
         (SELECT * FROM tasks WHERE tenant = $tenant \(hasType ? "AND task_type = $task_type" : "")
             AND created_at >= timestamptz 'epoch' + $start * interval '1 microsecond'
-            AND created_at < timestamptz 'epoch' + $stop * interval '1 microsecond' AND created_by <> ALL ($hidden)
+            AND created_at < timestamptz 'epoch' + $stop * interval '1 microsecond' AND \(isVisible("tasks"))
         ORDER BY created_at DESC, task_id LIMIT $max_tasks) t
         """
     }

@@ -1,3 +1,4 @@
+public import ClusterState
 public import Telemetry
 
 /// Everything that a response depends on, apart from the stored tasks.
@@ -14,6 +15,8 @@ public struct GraphRequest: Sendable {
     public let tenant: String
     /// Their tasks are treated as if they did not exist.
     public var hiddenCreators: [String] = []
+    /// Nil for the tasks of all teams.
+    public var scope: TeamScope?
     /// The time range with its defaults filled in.
     public let window: (from: WallTime, to: WallTime)
     private let values: [GraphParameter: Value]
@@ -40,7 +43,8 @@ public struct GraphRequest: Sendable {
             }
         }
         let times = usesWindow ? [window.from, window.to].map(\.microsecondsSince1970) : []
-        return "\([query.rawValue, tenant]) \(given) \(times) \(hiddenCreators)"
+        return
+            "\([query.rawValue, tenant]) \(given) \(times) \(hiddenCreators) \(scope.map { [$0.user] + $0.teams } ?? [])"
     }
 
     /// Whether the result depends on `window`.

@@ -114,7 +114,7 @@ extension GitHubConnector {
     }
 
     /// Mentions and issue references take effect in titles too.
-    private static func title(_ input: ActionInput) throws -> String {
+    static func title(_ input: ActionInput) throws -> String {
         InertText.withoutReferences(try input.required("title")).line(limitedTo: 250)
     }
 }

@@ -14,7 +14,10 @@ extension GitHubConnector {
             "base_git_target": "git+https://github.com/acme/shop.git#\(base)",
         ]
         let state: JSONValue = ["state": "open", "labels": ["bug"]]
-        let pull: JSONValue = ["branch": "fix", "base_branch": "main", "draft": false, "merged": false, "fork": false]
+        let pull: JSONValue = [
+            "branch": "fix", "base_branch": "main", "draft": false, "merged": false, "fork": false,
+            "merge_base_git_target": "git+https://github.com/acme/shop.git#\(base)...\(head)",
+        ]
         let push: JSONValue = [
             "number": .null, "title": "Fix the login", "ref": "refs/heads/main", "branch": "main", "forced": false,
         ]
@@ -129,7 +132,11 @@ extension GitHubConnector {
                 ("fork", .bool(source != repository.name.lowercased())),
             ]
             let commits = commit("pull_request.head.sha") + commit("pull_request.base.sha", prefix: "base_")
-            return item(name, text: name) + state(name) + commits + branches
+            // The base commit is the tip of its branch, which may have moved since the pull request left it.
+            let ends = ["base", "head"].compactMap { GitHubRepository.commit(payload.text("pull_request.\($0).sha")) }
+            let target = ends.count == 2 ? repository.gitTarget(commit: ends.joined(separator: "...")) : nil
+            let mergeBase: [(String, JSONValue?)] = [("merge_base_git_target", target?.json)]
+            return item(name, text: name) + state(name) + commits + mergeBase + branches
         case "push":
             let ref = payload.text("ref") ?? ""
             let subject = payload.text("head_commit.message")?.split(whereSeparator: \.isNewline).first

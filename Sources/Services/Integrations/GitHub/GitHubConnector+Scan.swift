@@ -1,3 +1,4 @@
+import AnalysisKit
 import Egress
 import JSON
 
@@ -18,6 +19,7 @@ extension GitHubConnector {
             Field(
                 "fail_on", .choice(ScanFinding.severities + ["never"]), "The lowest severity that fails the check run.",
                 default: "high"),
+            Field("failed", .flag, "Whether the scan did not finish. Then the check run fails."),
         ]
     ) { input in
         let (repository, commit) = (try GitHubRepository(input), try commit(input))
@@ -66,7 +68,9 @@ extension GitHubConnector {
                 .write(repository.send(.patch, path, ["output": output])) { _ in finished }, .verifiable(lookup))
         }
         let name = (input.text("check_name") ?? "AMAS security scan").line(limitedTo: 100)
-        let conclusion = findings.first.map { $0.rank <= threshold ? "failure" : "neutral" } ?? "success"
+        // The pull request can steer a model, so its findings do not fail the check.
+        let fails = findings.contains { $0.rank <= threshold && $0.value.text("rule") != Finding.modelRule }
+        let conclusion = fails || input["failed"] == true ? "failure" : findings.isEmpty ? "success" : "neutral"
         let run: JSONValue = [
             "name": name.json, "head_sha": commit.json, "external_id": input.marker.json, "status": "completed",
             "conclusion": conclusion.json, "output": output,

@@ -28,7 +28,11 @@ struct GitHubConnector: Connector {
     }
 
     var actions: [Action] {
-        [Self.createIssue, Self.createPullRequest, Self.addComment, Self.createReview, Self.triggerWorkflow, Self.scan]
+        [
+            Self.createIssue, Self.createPullRequest, Self.addComment, Self.createReview, Self.triggerWorkflow,
+            Self.scan,
+            Self.proposePatch,
+        ]
     }
 
     func problems(with account: Account) -> [FieldFault] {
@@ -84,6 +88,11 @@ struct GitHubConnector: Connector {
             if response.status == 429 || message?.lowercased().contains("rate limit") == true {
                 return .limited(seconds: 60)
             }
+        }
+        // Following the redirect could act on a repository that the settings do not allow.
+        if response.status == 301 || response.status == 307 {
+            return .refused(
+                response.reason("the repository was renamed or moved; use its new name in config.repositories"))
         }
         let details = response.json.list("errors").map { error in
             error.stringValue ?? error.text("message")

@@ -69,6 +69,13 @@ struct JiraConnector: Connector {
             return .limited(
                 seconds: response.retryAfter(now: now) ?? reset.flatMap { response.delay(until: $0, now: now) })
         }
+        // Jira serves a request with a bad token as an anonymous one, which finds no project and no issue.
+        if let login = response.headers["X-Seraph-LoginReason"],
+            response.status == 200 || (400...499).contains(response.status),
+            login.contains("AUTHENTICATED_FAILED") || login.contains("AUTHENTICATION_DENIED")
+        {
+            return .unauthorized(response.reason("Jira rejected the credentials; the token may have expired"))
+        }
         let fields = (response.json["errors"]?.pairs ?? []).map { "\($0.name): \($0.value.stringValue ?? "invalid")" }
         let messages = response.json.list("errorMessages").compactMap(\.stringValue) + fields
         return .standard(response, now: now, message: messages.joined(separator: "; "))

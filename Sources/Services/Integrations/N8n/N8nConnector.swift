@@ -51,7 +51,14 @@ struct N8nConnector: Connector {
     }
 
     func verdict(on response: PlatformResponse, now: Int64) -> Verdict {
-        .standard(response, now: now, message: response.json.text("message"))
+        // Until its database is ready, n8n gives every request one of these responses and runs nothing.
+        if response.status == 200, response.body.starts(with: "n8n is starting up".utf8) {
+            return .unavailable("n8n is starting up")
+        }
+        if response.status == 503, response.json.text("message") == "Database is not ready!" {
+            return .unavailable("n8n's database is not ready")
+        }
+        return .standard(response, now: now, message: response.json.text("message"))
     }
 
     func receive(_ webhook: Webhook, for account: Account) -> Reception {
@@ -65,7 +72,15 @@ struct N8nConnector: Connector {
         guard let payload = JSONValue.read(webhook.body) else { return .malformed("the body is not JSON") }
         let id = webhook.headers["webhook-id"].flatMap { $0.isEmpty ? nil : $0 }
         let event = InboundEvent(
-            payload.text("type"), keys: [id.map(Webhook.key(id:)) ?? webhook.bodyKey], fields: [("payload", payload)])
+            payload.text("type").map(Self.eventType), keys: [id.map(Webhook.key(id:)) ?? webhook.bodyKey],
+            fields: [("payload", payload)])
         return .events([event], reply: nil)
+    }
+
+    /// A type that is not a plain name becomes a subtype of `event`: `New Lead` is `event.New_Lead`.
+    private static func eventType(_ text: String) -> String {
+        guard !text.isWord(allowing: "._-") else { return text }
+        let words = text.unicodeScalars.split { !$0.isAlphanumeric }.map { String($0) }
+        return words.isEmpty ? "event" : "event." + words.joined(separator: "_")
     }
 }

@@ -111,11 +111,19 @@ extension NotionConnector {
                 }
             }
         }
-        guard hasProperties else { return Stage(try change(schema: [:]), .idempotent) }
-        let step = Step.read(request(.get, "/pages/\(id)")) { response in
+        let schemaFirst = Step.read(request(.get, "/pages/\(id)")) { response in
             .checking { try change(schema: response.json["properties"] ?? [:]) }
         }
-        return Stage(step, .idempotent)
+        let step = try hasProperties ? schemaFirst : change(schema: [:])
+        guard !content.isEmpty, input["in_trash"] == nil else { return Stage(step, .idempotent) }
+        // Notion would refuse to clear such a page only after its title has changed.
+        let checked = NotionContent.children(of: id, atEnd: { step }) { blocks, next in
+            guard blocks.contains(where: { ["child_page", "child_database"].contains($0.text("type") ?? "") }) else {
+                return next()
+            }
+            return .refused("new content would delete the page's child pages or databases; use append_blocks")
+        }
+        return Stage(checked, .idempotent)
     }
 
     /// Continues with the id and the properties of the data source that the parameters or settings name.

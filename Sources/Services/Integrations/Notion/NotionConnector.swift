@@ -46,9 +46,15 @@ struct NotionConnector: Connector {
             ?? PlatformRequest(method, "/v1\(path)", headers: [version])
     }
 
-    /// The id itself if it is a UUID, with or without hyphens.
+    /// The id itself if it is a UUID, with or without hyphens, or the id in the URL of a page or database.
     static func id(_ text: String?) -> String? {
-        text.flatMap { $0.filter { $0 != "-" }.isHexadecimal(digits: 32) ? $0 : nil }
+        guard var id = text else { return nil }
+        if id.hasPrefix("https://") {
+            let parts = id.prefix { $0 != "#" }.split { $0 == "?" || $0 == "&" }
+            // The parameter p names a page that is open on top of the one in the path.
+            id = String((parts.first { $0.hasPrefix("p=") } ?? parts[0]).suffix(32))
+        }
+        return id.filter { $0 != "-" }.isHexadecimal(digits: 32) ? id : nil
     }
 
     func problems(with account: Account) -> [FieldFault] {

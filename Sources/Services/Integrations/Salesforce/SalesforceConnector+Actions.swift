@@ -140,7 +140,11 @@ extension SalesforceConnector {
         _ method: HTTPMethod, _ path: String, _ record: JSONValue, _ input: ActionInput
     ) -> PlatformRequest {
         let assigns = HTTPHeader("Sforce-Auto-Assign", input.config["assignment_rules"] == true ? "TRUE" : "FALSE")
-        return PlatformRequest(method, "\(root(input.config))/sobjects/\(path)", headers: [assigns], json: record)
+        var headers = [assigns]
+        if input.config["allow_duplicates"] == true {
+            headers.append(HTTPHeader("Sforce-Duplicate-Rule-Header", "allowSave=true"))
+        }
+        return PlatformRequest(method, "\(root(input.config))/sobjects/\(path)", headers: headers, json: record)
     }
 
     private static func result(_ id: String?, _ input: ActionInput) -> Step {

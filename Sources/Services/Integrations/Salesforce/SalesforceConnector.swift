@@ -22,6 +22,7 @@ struct SalesforceConnector: Connector {
             Field("api_version", .text, "The REST API version.", default: "v68.0"),
             Field("external_id_field", .text, "A unique external id field of leads, opportunities and activities."),
             Field("assignment_rules", .flag, "Whether lead assignment rules run.", default: false),
+            Field("allow_duplicates", .flag, "Whether to save a record about which a duplicate rule only alerts."),
             Field("organization_id", .text, "Outbound messages of any other organization are rejected."),
             Field("username", .text, "The user of the JWT bearer flow."),
             Field("audience", .text, "The audience of the JWT bearer flow.", default: "https://login.salesforce.com"),

@@ -5,6 +5,8 @@ import TextEncoding
 
 extension Webhook {
     static let noSecret: String = "the integration has no webhook_secret"
+    /// Decoding can leave little of a secret that was not meant as base64, and a short key could be guessed.
+    private static let shortestDecodedKeyBytes = 16
 
     /// Why the request does not carry a valid signature of the platform; nil if it does.
     func signatureFault(_ platform: IntegrationPlatform, _ account: Account) -> String? {
@@ -20,9 +22,16 @@ extension Webhook {
         let preamble = scheme.preamble(identifier: identifier ?? "", time: time ?? "")
         // The other platforms use a secret as it is, whatever its prefix.
         let key = scheme.content == .identifierTimeBody ? SignatureScheme.key(of: secret) : Array(secret.utf8)
-        let expected = KeyedHash.code(key: key, preamble.isEmpty ? body : preamble + body)
+        var keys = [key]
+        if scheme.content == .identifierTimeBody, let decoded = StandardWebhook.libraryKey(of: secret), decoded != key,
+            decoded.count >= Self.shortestDecodedKeyBytes
+        {
+            keys.append(decoded)
+        }
+        let expected = keys.map { KeyedHash.code(key: $0, preamble.isEmpty ? body : preamble + body) }
         let offered = (headers[scheme.header] ?? "").split(separator: " ").compactMap { scheme.code(in: String($0)) }
-        return offered.contains { KeyedHash.areEqual($0, expected) } ? nil : "invalid signature"
+        return offered.contains { code in expected.contains { KeyedHash.areEqual(code, $0) } }
+            ? nil : "invalid signature"
     }
 
     /// Why a token is not the webhook secret; nil if it is. Digests are compared, so the length stays hidden.

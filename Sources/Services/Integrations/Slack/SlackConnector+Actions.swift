@@ -35,14 +35,14 @@ extension SlackConnector {
         ]
     ) { input in
         let text = RichText(parameter: input.text("text") ?? "")
-        let given = try input.parameters.list("blocks").map(inert)
+        let given = input.parameters.list("blocks")
         guard given.count <= maximumBlocks else {
             throw Refusal("parameters.blocks has \(given.count) blocks; the limit is \(maximumBlocks)")
         }
         guard given.allSatisfy({ $0.text("type") != nil }) else {
             throw Refusal("each of parameters.blocks must be an object with a type")
         }
-        let blocks = given.isEmpty ? text.slackSections(atMost: maximumBlocks).map(section) : given
+        let blocks = try given.isEmpty ? text.slackSections().map(section) : given.map(inert)
         guard !blocks.isEmpty else { throw Refusal("parameters.text or parameters.blocks is required") }
         return try post(blocks, notification: text.isEmpty ? "Message from AMAS" : text.plain, input)
     }
@@ -51,7 +51,6 @@ extension SlackConnector {
         let headline = label + (input.text("title").map { ": \($0)" } ?? "")
         let header = plain(headline, 150)
         var blocks: [JSONValue] = [["type": "header", "text": header]]
-        blocks += RichText(parameter: input.text("summary") ?? "").slackSections(atMost: maximumBlocks - 2).map(section)
         var context: [JSONValue] = []
         if let task = input.text("task_id") {
             context.append(mrkdwn("Task " + RichText.slack(RichText.Run(text: task.line(limitedTo: 200)))))
@@ -63,6 +62,8 @@ extension SlackConnector {
             context.append(mrkdwn(RichText.slack(RichText.Run(text: "Details", style: RichText.Style(link: url)))))
         }
         if !context.isEmpty { blocks.append(["type": "context", "elements": .array(context)]) }
+        let summary = RichText(parameter: input.text("summary") ?? "").slackSections(beside: blocks)
+        blocks.insert(contentsOf: summary.map(section), at: 1)
         return try post(blocks, notification: headline, input)
     }
 

@@ -18,6 +18,8 @@ extension SlackConnector {
     }
 
     func receive(_ webhook: Webhook, for account: Account) -> Reception {
+        // Slack does not sign the request with which it checks the certificate of a command's URL.
+        if webhook.body.count <= 1_024, webhook.object?.text("ssl_check") == "1" { return .ignored }
         if let fault = webhook.signatureFault(platform, account) { return .unauthorized(fault) }
         guard let payload = webhook.object else { return .malformed("the body is neither a JSON object nor a form") }
         switch payload.text("type") {

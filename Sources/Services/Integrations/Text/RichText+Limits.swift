@@ -1,17 +1,24 @@
-import JSON
+public import JSON
 import TextEncoding
 
 // Conversions that keep within each platform's limits.
 extension RichText {
-    static let shortenedNotice: String = "… (shortened)"
+    public static let shortenedNotice: String = "… (shortened)"
+    /// The most that a document takes as JSON text.
+    public static let jiraDocumentBytes = 32_000
+    /// Slack refuses a message whose blocks have more than about 13,000 characters together.
+    private static let slackMessageUnits = 12_700
+    /// The JSON of a section block without its text.
+    private static let slackSectionUnits = 80
 
     /// A Markdown parameter: HTML is shown as text, and only web links stay.
     init(parameter markdown: String) {
         self.init(markdown: MarkdownSanitizer(keepsLinks: true).sanitized(markdown))
     }
 
-    /// `mrkdwn` texts for at most `count` section blocks.
-    func slackSections(atMost count: Int) -> [String] {
+    /// `mrkdwn` texts for the section blocks that fit in a message with these other blocks. If text is left out, the
+    /// last one is `shortenedNotice`.
+    public func slackSections(beside others: [JSONValue] = []) -> [String] {
         let text = divided(runUnits: 300, linkBytes: 500, blockCost: 2_900) {
             Self.slack($0).utf16.count + 4 * $0.text.utf8.count { $0 == 10 || $0 == UInt8(ascii: "`") }
         }
@@ -23,11 +30,17 @@ extension RichText {
                 sections.append(String(part.drop { $0 == "\n" }).limited(to: 3_000))
             }
         }
-        return sections.count <= count ? sections : sections.prefix(count - 1) + [Self.shortenedNotice]
+        func units(_ value: JSONValue) -> Int { String(decoding: value.written(), as: UTF8.self).utf16.count }
+        var total = units(.array(others))
+        for (index, section) in sections.enumerated() {
+            total += units(.string(section)) + Self.slackSectionUnits
+            if total > Self.slackMessageUnits { return sections.prefix(index) + [Self.shortenedNotice] }
+        }
+        return sections
     }
 
     /// The `children` of consecutive requests to Notion. Each has space for one more block.
-    var notionBatches: [[JSONValue]] {
+    public var notionBatches: [[JSONValue]] {
         // At most 90 text objects in a block, and about 100 KB.
         let text = divided(runUnits: Self.notionTextUnits, linkBytes: 2_000, blockCost: 90) {
             1 + JSONValue.array(Self.notionText([$0])).written().count / 1_000
@@ -53,7 +66,7 @@ extension RichText {
 
     /// An ADF document within Jira's 32,767 characters, which it counts on the JSON text.
     /// - Parameter footer: a last paragraph that survives shortening.
-    func jiraDocument(footer: String? = nil) -> JSONValue {
+    public func jiraDocument(footer: String? = nil) -> JSONValue {
         let blocks = divided(runUnits: 500, linkBytes: 2_000, blockCost: 12_000) {
             RichText([Block(kind: .paragraph, runs: [$0])]).jira.written().count
         }.blocks
@@ -64,7 +77,7 @@ extension RichText {
         var (fitting, excessive) = (0, blocks.count + 1)
         while excessive - fitting > 1 {
             let count = (fitting + excessive) / 2
-            if document(count).written().count <= 32_000 { fitting = count } else { excessive = count }
+            if document(count).written().count <= Self.jiraDocumentBytes { fitting = count } else { excessive = count }
         }
         return document(fitting)
     }

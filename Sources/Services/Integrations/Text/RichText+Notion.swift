@@ -54,9 +54,6 @@ extension RichText {
     /// The limit of one text object.
     static let notionTextUnits = 2_000
 
-    /// Blocks for `children`. One request takes lists inside lists of one level.
-    public var notion: [JSONValue] { tree(depth: 1).map(Self.notion) }
-
     static func notion(_ branch: Branch) -> JSONValue {
         let block = branch.block
         var content: [String: JSONValue] = ["rich_text": .array(notionText(block.runs))]

@@ -3,6 +3,11 @@ struct EventStreamReader {
     private var line: [UInt8] = []
     private var data: [UInt8] = []
     private var followsReturn: Bool = false
+    private var pendingID: String?
+    /// The ID of the last complete event that had one.
+    private(set) var lastEventID: String?
+    /// How long the server wants the client to wait before it reconnects.
+    private(set) var retryDelay: Duration?
 
     /// The events that these bytes complete.
     mutating func read(_ bytes: [UInt8]) -> [[UInt8]] {
@@ -14,6 +19,9 @@ struct EventStreamReader {
                 line.append(byte)
                 continue
             }
+            if line.isEmpty { lastEventID = pendingID }
+            if let id = value(after: "id:") { pendingID = id }
+            if let delay = value(after: "retry:").flatMap({ UInt32($0) }) { retryDelay = .milliseconds(delay) }
             if line.isEmpty, !data.isEmpty {
                 events.append(data)
                 data = []
@@ -23,5 +31,10 @@ struct EventStreamReader {
             line = []
         }
         return events
+    }
+
+    private func value(after field: String) -> String? {
+        guard line.starts(with: field.utf8) else { return nil }
+        return String(decoding: line.dropFirst(field.utf8.count).drop { $0 == 0x20 }, as: UTF8.self)
     }
 }

@@ -4,6 +4,9 @@ import Synchronization
 
 /// Streamable HTTP through the egress policy. Redirects are not followed, so the credentials reach one origin only.
 final class HTTPTransport: MCPTransport {
+    private static let defaultResumeDelay = Duration.seconds(1)
+    private static let minimumResumeDelay = Duration.milliseconds(100)
+
     private let url: EgressURL
     private let credentials: [HTTPHeader]
     private let client: EgressClient
@@ -15,28 +18,51 @@ final class HTTPTransport: MCPTransport {
     }
 
     func send(_ message: JSONValue, headers: [HTTPHeader], timeout: Duration) async throws(MCPError) -> JSONValue? {
+        let request = post(message, headers: headers, timeout: timeout)
+        let deadline = ContinuousClock.now + timeout
+        let status: Int
+        let reply: Result<JSONValue, MCPError>
+        do throws(EgressError) {
+            let response = try await client.send(request)
+            status = response.status
+            if message["method"] == "initialize" { session.withLock { $0 = response.head.headers["Mcp-Session-Id"] } }
+            let isRequest = message["id"] != nil && message["method"] != nil
+            if !isRequest, (200..<300).contains(response.status) { return nil }
+            reply = try await read(response, to: message, headers: headers, until: deadline)
+        } catch {
+            throw MCPError(error)
+        }
+        if message["method"] == "tools/call", await isSessionRejected(with: status, headers: headers) {
+            // Some servers use 400, but only 404 is specified to mean that the request was refused for its session.
+            throw .sessionLost("the session has expired (HTTP \(status))", mayHaveRun: status != 404)
+        }
+        return try reply.get()
+    }
+
+    /// A tool that has run could cause the same status, so a request without effects must confirm it.
+    private func isSessionRejected(with status: Int, headers: [HTTPHeader]) async -> Bool {
+        guard status == 404 || status == 400, session.withLock({ $0 != nil }) else { return false }
+        let check: JSONValue = [
+            "jsonrpc": "2.0", "id": .string("check-\(UInt64.random(in: 0...UInt64.max))"), "method": "tools/list",
+        ]
+        let response = try? await client.collect(post(check, headers: headers, timeout: .seconds(5)))
+        return response?.status == status
+    }
+
+    private func post(_ message: JSONValue, headers: [HTTPHeader], timeout: Duration) -> EgressRequest {
         let types = [
             HTTPHeader("Content-Type", "application/json"), HTTPHeader("Accept", "application/json, text/event-stream"),
         ]
         var request = request(.post, headers + types, timeout: timeout)
         request.body = message.written()
         request.reusesConnection = message["method"] != "tools/call"
-        let reply: Result<JSONValue, MCPError>
-        do throws(EgressError) {
-            let response = try await client.send(request)
-            if message["method"] == "initialize" { session.withLock { $0 = response.head.headers["Mcp-Session-Id"] } }
-            let isRequest = message["id"] != nil && message["method"] != nil
-            if !isRequest, (200..<300).contains(response.status) { return nil }
-            reply = try await read(response, to: message, headers: headers)
-        } catch {
-            throw MCPError(error)
-        }
-        return try reply.get()
+        return request
     }
 
-    private func read(_ response: EgressResponse, to message: JSONValue, headers: [HTTPHeader])
-        async throws(EgressError) -> Result<JSONValue, MCPError>
-    {
+    private func read(
+        _ response: EgressResponse, to message: JSONValue, headers: [HTTPHeader],
+        until deadline: ContinuousClock.Instant
+    ) async throws(EgressError) -> Result<JSONValue, MCPError> {
         guard response.head.headers["Content-Type"]?.lowercased().hasPrefix("text/event-stream") == true else {
             var body: [UInt8] = []
             for try await chunk in response.body { body += chunk }
@@ -50,16 +76,40 @@ final class HTTPTransport: MCPTransport {
             }
             return .success(reply)
         }
-        var reader = EventStreamReader()
-        for try await chunk in response.body {
-            for event in reader.read(chunk).compactMap(JSONValue.read) {
-                if event.isResponse(to: message) { return .success(event) }
-                if let reply = event.replyToServer {
-                    _ = try? await send(reply, headers: headers, timeout: .seconds(5))
+        var stream = response
+        var lastEventID: String?
+        var delay = Self.defaultResumeDelay
+        while true {
+            var reader = EventStreamReader()
+            for try await chunk in stream.body {
+                for event in reader.read(chunk).compactMap(JSONValue.read) {
+                    if event.isResponse(to: message) { return .success(event) }
+                    if let reply = event.replyToServer {
+                        _ = try? await send(reply, headers: headers, timeout: .seconds(5))
+                    }
                 }
             }
+            lastEventID = reader.lastEventID ?? lastEventID
+            delay = max(reader.retryDelay ?? delay, Self.minimumResumeDelay)
+            guard let id = lastEventID, let resumed = await resume(from: id, after: delay, headers, until: deadline)
+            else {
+                return .failure(
+                    Task.isCancelled ? .cancelled : .noResponse("the event stream ended without a response"))
+            }
+            stream = resumed
         }
-        return .failure(.noResponse("the event stream ended without a response"))
+    }
+
+    /// Reopens a stream that the server has closed during a long call. The call itself is not sent again.
+    /// Returns nil on any failure, which must not look like that of a call that was never sent.
+    private func resume(
+        from eventID: String, after delay: Duration, _ headers: [HTTPHeader], until deadline: ContinuousClock.Instant
+    ) async -> EgressResponse? {
+        let timeout = ContinuousClock.now.duration(to: deadline) - delay
+        guard timeout > .zero, (try? await Task.sleep(for: delay)) != nil else { return nil }
+        let position = [HTTPHeader("Accept", "text/event-stream"), HTTPHeader("Last-Event-ID", eventID)]
+        let response = try? await client.send(request(.get, headers + position, timeout: timeout))
+        return response?.status == 200 ? response : nil
     }
 
     func close() async {

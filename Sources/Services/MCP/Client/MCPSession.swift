@@ -19,15 +19,20 @@ final class MCPSession: Sendable {
         (self.transport, self.version, self.clientInfo) = (transport, version, clientInfo)
     }
 
-    /// Tries the stateless revision, then the handshake.
-    static func open(_ transport: any MCPTransport, clientVersion: String) async throws(MCPError) -> MCPSession {
+    /// - Parameter revision: what the server spoke before. If nil, the stateless revision is tried, then the handshake.
+    static func open(_ transport: any MCPTransport, revision: String?, clientVersion: String)
+        async throws(MCPError) -> MCPSession
+    {
         let info: JSONValue = ["name": "amas", "version": .string(clientVersion)]
         let stateless = MCPSession(transport, version: MCPWire.stateless, clientInfo: info)
-        do throws(MCPError) {
-            let versions = try await stateless.request("server/discover", id: 0)["supportedVersions"]?.arrayValue ?? []
-            if versions.contains(.string(MCPWire.stateless)) { return stateless }
-        } catch {
-            guard error.suggestsHandshake(overStdio: transport is StdioTransport) else { throw error }
+        if revision == MCPWire.stateless { return stateless }
+        if revision == nil {
+            do throws(MCPError) {
+                let versions = try await stateless.request("server/discover", id: 0)["supportedVersions"]?.arrayValue
+                if versions?.contains(.string(MCPWire.stateless)) == true { return stateless }
+            } catch {
+                guard error.suggestsOtherRevision(overStdio: transport is StdioTransport) else { throw error }
+            }
         }
         let hello: [String: JSONValue] = [
             "protocolVersion": .string(MCPWire.handshakes[0]), "capabilities": [:], "clientInfo": info,
@@ -43,6 +48,8 @@ final class MCPSession: Sendable {
             timeout: setupTimeout)
         return MCPSession(transport, version: version, clientInfo: info)
     }
+
+    func close() async { await transport.close() }
 
     func listTools() async throws(MCPError) -> [JSONValue] {
         var (tools, parameters): ([JSONValue], [String: JSONValue]) = ([], [:])
@@ -128,14 +135,14 @@ final class MCPSession: Sendable {
 }
 
 extension MCPError {
-    /// Whether a server of a handshake revision may fail `server/discover` like this.
-    fileprivate func suggestsHandshake(overStdio: Bool) -> Bool {
+    /// Whether a server may fail a request like this because it speaks another supported revision.
+    func suggestsOtherRevision(overStdio: Bool) -> Bool {
         switch self {
         case .remote(let code, _, let versions):
             code == MCPWire.ErrorCode.unsupportedVersion.rawValue
-                ? versions.contains(where: MCPWire.handshakes.contains) : true
+                ? versions.contains(where: (MCPWire.handshakes + [MCPWire.stateless]).contains) : true
         case .status(let status): (400...500).contains(status) && ![401, 403, 429].contains(status)
-        case .invalidResponse: true
+        case .invalidResponse, .sessionLost: true
         case .noResponse: overStdio
         case .notSent, .busy, .cancelled: false
         }

@@ -95,7 +95,10 @@ final class StdioTransport: MCPTransport {
             let sent = rest.withUnsafeBytes {
                 Glibc.send(socket, $0.baseAddress, $0.count, Int32(MSG_NOSIGNAL | MSG_DONTWAIT))
             }
-            guard sent >= 0 || errno == EAGAIN || errno == EINTR else { throw Self.exited }
+            guard sent >= 0 || errno == EAGAIN || errno == EINTR else {
+                // A reply to the server, which has no method, is written while the server works on a request.
+                throw Self.exited(mayHaveRun: rest.startIndex > 0 || message["method"] == nil)
+            }
             rest = rest.dropFirst(max(0, sent))
         }
     }
@@ -115,13 +118,18 @@ final class StdioTransport: MCPTransport {
             }
             try wait(for: POLLIN, until: deadline)
             let count = recv(socket, &buffer, buffer.count, Int32(MSG_DONTWAIT))
-            guard count > 0 || count < 0 && (errno == EAGAIN || errno == EINTR) else { throw Self.exited }
+            guard count > 0 || count < 0 && (errno == EAGAIN || errno == EINTR) else {
+                throw Self.exited(mayHaveRun: true)
+            }
             bytes += buffer.prefix(max(0, count))
         }
     }
 
-    private static let exited = MCPError.noResponse(
-        "its command was not found or has exited; run the command by hand to see its error output")
+    private static func exited(mayHaveRun: Bool) -> MCPError {
+        .sessionLost(
+            "its command was not found or has exited; run the command by hand to see its error output",
+            mayHaveRun: mayHaveRun)
+    }
 
     private func wait(for event: Int32, until deadline: ContinuousClock.Instant) throws(MCPError) {
         var descriptor = pollfd(fd: socket, events: Int16(event), revents: 0)

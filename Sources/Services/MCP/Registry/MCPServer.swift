@@ -22,6 +22,8 @@ public struct MCPServer: Codable, Sendable, Equatable {
     /// When its tools were last stored, in microseconds since 1970; 0 if never.
     public var listedWall: UInt64 = 0
     public var tools: [MCPTool] = []
+    /// Nil for a server of the configuration file or of an older release. All teams may use those.
+    public var ownership: Ownership?
 
     public init(name: String) { self.name = name }
 

@@ -25,7 +25,7 @@ public final class MCPServers: Sendable {
     private let configured: [StdioServer]
     private let client: EgressClient
     private let vault: SecretVault
-    private let tenant: String
+    let tenant: String
     private let version: String
     private let processes = Mutex<[String: Int]>([:])
     let calls: CounterFamily
@@ -96,8 +96,10 @@ public final class MCPServers: Sendable {
         }
     }
 
-    /// The server with the tools that it lists now.
+    /// The server with the tools that it lists now. Its revision is probed again.
     public func refreshed(_ server: MCPServer, with credentials: MCPCredentials) async throws(MCPError) -> MCPServer {
+        var server = server
+        server.protocolVersion = ""
         let connection = try await connect(server, with: credentials)
         await connection.close()
         return connection.server
@@ -105,17 +107,20 @@ public final class MCPServers: Sendable {
 
     /// Opens a session and lists the tools.
     func connect(_ server: MCPServer, with credentials: MCPCredentials) async throws(MCPError) -> MCPConnection {
-        let (transport, secrets, release) = try await transport(to: server, with: credentials)
+        let (makeTransport, secrets, release) = try transport(to: server, with: credentials)
+        let client = MCPClient(
+            revision: server.protocolVersion.isEmpty ? nil : server.protocolVersion, clientVersion: version,
+            makeTransport: makeTransport)
         let close: @Sendable () async -> Void = {
-            await transport.close()
+            await client.close()
             release()
         }
         do throws(MCPError) {
-            let session = try await MCPSession.open(transport, clientVersion: version)
+            let session = try await client.connect()
             var server = server
             let now = UInt64(clamping: WallTime.system().microsecondsSince1970)
-            server.update(try await session.listTools(), protocolVersion: session.version, at: now)
-            return MCPConnection(server: server, session: session, secrets: secrets, close: close)
+            server.update(await client.tools, protocolVersion: session.version, at: now)
+            return MCPConnection(server: server, client: client, secrets: secrets, close: close)
         } catch {
             await close()
             guard case .remote(let code, let message, let versions) = error else { throw error }
@@ -125,7 +130,7 @@ public final class MCPServers: Sendable {
 
     private func transport(
         to server: MCPServer, with credentials: MCPCredentials
-    ) async throws(MCPError) -> (any MCPTransport, secrets: [Secret], release: @Sendable () -> Void) {
+    ) throws(MCPError) -> (MCPClient.TransportFactory, secrets: [Secret], release: @Sendable () -> Void) {
         guard server.url.isEmpty else {
             guard let url = try? EgressURL(credentials.url) else {
                 throw .notSent("its URL is invalid", mayPass: false)
@@ -139,9 +144,10 @@ public final class MCPServers: Sendable {
                 + credentials.url.drop { $0 != "?" }.split(separator: "&").compactMap {
                     $0.split(separator: "=", maxSplits: 1).last
                 }
-            return (
-                HTTPTransport(url: url, credentials: headers, client: client), tokens.map { Secret(String($0)) }, {}
-            )
+            let connect: MCPClient.TransportFactory = { [client] () async throws(MCPError) in
+                HTTPTransport(url: url, credentials: headers, client: client)
+            }
+            return (connect, tokens.map { Secret(String($0)) }, {})
         }
         guard let program = configured.first(where: { $0.name == server.name }) else {
             throw .notSent("it is not in this node's mcp.servers; all nodes need the same entries", mayPass: true)
@@ -151,13 +157,12 @@ public final class MCPServers: Sendable {
             processes[program.name, default: 0] += 1
             return processes[program.name, default: 0]
         }
-        do throws(MCPError) {
-            guard running <= Self.processLimit else { throw .busy }
-            return (try await StdioTransport.start(program), program.secrets, release)
-        } catch {
+        guard running <= Self.processLimit else {
             release()
-            throw error
+            throw .busy
         }
+        let start: MCPClient.TransportFactory = { () async throws(MCPError) in try await StdioTransport.start(program) }
+        return (start, program.secrets, release)
     }
 }
 

@@ -5,6 +5,9 @@ import Secrets
 
 /// Gives a step the MCP tools of its agent, in sessions of its own.
 public struct MCPTools: Sendable {
+    /// A request to a model can define this many tools.
+    private static let toolLimit = 128
+
     private let servers: MCPServers
     private let state: @Sendable () -> ClusterState
     private let store: @Sendable (DocumentsChanged) async -> Void
@@ -24,13 +27,13 @@ public struct MCPTools: Sendable {
     }
 
     public func withTools(
-        _ names: [String], _ body: (RemoteTools) async throws(AgentError) -> AgentResult
+        _ names: [String], of agent: AgentID, _ body: (RemoteTools) async throws(AgentError) -> AgentResult
     ) async throws(AgentError) -> AgentResult {
         var connections: [MCPConnection] = []
         let result: Result<AgentResult, AgentError>
         do throws(AgentError) {
             let wanted = names.compactMap(Self.parts)
-            for name in Set(wanted.map(\.server)).sorted() { connections.append(try await connect(name)) }
+            for name in Set(wanted.map(\.server)).sorted() { connections.append(try await connect(name, for: agent)) }
             result = .success(try await body(try tools(wanted, of: connections)))
         } catch {
             result = .failure(error)
@@ -39,10 +42,16 @@ public struct MCPTools: Sendable {
         return try result.get()
     }
 
-    private func connect(_ name: String) async throws(AgentError) -> MCPConnection {
+    private func connect(_ name: String, for agent: AgentID) async throws(AgentError) -> MCPConnection {
         let state = state()
         guard var stored = servers.find(name, in: state), stored.revision != 0 else {
             throw .unavailable(reason: "MCP server \(name) is not registered", mayPass: false)
+        }
+        // Another team may have registered this name since the agent was saved.
+        if state.settings.separatesTeams, let server = stored.server.ownership,
+            state.agent(tenant: servers.tenant, id: agent.rawValue)?.record.ownership.scope.contains(server) != true
+        {
+            throw .unavailable(reason: "MCP server \(name) belongs to another team than the agent", mayPass: false)
         }
         let credentials: MCPCredentials
         do throws(SecretError) {
@@ -60,8 +69,10 @@ public struct MCPTools: Sendable {
         } catch {
             throw .unavailable(reason: "MCP server \(name): \(error)", mayPass: error.mayPass)
         }
-        // Only for the operator to see: each step compares the tools itself.
-        if connection.server.tools != stored.server.tools {
+        // Later steps use the revision. The tools are only for the operator to see: each step compares them itself.
+        if connection.server.tools != stored.server.tools
+            || connection.server.protocolVersion != stored.server.protocolVersion
+        {
             stored.server = connection.server
             await store(stored.change)
         }
@@ -86,6 +97,11 @@ public struct MCPTools: Sendable {
             throw .unavailable(
                 reason: (["None of the agent's MCP tools can be used."] + tools.notes).joined(separator: " "),
                 mayPass: false)
+        }
+        guard tools.tools.count <= Self.toolLimit else {
+            throw .unavailable(
+                reason: "The agent has \(tools.tools.count) MCP tools; the limit is \(Self.toolLimit). "
+                    + "Name those that it needs as SERVER/TOOL, or disable the others.", mayPass: false)
         }
         return tools
     }

@@ -11,6 +11,8 @@ struct AdaptedRequest: Sendable {
     /// Room for reasoning where the provider declares none. With an agent's response it stays below the 8,000 output
     /// tokens that some models allow at most.
     private static let defaultReasoningTokens: Int = 6_000
+    /// A higher limit is sent only to a provider that declares its own, since a model rejects one above its maximum.
+    private static let commonOutputTokens: Int = 8_000
 
     /// - Throws: `refused` for a request that the provider cannot serve.
     init(_ original: ChatRequest, for provider: ProviderConfiguration, quirks: ProviderQuirks) throws(ProviderFailure) {
@@ -108,9 +110,12 @@ struct AdaptedRequest: Sendable {
             throw .refused(
                 .contextLength, "the prompt has about \(request.estimatedTokens) tokens; context_tokens is \(context)")
         }
-        guard request.maximumOutputTokens == nil, let answer = request.answerTokens else { return }
-        var limit = min(
-            answer + (quirks.reasoningTokens ?? Self.defaultReasoningTokens), provider.maximumOutputTokens ?? .max)
+        guard request.maximumOutputTokens == nil, request.answerTokens != nil || request.affordableTokens != nil else {
+            return
+        }
+        let needed = request.answerTokens.map { $0 + (quirks.reasoningTokens ?? Self.defaultReasoningTokens) }
+        var limit = needed ?? provider.maximumOutputTokens ?? Self.commonOutputTokens
+        limit = min(limit, provider.maximumOutputTokens ?? .max, request.affordableTokens ?? .max)
         if let context = provider.contextTokens {
             limit = min(limit, max(context / 4, context - request.promptBytes / ChatRequest.bytesPerDenseToken))
         }

@@ -22,6 +22,8 @@ public struct ChatRequest: Sendable, Hashable {
     /// The expected length of the response, where `maximumOutputTokens` is nil. The limit that is sent adds room for
     /// reasoning, and the next provider is tried if it cuts the response.
     public var answerTokens: Int?
+    /// The longest response that the caller's budget pays for, where `maximumOutputTokens` is nil.
+    var affordableTokens: Int?
     public var extras: ExtraParameters?
     /// Set for a provider that requires it.
     var reasoningEffort: String?

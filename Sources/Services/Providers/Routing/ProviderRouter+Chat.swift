@@ -25,14 +25,15 @@ extension ProviderRouter {
         let won: Won<ChatCompletion>
         do throws(RoutingError) {
             won = try await route(call) { provider, key, deadlines -> ProviderCall.Answer<ChatCompletion> in
-                let request = provider.contextTokens.flatMap { fit?($0) } ?? request
+                let fitted = provider.contextTokens.flatMap { fit?($0) } ?? request
+                let request = self.affordable(fitted, at: provider, options)
                 var answer = await self.ask(request, provider, key, deadlines)
                 guard case .success(let completion) = answer.result else { return answer }
                 if answer.usage?.input ?? 0 == 0, answer.usage?.output ?? 0 == 0 {
                     let bytes = completion.events.reduce(0) { $0 + $1.textBytes }
                     answer.usage = TokenUsage(input: request.estimatedTokens, output: bytes / ChatRequest.bytesPerToken)
                 }
-                if completion.finish == .length, request.maximumOutputTokens == nil,
+                if completion.finish == .length, request.maximumOutputTokens == nil, request.affordableTokens == nil,
                     provider.limitsAnswers || request.answerTokens != nil
                 {
                     cut.withLock {
@@ -50,8 +51,12 @@ extension ProviderRouter {
             return part
         }
         finish(won, .succeeded, won.usage, for: options.account)
-        slot?.write(
-            CachedResponse(completion: won.value, provider: won.provider.id, changes: won.changes, created: .system()))
+        // A response that one caller's budget has cut is not the response for the next.
+        if won.value.finish != .length || options.hardCostLimit == nil {
+            slot?.write(
+                CachedResponse(
+                    completion: won.value, provider: won.provider.id, changes: won.changes, created: .system()))
+        }
         return RoutedAnswer(value: won.value, provider: won.provider.id, attempts: won.attempts, changes: won.changes)
     }
 
@@ -61,7 +66,7 @@ extension ProviderRouter {
         try check(request)
         let call = try call(request, options, .stream)
         let won = try await route(call) { provider, key, deadlines in
-            await self.open(request, provider, key, deadlines, until: call.end)
+            await self.open(self.affordable(request, at: provider, options), provider, key, deadlines, until: call.end)
         }
         state.withLock { $0.board.received(won.pass, at: .now) }
         return RoutedStream(

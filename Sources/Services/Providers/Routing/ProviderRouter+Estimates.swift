@@ -30,9 +30,31 @@ extension ProviderRouter {
         }
     }
 
+    /// Limits the response to what `options.hardCostLimit` pays for at this provider.
+    func affordable(
+        _ request: ChatRequest, at provider: ProviderConfiguration, _ options: RoutingOptions
+    ) -> ChatRequest {
+        guard let limit = options.hardCostLimit, request.maximumOutputTokens == nil else { return request }
+        let price = provider.price(of: .unary)
+        let input = request.estimatedTokens
+        let longest = provider.maximumOutputTokens ?? Self.longestResponseTokens
+        let lowest = price.cost(of: TokenUsage(input: input, output: 0))
+        let highest = price.cost(of: TokenUsage(input: input, output: longest))
+        guard highest > limit, highest > lowest else { return request }
+        let share = Double(limit.amount - lowest.amount) / Double(highest.amount - lowest.amount)
+        var limited = request
+        limited.affordableTokens = Int(Double(longest) * max(0, share))
+        return limited
+    }
+
     func estimatedUsage(of request: ChatRequest) -> TokenUsage {
         let output = request.maximumOutputTokens ?? request.answerTokens ?? limits.estimatedOutputTokens
         return TokenUsage(input: request.estimatedTokens, output: output)
+    }
+
+    /// The allowed providers that may get content which cannot be redacted, in the order of the options.
+    public func providersOfOpaqueContent(_ options: RoutingOptions) -> [ProviderID] {
+        (options.providers ?? providers.map(\.id)).filter(hooks.acceptsOpaqueContent)
     }
 
     private func providers(allowedBy options: RoutingOptions) -> [ProviderConfiguration] {

@@ -39,6 +39,8 @@ public struct RoutingOptions: Sendable {
     public var preferred: ProviderID?
     /// Providers that would cost more by an estimate are passed over; nil: no limit.
     public var maximumCost: MicroUSD?
+    /// A request without an output limit gets one if its longest response would cost more than this.
+    public var hardCostLimit: MicroUSD?
     /// How old an answer to the same request may be; nil: it is asked anew, and not kept.
     public var cacheLifetime: Duration?
 

@@ -94,6 +94,8 @@ class Server(ThreadingHTTPServer):
 class Mock:
     """A handler rejects a request by a failed assertion, which also fails the test."""
 
+    port: int = 0
+
     def __init__(self) -> None:
         self.requests: list[Request] = []
         self.violations: list[str] = []
@@ -102,7 +104,7 @@ class Mock:
         self.lock = threading.RLock()
         self.validations: list[tuple[Callable[[Any], object], Any]] = []
         self.handlers = [getattr(self, name) for name in dir(type(self)) if hasattr(getattr(type(self), name), "route")]
-        self.server = Server(("127.0.0.1", 0), self.handler_class())
+        self.server = Server(("127.0.0.1", self.port), self.handler_class())
         self.url: str = f"http://localhost:{self.server.server_port}"
         threading.Thread(target=self.server.serve_forever, args=(0.02,), daemon=True).start()
 

@@ -1,5 +1,6 @@
 """Slack's Web API. Blocks are checked with slack-sdk's classes."""
 
+import json
 import time
 
 from slack_sdk.models.blocks import Block
@@ -53,6 +54,8 @@ class Slack(Mock):
         assert len(body.get("text", "")) <= 40000 and len(body.get("blocks", [])) <= 50
         assert "metadata" not in body or set(body["metadata"]) == {"event_type", "event_payload"}
         self.validate(validate_blocks, body.get("blocks", []))
+        if len(json.dumps(body.get("blocks", []), ensure_ascii=False)) > 13000:
+            return error("msg_blocks_too_long")
         if body["channel"] not in (CHANNEL, "#general"):
             return error("channel_not_found")
         self.messages.append({**body, "type": "message", "user": "UBOT", "ts": f"{time.time():.6f}"})

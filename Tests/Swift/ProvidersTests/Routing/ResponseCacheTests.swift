@@ -93,7 +93,8 @@ struct ResponseCacheTests {
         }
         #expect(Set(keys).count == changes.count)
         let values: [Any] = [question, question.messages[0], ToolDefinition(name: "f", parameters: [:])]
-        #expect(values.map(fieldCount) == [13, 5, 4], "add new fields to cacheIdentity")
+        // The router sets `affordableTokens` after it has computed the key, and stores no response that it has cut.
+        #expect(values.map(fieldCount) == [14, 5, 4], "add new fields to cacheIdentity")
     }
 
     private func fieldCount(_ value: Any) -> Int { Mirror(reflecting: value).children.count }
