@@ -21,6 +21,7 @@ suite_needs_simulator() { [[ $1 == Dashboard || $1 == Models || $1 == Workers ]]
 prepare_suite() {
   add_test_packages pytest
   case $1 in
+    Agents) require_packages bubblewrap shellcheck ;;
     Dashboard)
       # shellcheck disable=SC2086
       require_packages chromium-headless-shell $font_packages
@@ -39,8 +40,15 @@ prepare_suite() {
       "$python" -c 'import mcp.server.fastmcp'
       add_test_packages mcp jsonschema ;;
     Models) add_test_packages openai openai-agents anthropic langchain langchain-openai 'pydantic-ai-slim[openai]' ;;
+    ObjectStore)
+      export TEST_WEED=""
+      if command -v micromamba >/dev/null; then
+        install_conda seaweedfs=4.18
+        TEST_WEED="$conda/seaweedfs/bin/weed"
+      fi ;;
     QuickStart) require_packages iproute2 jq ;;
     RealModel) prepare_real_model ;;
+    Teams) add_test_packages websockets ;;
     Workers)
       require_packages jq
       add_test_packages openai openai-agents langchain 'pydantic-ai-slim[openai]' opentelemetry-sdk flit_core
@@ -50,21 +58,28 @@ prepare_suite() {
 }
 
 prepare_real_model() {
-  local repository=HuggingFaceTB/SmolLM2-135M-Instruct
-  add_test_packages openai huggingface_hub
+  add_test_packages openai huggingface_hub gguf
   command -v micromamba >/dev/null || return 0
   # One environment each: beside llama.cpp's ggml libraries, Ollama crashes when it loads a model.
   install_conda 'ollama=0.24.0=cpu*'
   install_conda 'llama.cpp=9222=cpu*'
-  export TEST_SERVERS=$conda TEST_MODEL="$project/.build/models/${repository#*/}"
-  [ ! -d "$TEST_MODEL" ] || return 0
+  export TEST_SERVERS=$conda
+  download_model TEST_MODEL HuggingFaceTB/SmolLM2-135M-Instruct
+  download_model TEST_TOOL_MODEL ibm-granite/granite-4.0-350m
+}
+
+# Exports the model's directory as the variable. usage: download_model VARIABLE REPOSITORY
+download_model() {
+  local repository=$2 directory="$project/.build/models/${2#*/}"
+  export "$1=$directory"
+  [ ! -d "$directory" ] || return 0
   step "downloading $repository"
-  "$python" - "$repository" "$TEST_MODEL.new" <<'PYTHON' || fail "cannot download $repository from Hugging Face"
+  "$python" - "$repository" "$directory.new" <<'PYTHON' || fail "cannot download $repository from Hugging Face"
 import sys
 from huggingface_hub import snapshot_download
 
-snapshot_download(sys.argv[1], local_dir=sys.argv[2], allow_patterns=["*.json", "*.txt", "model.safetensors"],
+snapshot_download(sys.argv[1], local_dir=sys.argv[2], allow_patterns=["*.json", "*.txt", "*.jinja", "model.safetensors"],
                   ignore_patterns=["*/*"])
 PYTHON
-  mv "$TEST_MODEL.new" "$TEST_MODEL"
+  mv "$directory.new" "$directory"
 }

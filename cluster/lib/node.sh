@@ -1,9 +1,10 @@
 # What makes a node's folder; sourced by `prepare` and `start`.
 
-# A new cluster records prompts if its binary can, and every later node does as the first. usage: records_prompts NUMBER
-records_prompts() {
+# A new cluster turns these flags on if its binary has them, and every later node does as the first.
+# usage: starts_with_flag NUMBER FLAG
+starts_with_flag() {
   if [ "$1" != 1 ]; then
-    grep -qs 'record_prompts: true' "$data/nodes/node1/amas.yaml"
+    grep -qs "$2: true" "$data/nodes/node1/amas.yaml"
   else
     [[ $("$data/amas" --version) =~ machine\ version\ ([0-9]+) ]] && [ "${BASH_REMATCH[1]}" -ge 12 ]
   fi
@@ -42,7 +43,8 @@ postgres:
 workspace:
   roots: ["$project"]
 YAML
-  ! records_prompts "$number" || printf 'journal:\n  record_prompts: true\n' >>"$folder/amas.yaml"
+  ! starts_with_flag "$number" send_source || printf 'agents:\n  send_source: true\n' >>"$folder/amas.yaml"
+  ! starts_with_flag "$number" record_prompts || printf 'journal:\n  record_prompts: true\n' >>"$folder/amas.yaml"
   # shellcheck disable=SC2086
   "$data/amas" init --config "$folder/amas.yaml" $flags >/dev/null
 }

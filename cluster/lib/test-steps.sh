@@ -25,7 +25,7 @@ build_test_targets() { swift_build debug --product amasPackageTests; }
 install_all_packages() {
   # shellcheck disable=SC2086
   require_packages $swift_packages $dashboard_packages $target_packages $observe_packages $font_packages \
-    chromium-headless-shell node-typescript shellcheck nginx-light docker-compose iproute2 jq python3-pip
+    bubblewrap chromium-headless-shell node-typescript shellcheck nginx-light docker-compose iproute2 jq python3-pip
 }
 
 # usage: check_manual_and_files AMAS

@@ -23,7 +23,7 @@ struct Amas: AsyncParsableCommand {
             RulesCommand.self, RecipesCommand.self, SchedulesCommand.self, AutomationCommand.self,
             DeadLettersCommand.self, AgentsCommand.self, QueuesCommand.self, WorkersCommand.self, MCPCommand.self, PredictCommand.self, ModelsCommand.self, GraphCommand.self,
             ClusterCommand.self, ProvidersCommand.self,
-            BreakersCommand.self, LoginCommand.self, LogoutCommand.self, UsersCommand.self, KeysCommand.self,
+            BreakersCommand.self, LoginCommand.self, LogoutCommand.self, UsersCommand.self, TeamsCommand.self, KeysCommand.self,
             TopCommand.self, EventsCommand.self, TraceCommand.self, SupportCommand.self, DoctorCommand.self,
             CertsCommand.self, BackupCommand.self,
             ConfigCommand.self, PIICommand.self, RecoverQuorumCommand.self, RescueCommand.self,

@@ -14,6 +14,8 @@ public struct Automation: Sendable {
     let owners: Owners
     /// The address at which users reach the cluster, without a trailing slash; may be empty.
     let publicURL: String
+    /// Whether integrations send their requests through the egress proxy. Callbacks never do.
+    let usesProxy: Bool
     let metrics: AutomationMetrics
     let logger: Logger
     let tokens = TokenCache()
@@ -22,10 +24,12 @@ public struct Automation: Sendable {
 
     public init(
         log: any AutomationLog, vault: SecretVault, client: EgressClient, owners: Owners, publicURL: String,
-        registry: MetricsRegistry, logger: Logger, clock: @escaping @Sendable () -> WallTime = { .system() }
+        usesProxy: Bool = false, registry: MetricsRegistry, logger: Logger,
+        clock: @escaping @Sendable () -> WallTime = { .system() }
     ) {
         (self.log, self.vault, self.client, self.owners) = (log, vault, client, owners)
         (self.publicURL, self.logger, self.clock) = (publicURL, logger, clock)
+        self.usesProxy = usesProxy
         metrics = AutomationMetrics(registry, log: log, clock: clock)
     }
 
@@ -50,6 +54,10 @@ extension Automation {
     }
 
     package func setPaused(_ isPaused: Bool, by caller: Caller) async throws(AutomationError) -> JSONValue {
+        guard caller.principal.scope == nil || caller.principal.may(.changeCluster) else {
+            throw .forbidden(
+                "a pause affects all teams, so it needs the permission \(Permission.changeCluster.rawValue)")
+        }
         var transaction = Transaction()
         if !isPaused {
             transaction.remove(.status, DocumentName.pause)

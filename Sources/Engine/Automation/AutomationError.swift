@@ -22,6 +22,14 @@ public enum AutomationError: Error, Sendable {
 
     static let contended: AutomationError = .conflict("it was modified concurrently; retry the request")
 
+    /// Whether the Raft log is unavailable, so that any other work would fail too.
+    var isClusterFault: Bool {
+        switch self {
+        case .read, .write: isTemporary
+        case .invalid, .notFound, .conflict, .forbidden, .unauthorized, .unavailable, .rejected: false
+        }
+    }
+
     /// Whether the same call may succeed later.
     var isTemporary: Bool {
         switch self {

@@ -15,32 +15,31 @@ public struct Dispatcher: Sendable {
         case blocked
         /// In a second; others pass it.
         case later
+        /// In a second at the earliest, in turn with the others that have failed.
+        case failed
     }
 
     private struct Plan {
-        var concurrency: Int
-        var interval = Duration.zero
+        var policy: DispatchSlots.Policy
         var notBefore: Wall = 0
         var work: @Sendable (StoredDocument) async throws(AutomationError) -> Progress
     }
 
-    private struct Queue {
-        var running: Set<String> = []
-        var resting: Set<String> = []
-        var nextStart = ContinuousClock.now
-    }
-
     private enum Signal: Sendable {
         case tick
-        case rests(queue: String, id: String)
+        case attempted(queue: String, id: String, Progress)
         case ended(queue: String, id: String)
     }
 
-    private static let tick = Duration.milliseconds(50)
+    private static let tick = DispatchSlots.tick
+    private static let unordered = DispatchSlots.Policy(concurrency: 16, passesSlowWork: true)
+    private static let ordered = DispatchSlots.Policy(concurrency: 1)
 
     private let automation: Automation
     private let intake: any TaskIntake
     private let clockCheckInterval: Duration
+    /// Loaded when the node starts, so that no request waits for the files.
+    private let zones = TimeZoneDatabase.current
 
     /// - Parameter clockCheckInterval: the longest wait for a due time, because the wall clock can be set forward.
     public init(_ automation: Automation, intake: any TaskIntake, clockCheckInterval: Duration = .seconds(1)) {
@@ -54,8 +53,10 @@ public struct Dispatcher: Sendable {
         let (signals, signal) = AsyncStream<Signal>.makeStream()
         let duty = LeaderDuty(
             name: "dispatch automation work", wakesOn: { $0.documentChangeCount },
-            timing: LeaderDuty.Timing(minimumInterval: Self.tick)
-        ) { _ in
+            timing: LeaderDuty.Timing(minimumInterval: Self.tick), progress: false
+        ) { _, hasLoggedZones in
+            if !hasLoggedZones { logZoneRules() }
+            hasLoggedZones = true
             guard let due = earliestDue() else { return .idle }
             let now = automation.now
             guard due <= now else { return .after(min(.microseconds(due - now), clockCheckInterval)) }
@@ -64,26 +65,24 @@ public struct Dispatcher: Sendable {
         }
         await withDiscardingTaskGroup { group in
             group.addTask { await duty.run(on: cluster, logger: automation.logger) }
-            var queues: [String: Queue] = [:]
+            var queues: [String: DispatchSlots] = [:]
             for await next in signals {
                 var names: [String] = []
                 switch next {
                 case .tick:
                     if cluster.leads { names = automation.log.state.queues(tenant) }
-                    queues = queues.filter { !$1.running.isEmpty || !$1.resting.isEmpty || $1.nextStart > .now }
-                case .rests(let name, let id):
-                    queues[name]?.running.remove(id)
-                    queues[name]?.resting.insert(id)
+                    queues = queues.filter { !$1.isIdle(at: .now) }
+                case .attempted(let name, let id, let progress):
+                    queues[name]?.record(progress, of: id, at: .now)
                 case .ended(let name, let id):
-                    queues[name]?.running.remove(id)
-                    queues[name]?.resting.remove(id)
+                    queues[name]?.release(id)
                     if cluster.leads { names = [name] }
                 }
                 for name in names {
-                    for (document, plan) in due(in: name, &queues[name, default: Queue()]) {
+                    for (document, plan) in due(in: name, &queues[name, default: DispatchSlots(at: .now)]) {
                         group.addTask { [work = plan.work] in
                             let progress = await Task { await perform(work, on: document) }.value
-                            if progress == .later { signal.yield(.rests(queue: name, id: document.id)) }
+                            signal.yield(.attempted(queue: name, id: document.id, progress))
                             if progress != .now { try? await Task.sleep(for: .seconds(1)) }
                             signal.yield(.ended(queue: name, id: document.id))
                         }
@@ -91,6 +90,11 @@ public struct Dispatcher: Sendable {
                 }
             }
         }
+    }
+
+    private func logZoneRules() {
+        automation.logger.info(
+            "time zone rules for schedules", metadata: ["source": "\(zones.source)", "version": "\(zones.version)"])
     }
 
     /// When the first document may start. Nil if none can start before a document changes.
@@ -104,33 +108,25 @@ public struct Dispatcher: Sendable {
     }
 
     /// The documents to start now, which it marks as running.
-    private func due(in name: String, _ queue: inout Queue) -> [(StoredDocument, Plan)] {
+    private func due(in name: String, _ slots: inout DispatchSlots) -> [(StoredDocument, Plan)] {
         let (state, now) = (automation.log.state, automation.now)
-        var due = state.documents(tenant, in: name).prefix { $0.record.dueWall <= now }.makeIterator()
-        var (started, known): ([(StoredDocument, Plan)], Plan?) = ([], nil)
-        while queue.nextStart <= .now, let document = due.next() {
-            guard let plan = known ?? plan(for: name, in: state), plan.notBefore <= now,
-                queue.running.count < plan.concurrency
-            else { break }
-            known = plan
-            guard !queue.resting.contains(document.id), queue.running.insert(document.id).inserted else { continue }
-            // Within one tick, starts may catch up, so that the tick does not bound the rate.
-            queue.nextStart =
-                max(queue.nextStart, .now - (plan.interval < Self.tick ? Self.tick : .zero)) + plan.interval
-            started.append((document, plan))
-        }
-        return started
+        let due = Array(state.documents(tenant, in: name).prefix { $0.record.dueWall <= now })
+        guard !due.isEmpty, let plan = plan(for: name, in: state), plan.notBefore <= now else { return [] }
+        let started = slots.start(among: due.map(\.id), plan.policy, at: .now)
+        return started.isEmpty ? [] : due.filter { started.contains($0.id) }.map { ($0, plan) }
     }
 
     /// Nil if the queue is paused or disabled, or holds no work.
     private func plan(for name: String, in state: ClusterState) -> Plan? {
         let (automation, intake) = (automation, intake)
         if name == DocumentName.start {
-            return Plan(concurrency: 16) { document throws(AutomationError) in try await automation.start(document) }
+            return Plan(policy: Self.unordered) { document throws(AutomationError) in
+                try await automation.start(document, intake: intake)
+            }
         }
         guard !state.isPaused else { return nil }
         if name == Schedule.queue {
-            return Plan(concurrency: 16) { document throws(AutomationError) in
+            return Plan(policy: Self.unordered) { document throws(AutomationError) in
                 try await automation.fire(document, intake: intake)
             }
         }
@@ -141,14 +137,15 @@ public struct Dispatcher: Sendable {
         guard integration?.isEnabled != false else { return nil }
         if isOfEvents {
             // A platform's events are processed in the order of their arrival.
-            return Plan(concurrency: source == DocumentName.tasks ? 16 : 1) { document throws(AutomationError) in
+            let policy = source == DocumentName.tasks ? Self.unordered : Self.ordered
+            return Plan(policy: policy) { document throws(AutomationError) in
                 try await automation.process(document, intake: intake)
             }
         }
         let lane = Lane(name, in: state)
         let concurrency = lane.isBroken ? 1 : integration?.platform.connector.concurrency ?? 8
-        return Plan(concurrency: concurrency, interval: integration?.interval ?? .zero, notBefore: lane.notBefore) {
-            document throws(AutomationError) in
+        let policy = DispatchSlots.Policy(concurrency: concurrency, interval: integration?.interval ?? .zero)
+        return Plan(policy: policy, notBefore: lane.notBefore) { document throws(AutomationError) in
             guard var attempt = DeliveryAttempt(automation, document) else { return .later }
             return try await attempt.run()
         }
@@ -163,27 +160,7 @@ public struct Dispatcher: Sendable {
             automation.logger.log(
                 level: error.isTemporary ? .debug : .warning, "automation step postponed",
                 metadata: ["document": "\(document.id)", "reason": "\(error)"])
-            return error.isTemporary ? .blocked : .later
+            return error.isClusterFault ? .blocked : .failed
         }
-    }
-}
-
-extension Automation {
-    /// Starts a task whose `run_at` has come.
-    fileprivate func start(_ document: StoredDocument) async throws(AutomationError) -> Dispatcher.Progress {
-        var transaction = Transaction()
-        transaction.remove(.start, document.id, if: .as(document))
-        transaction.command.releasedTaskID = document.id
-        do throws(AutomationError) {
-            _ = try await log.commit(transaction)
-        } catch .rejected(.unknownDependency(let id)) {
-            // Only a user's request can bring a dependency's outcome back from PostgreSQL.
-            logger.warning(
-                "run_at: the task stays held, because a dependency has left the live state",
-                metadata: ["task_id": "\(document.id)", "dependency": "\(id)"])
-            transaction.command.releasedTaskID = ""
-            _ = try await log.commit(transaction)
-        }
-        return .now
     }
 }

@@ -10,6 +10,8 @@ public protocol TaskIntake: Sendable {
     func prepare(_ body: JSONValue, for principal: Principal) async throws(AutomationError) -> PreparedTask
     /// Throws `notFound` if the task does not exist.
     func task(_ id: String) async throws(AutomationError) -> (task: StoredTask, findings: TaskFindings)
+    /// How these tasks have ended, as far as PostgreSQL knows.
+    func evidence(on ids: [String]) async throws(AutomationError) -> [TaskEvidence]
 }
 
 public struct PreparedTask: Sendable {

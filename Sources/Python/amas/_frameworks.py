@@ -14,7 +14,7 @@ _CONFIG_KEYS: frozenset[str] = frozenset({"checkpoint_ns", "langgraph_node"})
 
 def has_message_id(value: object, fields: Mapping[Any, object]) -> bool:
     """Frameworks give each chat message a random `id`."""
-    return "content" in fields and ("role" in fields or _is_framework_object(value))
+    return "content" in fields and ("role" in fields or is_framework_object(value))
 
 
 def is_run_config(fields: Mapping[Any, object]) -> bool:
@@ -24,12 +24,12 @@ def is_run_config(fields: Mapping[Any, object]) -> bool:
 def without_run_data(value: object, fields: Mapping[Any, object]) -> Mapping[Any, object]:
     if is_run_config(fields):
         return {}
-    if not _is_framework_object(value):
+    if not is_framework_object(value):
         return fields
     if not fields.keys().isdisjoint(_RUN_FIELDS):
         return {name: fields[name] for name in _USER_FIELDS if name in fields}
     return {name: field for name, field in fields.items() if not str(name).startswith("_")}
 
 
-def _is_framework_object(value: object) -> bool:
+def is_framework_object(value: object) -> bool:
     return type(value).__module__.partition(".")[0] in _PACKAGES

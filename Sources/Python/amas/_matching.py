@@ -17,7 +17,7 @@ from typing import cast
 
 from ._branches import UNKNOWN, Branch, Level
 from ._call import Call, Identity
-from ._details import DetailIndex, Details
+from ._details import ContentReader, DetailIndex, Details
 from ._fingerprint import MUTATED
 from ._history import Entry, Names
 from ._subjects import are_compatible
@@ -63,12 +63,13 @@ class Matcher:
         # By name: the calls that got a checkpoint of other arguments only because no second call had that name.
         self._matched_by_name: dict[str, Call] = {}
         self._details: defaultdict[str, DetailIndex] = defaultdict(DetailIndex)
+        self._content: ContentReader = ContentReader()
         self._new_names: deque[str] = deque()
         for entry in sorted(names.identified(level.prefix), key=lambda entry: (entry.is_pending, -entry.sequence)):
             stored = _identity(entry)
             self._by_base[stored.base].append(entry)
             if stored.ticket:
-                self._details[stored.base].add(stored.details, attempt=stored.ticket[0])
+                self._details[stored.base].add(stored.details, stored.digests.plain, attempt=stored.ticket[0])
             self._free[stored.base].setdefault(stored.path, set()).add(entry)
             for key in _content_key(stored), _position_key(stored), _exact_key(stored), _arguments_key(stored):
                 self._index[key].append(entry)
@@ -86,7 +87,7 @@ class Matcher:
             self._allocate(call)
             return
         self._arrived.add(_content_key(call.identity))
-        if self._details[base].add(details, attempt=None):
+        if self._details[base].add(details, call.identity.digests.plain, attempt=None):
             self._check_earlier_matches(base)
         if (own := self._own(call)) and _identity(own).digests == call.identity.digests:
             self._take(call, own)
@@ -97,7 +98,7 @@ class Matcher:
             self._new_names.append(base)
         if len(self._new_names) > RECENT_NAMES and self._uses[oldest := self._new_names.popleft()] == 1:
             self._details[oldest].release_objects()
-        details = self._details[base].read(call.variables)
+        details = self._details[base].read(call.variables, self._content)
         call.variables = []
         return details
 

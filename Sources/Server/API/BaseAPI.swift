@@ -26,7 +26,7 @@ package struct BaseAPI: Sendable {
         self.tasks = tasks
         sizes = TargetSizes(services.workspace, paths: services.paths)
         submission = TaskSubmission(commands, services, sizes: sizes)
-        authorizer = RouteAuthorizer(context) { (key) async throws(Problem) in try await tasks.creator(of: key) }
+        authorizer = RouteAuthorizer(context) { (key) async throws(Problem) in try await tasks.ownership(of: key) }
         queryCache = QueryCache(
             cache: services.cache, history: services.history, cluster: context.cluster, version: configuration.version)
         groups = [
@@ -52,6 +52,10 @@ package struct BaseAPI: Sendable {
             BrowserSessions(
                 cluster: context.cluster, accounts: services.accounts, trail: context.trail, origins: context.origins,
                 limits: limits, hasTLS: configuration.tls != nil),
+            TeamRoutes(context: context),
+            StartedWorkRoutes(
+                context: context, accounts: services.accounts, automation: services.automation, intake: submission,
+                files: services.files),
             AuditRoutes(context, auditStore: services.auditStore),
             AnalyticsRoutes(context: context, database: database, queryCache: queryCache),
             NotificationRoutes(context: context, database: database),

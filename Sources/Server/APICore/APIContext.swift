@@ -14,6 +14,7 @@ package final class APIContext: Sendable {
     package let trail: AuditTrail
     /// Nil: the roles alone decide.
     package let policy: PolicyGate?
+    package let objects: ObjectAuthorizer
     package let registry: MetricsRegistry
     package let metrics: APIMetrics
     /// Nil: no spans are recorded.
@@ -38,7 +39,9 @@ package final class APIContext: Sendable {
         self.cluster = cluster
         self.access = access
         self.trail = trail
-        self.policy = policy.map { PolicyGate(agent: $0, decisions: metrics.policyDecisions) }
+        let gate = policy.map { PolicyGate(agent: $0, decisions: metrics.policyDecisions) }
+        self.policy = gate
+        objects = ObjectAuthorizer(policy: policy) { gate?.count($0) }
         self.registry = registry
         self.metrics = metrics
         self.tracer = tracer

@@ -91,3 +91,20 @@ def test_a_schedule_is_created_paused_and_run(page):
     page.get_by_role("button", name="Run now leap").click()
     page.get_by_role("row", name="leap").get_by_role("link").click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("Scan of 20")
+
+
+def test_the_approval_of_a_pull_request_shows_its_diff(page, cluster):
+    config = {"base_url": f"http://localhost:{cluster.port + 89}", "repositories": ["acme/shop"]}
+    integration = {"name": "patches", "platform": "github", "config": config, "credentials": {"token": "sample-token"}}
+    cluster.api("POST", "/integrations", integration)
+    patch = "--- a/.github/ci.yml\n+++ b/.github/ci.yml\n@@ -1,1 +1,2 @@\n-old\n+++ b/other\n+<b>new</b>\n"
+    arguments = {"title": "Fix", "base": "main", "patch": patch}
+    parameters = {"integration": "patches", "action": "propose_patch", "arguments": arguments}
+    task = cluster.submit("Propose a fix", task_type="integration", parameters=parameters)
+    log_in(page, "/ui/inbox", "manager")
+    card = page.get_by_role("article", name="Propose a fix")
+    expect(card).to_contain_text("including CI configuration")
+    expect(card.locator(".removed")).to_have_text(["-old"])
+    expect(card.locator(".added")).to_have_text(["+++ b/other", "+<b>new</b>"])
+    cluster.api("POST", f"/tasks/{task}/cancel")
+    cluster.api("DELETE", "/integrations/patches")

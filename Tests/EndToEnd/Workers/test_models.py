@@ -77,7 +77,7 @@ def test_parallel_calls_stay_within_the_budget_and_a_spent_budget_is_not_retried
     assert 0 < task["execution_metadata"]["cost_usd"] <= 0.001
 
 
-def test_parallel_calls_without_an_output_limit_exceed_the_budget_by_less_than_one_call(cluster, client, serve):
+def test_parallel_calls_without_an_output_limit_stay_within_the_budget(cluster, client, serve):
     cluster.simulate("groq", tokens=4000, latency_ms=300)
 
     async def agent(ctx):
@@ -85,12 +85,11 @@ def test_parallel_calls_without_an_output_limit_exceed_the_budget_by_less_than_o
             questions = ([{"role": "user", "content": f"{ctx.task_id} {number}"}] for number in range(12))
             calls = [model.chat.completions.create(model=ctx.model, messages=question) for question in questions]
             replies = await asyncio.gather(*calls, return_exceptions=True)
-        return sum(not isinstance(reply, Exception) for reply in replies)
+        return sorted(reply.choices[0].finish_reason for reply in replies if not isinstance(reply, Exception))
 
-    task = client.run(serve(agent), budget_usd=0.01, timeout=TIMEOUT)
-    cost = task["execution_metadata"]["cost_usd"]
-    assert 1 < task.data < 12
-    assert cost - cost / task.data < 0.01
+    task = client.run(serve(agent), budget_usd=0.009, timeout=TIMEOUT)
+    assert task.data[:2] == ["length", "stop"]
+    assert task["execution_metadata"]["cost_usd"] == pytest.approx(0.009, rel=0.002)
 
 
 def test_the_journal_has_the_calls_and_a_cancellation_closes_them(cluster, client, serve):

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import datetime
 import queue
 import random
 import threading
@@ -250,10 +251,22 @@ def passing(pack, unpack):
     return lambda ctx, letter: ctx.step("upper", lambda item: unpack(item).upper(), pack(letter))
 
 
+def at_microsecond(number):
+    return datetime.datetime(2026, 1, 1, microsecond=number, tzinfo=datetime.UTC)
+
+
+def last_job(*arguments):
+    return arguments[-1].content.upper()
+
+
 CALLS_WITH_ITEMS = {
     "a nested record": passing(lambda letter: Job(Job(letter)), lambda job: job.content.content),
     "an amount": passing(lambda letter: Job(Decimal(ord(letter))), lambda job: chr(int(job.content))),
     "a price": passing(lambda letter: Job(ord(letter) + 0.99), lambda job: chr(int(job.content))),
+    "a measurement": passing(lambda letter: Job(ord(letter) + 1 / 3), lambda job: chr(int(job.content))),
+    "the time of an event": capturing(lambda letter: at_microsecond(ord(letter)), lambda at: chr(at.microsecond)),
+    "the end of a long list": passing(lambda letter: [*range(5_000), letter], lambda items: items[-1]),
+    "one of many arguments": lambda ctx, letter: ctx.step("upper", last_job, *[None] * 20, Job(letter)),
     "an account number": passing(lambda letter: Job("DE8937040044053201300" + letter), lambda job: job.content[-1]),
     "an object without an ID": passing(lambda letter: SimpleNamespace(email=letter), lambda user: user.email),
     "an item that the function changes": passing(lambda letter: {"title": letter}, lambda item: item.pop("title")),

@@ -137,7 +137,7 @@ struct AutomationRuleTests {
             try await rig.settle()
             rig.node.clock.skip(seconds: 600)
             let schedule = try await rig.until("/schedules/s") { $0["counts"]?["failed"] == 1 }
-            let lacks: JSONValue = "mia lacks the permission task:create"
+            let lacks: JSONValue = "the user mia lost the permissions of the role user"
             #expect(
                 try await rig.call("GET", "/rules/r")["last_firing"]?["error"] == lacks
                     && schedule["recent_runs"]?[0]?["error"] == lacks)

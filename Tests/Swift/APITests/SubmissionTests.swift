@@ -22,6 +22,18 @@ struct SubmissionTests {
         (reply.json["tasks"]?.array ?? []).map { $0["task_id"]?.stringValue }
     }
 
+    @Test("in an overload, a user who submits little is not rejected")
+    func lightUser() {
+        let gate = SubmissionGate(limit: 16)
+        let start = ContinuousClock.now
+        let now = start + SubmissionGate.burst
+        gate.noteCongestion(at: start)
+        gate.noteCongestion(at: now)
+        let flood = (0..<20).map { _ in gate.enter(at: now, user: "ann") { _ in true } }
+        #expect(flood.count { $0 == .backlog } == 19)
+        #expect(gate.enter(at: now, user: "bob") { _ in true } == nil)
+    }
+
     @Test("a batch accepts each valid task once, and reports the others in their places")
     func acceptsEachOnce() async throws {
         try await TestNode.runWithUsers { node async throws in

@@ -6,7 +6,7 @@ import Testing
 @Suite("Cron expressions")
 struct CronTests {
     private func times(_ text: String, _ zone: String, after start: String, count: Int) throws -> [String] {
-        let expression = try CronExpression(text, in: try #require(CronExpression.zone(named: zone)))
+        let expression = try CronExpression(text, in: try #require(TimeZoneDatabase.current.zone(named: zone)))
         let first = Int64(try Date(start + ":00Z", strategy: .iso8601).timeIntervalSince1970)
         return sequence(first: first, next: expression.next).dropFirst().prefix(count).map {
             String((Wall($0) * .second).rfc3339.prefix(16))
@@ -20,6 +20,9 @@ struct CronTests {
         ("0 0 13 * 5", "UTC", "2027-01-02T00:00", ["2027-01-08T00:00", "2027-01-13T00:00", "2027-01-15T00:00"]),
         ("0 0 29 feb *", "UTC", "2027-01-01T00:00", ["2028-02-29T00:00", "2032-02-29T00:00"]),
         ("@monthly", "Pacific/Auckland", "2027-01-01T00:00", ["2027-01-31T11:00"]),
+        ("*/60 */24 * * *", "utc", "2027-01-01T00:00", ["2027-01-02T00:00", "2027-01-03T00:00"]),
+        ("0 0 15,L * *", "UTC", "2028-01-20T00:00", ["2028-01-31T00:00", "2028-02-15T00:00", "2028-02-29T00:00"]),
+        ("0 0 * * mon#2,5L", "UTC", "2027-01-01T00:00", ["2027-01-11T00:00", "2027-01-29T00:00", "2027-02-08T00:00"]),
         // 02:30 does not exist on 28 March, and exists twice on 31 October.
         (
             "30 2 * * *", "Europe/Berlin", "2027-03-27T00:00",
@@ -58,15 +61,25 @@ struct CronTests {
         "what is no expression is refused",
         arguments: [
             "", "* * * *", "0 * * * * *", "60 * * * *", "*/0 * * * *", "5-1 * * * *", "1,,2 * * * *", "0 0 0 * *",
-            "0 0 * * fry", "@reboot",
+            "0 0 * * fry", "@reboot", "*/61 * * * *", "0 0 * * 1#6", "0 0 * * L", "0 L * * *",
         ])
     func refused(text: String) {
-        #expect(throws: CronExpression.Fault.self) { try CronExpression(text, in: .gmt) }
+        #expect(throws: CronExpression.Fault.self) { try CronExpression(text, in: .builtIn(.gmt)) }
+    }
+
+    @Test("an instant that older zone rules have put an hour early is moved, so that the day has one run")
+    func changedRules() throws {
+        let timing = Schedule.Timing.cron(try CronExpression("0 9 * * *", in: .builtIn(.gmt)))
+        let nine = try #require(timing.next(after: 1_800_000_000 * .second))
+        let hour = 3_600 * Wall.second
+        #expect(timing.correction(of: nine - hour) == nine)
+        #expect(timing.correction(of: nine) == nil)
+        #expect(timing.correction(of: nine + hour) == nil)
     }
 
     @Test("an impossible date never fires, and an unknown zone is none")
     func never() throws {
         #expect(try times("0 0 30 2 *", "UTC", after: "2027-01-01T00:00", count: 1).isEmpty)
-        #expect(CronExpression.zone(named: "Mars/Olympus") == nil)
+        #expect(TimeZoneDatabase.current.zone(named: "Mars/Olympus") == nil)
     }
 }

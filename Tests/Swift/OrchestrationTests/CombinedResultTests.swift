@@ -125,7 +125,7 @@ struct CombinedResultTests {
         result.tools = (["profile", "charts"] as [ToolName]).map {
             ToolRun(name: $0, ok: false, durationSeconds: 0, error: "'a.json' is not valid JSON.")
         }
-        #expect(StepRunner.report(result, after: 1).failure?.message == "profile, charts: 'a.json' is not valid JSON")
+        #expect(StepRunner.report(result, after: 1).failure?.message == "'a.json' is not valid JSON")
         result.tools = []
         result.summary = "Nothing could be examined."
         let failed = Aggregation.Part(

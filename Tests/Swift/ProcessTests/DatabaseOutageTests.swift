@@ -16,7 +16,7 @@ extension ProcessTests {
                 try await cluster.killDatabase()
                 let atOutage = load.acceptedCount
                 try await until("a minute's tasks", seconds: 400) { load.acceptedCount >= atOutage + 6000 }
-                let unpersisted = await cluster.view(cluster.balancerPort)?.unpersisted ?? 0
+                let unpersisted = await cluster.newestView()?.unpersisted ?? 0
                 #expect(unpersisted >= 5900)
                 try await cluster.startAgain()
                 return (atOutage, ContinuousClock.now)
@@ -24,7 +24,7 @@ extension ProcessTests {
             let accepted = load.report.accepted
             #expect(load.report.failedThroughBalancer == [])
             try await until("everything is written") {
-                await cluster.view(cluster.balancerPort)?.unpersisted == 0
+                await cluster.newestView()?.unpersisted == 0
             }
             let seconds = (ContinuousClock.now - atReturn) / .seconds(1)
             let written = try await Set(cluster.query("SELECT task_id FROM tasks"))
@@ -48,7 +48,7 @@ extension ProcessTests {
                     let leader = try await cluster.leader()
                     try await cluster.kill(leader, "KILL")
                     try await until("still more tasks") { load.acceptedCount >= before + 200 }
-                    #expect(await cluster.view(cluster.balancerPort)?.unpersisted ?? 0 >= 150)
+                    #expect(await cluster.newestView()?.unpersisted ?? 0 >= 150)
                     try await cluster.startAgain()
                 }
                 try await cluster.expectEachTaskOnce(load, [follower])
@@ -81,7 +81,7 @@ extension ProcessTests {
             #expect(accepted.count >= budget)
             // What was accepted goes on all the same.
             try await until("every accepted task is done") {
-                await cluster.view(cluster.balancerPort)?.unfinished == 0
+                await cluster.newestView()?.unfinished == 0
             }
             try await cluster.startAgain()
             try await cluster.waitUntilQuiet()

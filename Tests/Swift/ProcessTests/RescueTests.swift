@@ -49,7 +49,8 @@ extension ProcessTests {
             // Only what a quorum agrees on is written.
             let next = try await cluster.submitHeld(4)
             try await cluster.waitUntilWritten()
-            #expect(try await Set(cluster.query("SELECT task_id FROM tasks")) == [kept, next])
+            let stored = try await Set(cluster.query("SELECT task_id FROM tasks"))
+            #expect(stored == [kept, next], "the skipped task is \(lost)")
             #expect(try await cluster.hashesAtOneIndex().hashes.count == 1)
         }
     }
@@ -62,7 +63,7 @@ extension ClusterProcesses {
     }
 
     fileprivate func waitUntilWritten() async throws {
-        try await until("everything is written") { await view(balancerPort)?.unpersisted == 0 }
+        try await until("everything is written") { await newestView()?.unpersisted == 0 }
     }
 
     fileprivate func rescue(_ node: String, _ words: String...) async throws {

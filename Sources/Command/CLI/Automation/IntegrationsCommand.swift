@@ -73,11 +73,13 @@ struct IntegrationsCommand: ParsableCommand {
         @Option(help: "github, slack, n8n, notion, jira or salesforce.") var platform: String
         @OptionGroup var settings: Settings
         @OptionGroup var options: ClientOptions
+        @OptionGroup var team: TeamOption
 
         func run() async throws {
             let client = try options.client()
             var members = try await settings.members(for: platform, client)
             (members["name"], members["platform"]) = (.string(name), .string(platform.lowercased()))
+            team.add(to: &members)
             let created = try await client.postOnce(resource.path(), JSONValue(members: members))
             resource.print(created, options)
             guard options.output == .table else { return }

@@ -1,6 +1,8 @@
+import AnalysisKit
 import ArgumentParser
 import Egress
 import JSON
+import Node
 
 struct RecipesCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -9,7 +11,7 @@ struct RecipesCommand: ParsableCommand {
             "A recipe creates ordinary rules. Running it again replaces them; amas rules shows and changes them.",
         subcommands: [
             ReviewPullRequests.self, FileJiraBugs.self, NotifySlack.self, PublishToNotion.self, StartWorkflow.self,
-            ResearchLeads.self,
+            ResearchLeads.self, ProposePatches.self,
         ])
 
     /// Which tasks a recipe reacts to.
@@ -75,10 +77,11 @@ struct RecipesCommand: ParsableCommand {
                     "findings": "{{task.findings}}",
                 ])
             let failure = action(
-                integration, "add_comment",
+                integration, "security_scan_completed",
                 [
-                    "repository": "{{origin.repository}}", "number": "{{origin.number}}",
-                    "body": "The scan of {{origin.commit}} has failed: {{task.error}}\n\n{{task.url}}",
+                    "repository": "{{origin.repository}}", "commit": "{{origin.commit}}",
+                    "pull_request": "{{origin.number}}", "failed": true, "title": "Scan {{task.status}}",
+                    "summary": "The scan of {{origin.commit}} did not finish. {{task.error}}\n\n{{task.url}}",
                 ])
             let filter: JSONValue = ["task.rule": .string(scan)]
             let rules: [JSONValue] = [
@@ -87,16 +90,59 @@ struct RecipesCommand: ParsableCommand {
                     "filter": filter, "action": report,
                 ],
                 [
-                    "name": "\(integration)-report-failed-scan", "source": "tasks", "events": ["task.failed"],
-                    "filter": filter, "action": failure,
+                    "name": "\(integration)-report-failed-scan", "source": "tasks",
+                    "events": ["task.failed", "task.cancelled"], "filter": filter, "action": failure,
                 ],
                 [
                     "name": .string(scan), "source": .string(integration),
                     "events": ["pull_request.opened", "pull_request.synchronize", "pull_request.reopened"],
-                    "task": JSONValue(members: task), "baseline_target": "{{event.base_git_target}}",
+                    "task": JSONValue(members: task), "baseline_target": "{{event.merge_base_git_target}}",
                 ],
             ]
             try await apply(rules, to: integration, on: "github", options)
+        }
+    }
+
+    struct ProposePatches: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Let an agent write a patch after each push, and open a pull request once its diff is approved.")
+        @Argument(help: "A GitHub integration.") var integration: String
+        @Option(help: "The repository, as owner/name.") var repository: String
+        @Option(help: "The branch to watch and to change.") var branch: String = "main"
+        @Option(help: "The task type of a built-in agent that writes patches.") var type: String = "documentation"
+        @Option(help: "The named secret with which private repositories are fetched.") var secret: String?
+        @OptionGroup var options: ClientOptions
+
+        func run() async throws {
+            guard let agent = LocalNode.writingAgent(for: type) else {
+                throw ValidationError("no built-in agent writes patches for the type \(type)")
+            }
+            let arguments: JSONValue = [
+                "repository": .string(repository), "base": .string(branch), "title": "Changes from {{task.title}}",
+                "patch": "{{steps.write.patch}}", "body": "{{steps.write.summary}}\n\n{{task.url}}",
+            ]
+            let steps: JSONValue = [
+                ["id": "write", "agent": .string(agent), "parameters": ["fix": true]],
+                [
+                    "id": "propose", "agent": "integration_agent", "needs": ["write"],
+                    "parameters": [
+                        "integration": .string(integration), "action": "propose_patch", "arguments": arguments,
+                    ],
+                ],
+            ]
+            var task: [String: JSONValue] = [
+                "title": "\(type) of \(repository)", "task_type": .string(type), "target": "{{event.git_target}}",
+                "plan": ["steps": steps],
+            ]
+            task["secret"] = secret.map(JSONValue.string)
+            // Each repository, branch and type has a rule of its own.
+            let key = String(ByteHash.of("\(repository) \(branch) \(type)") >> 32, radix: 16)
+            let rule: JSONValue = [
+                "name": "\(integration)-propose-\(key)", "source": .string(integration), "events": ["push"],
+                "filter": ["event.repository": .string(repository), "event.branch": .string(branch)],
+                "task": JSONValue(members: task),
+            ]
+            try await apply([rule], to: integration, on: "github", options)
         }
     }
 

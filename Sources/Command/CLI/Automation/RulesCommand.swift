@@ -12,7 +12,8 @@ struct RulesCommand: ParsableCommand {
         name: "rules",
         columns: [
             ("NAME", "name"), ("ENABLED", "enabled"), ("SOURCE", "source"), ("EVENTS", "events"), ("OWNER", "owner"),
-            ("LAST OUTCOME", "last_firing.outcome"), ("ERROR", "last_firing.error"),
+            ("LAST OUTCOME", "last_firing.outcome"), ("ERROR", "last_firing.error"), ("TEAM", "team"),
+            ("PAUSED BECAUSE", "paused_reason"),
         ])
 
     struct List: AsyncParsableCommand {
@@ -53,7 +54,7 @@ struct RulesCommand: ParsableCommand {
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
-            let readOnly = ["rule_id", "owner", "last_firing", "created_at", "updated_at"]
+            let readOnly = ["rule_id", "owner", "paused_reason", "last_firing", "created_at", "updated_at"]
             try await resource.change(
                 name, JSONValue(members: try InputFile.object(file).filter { !readOnly.contains($0.key) }), options)
         }

@@ -12,7 +12,7 @@ struct SchedulesCommand: ParsableCommand {
             ("NAME", "name"), ("ENABLED", "enabled"), ("CRON", "cron"), ("EVERY", "every_seconds"),
             ("ZONE", "timezone"),
             ("NEXT", "next_times.0"), ("FIRED", "counts.fired"), ("LAST TASK", "recent_runs.0.task_id"),
-            ("ERROR", "recent_runs.0.error"),
+            ("ERROR", "recent_runs.0.error"), ("TEAM", "team"), ("PAUSED BECAUSE", "paused_reason"),
         ])
 
     struct Definition: ParsableArguments {
@@ -37,7 +37,8 @@ struct SchedulesCommand: ParsableCommand {
                 }
                 members["every_seconds"] = .integer(Int64(count) * (unit ?? 1))
             }
-            let options = try task.members()
+            var options = try task.members()
+            members["team"] = options.removeValue(forKey: "team")
             guard file == nil || options.isEmpty else {
                 throw ValidationError("--file describes the whole task; leave out the task options")
             }

@@ -9,15 +9,17 @@ struct RestoreTarget {
     struct Findings {
         /// In which the cluster goes on. The database may have seen a later one than the backup.
         var generation: UInt16
-        /// Lines of the audit chain in which somebody has taken something back since the backup: the restore undoes that.
+        /// The audit records of the changes since the backup, which the restore undoes.
         var undone: [String] = []
     }
 
     /// The schema of PostgreSQL ends here.
     private static let lastGeneration = UInt16(Int16.max)
-    private static let revocations = [
-        "user.delete", "user.change", "user.update", "account.change", "api_key.delete", "user_api_key.delete",
-        "auth.logout", "task.cancel", "task.delete",
+    /// Routine traffic and bookkeeping, whose loss brings nothing back. Every other action is listed, so that a new one
+    /// needs no entry here.
+    private static let unlistedActions = [
+        "audit.checkpoint", "auth.login", "backup.create", "integration.trigger", "signing_key.publish",
+        "task.create", "tasks.create", "upload.create",
     ]
 
     let backup: ClusterState
@@ -86,7 +88,7 @@ struct RestoreTarget {
     /// The restored cluster's chain goes on from the backup's, and will not show these.
     private func undone(in audit: AuditQueries, of cluster: ClusterIdentity) async throws(StorageError) -> [String] {
         do throws(StorageError) {
-            return try await audit.lines(ofActions: Self.revocations, after: backup, of: cluster)
+            return try await audit.lines(exceptActions: Self.unlistedActions, after: backup, of: cluster)
         } catch {
             // A cluster of an early machine version has no audit chain.
             guard error == .notMigrated else { throw error }

@@ -63,6 +63,12 @@ final class AwaitedApprovals: Sendable {
         guard let parameters = step["approval"]?["parameters"], parameters != .null,
             let json = try? AgentJSON.encode(parameters)
         else { return "" }
+        if step["approval"]?["request"] == "propose_patch", var details = parameters.objectValue,
+            let patch = details.removeValue(forKey: "patch")?.stringValue
+        {
+            let rest = String(decoding: JSONValue(members: details).written(), as: UTF8.self)
+            return "step \(name) requests: \(TaskPrinting.plain(step["approval"]?["subject"])), with \(rest)\n\(patch)\n"
+        }
         let text = String(decoding: json, as: UTF8.self)
         let shown = text.cut(toBytes: intentionBytes)
         let isRequest = step["approval"]?["request"]?.stringValue != nil

@@ -71,6 +71,8 @@ struct AgentsCommand: ParsableCommand {
         @Option(name: .long, help: "Preferred model.") var model: String?
         @Option(name: .long, help: "Queue of the workers that run the agent.") var queue: String?
         @Option(name: .long, help: "Model turns of an agent with MCP tools (default: 25).") var maxTurns: Int64?
+        @OptionGroup var team: TeamOption
+        @Flag(name: .long, help: "Let all teams give it tasks. Needs the role admin.") var shared = false
 
         func validate() throws {
             guard queue != nil || !tool.isEmpty && !type.isEmpty && promptFile != nil else {
@@ -84,6 +86,8 @@ struct AgentsCommand: ParsableCommand {
             if !tool.isEmpty { body["tools"] = .array(tool.map(JSONValue.string)) }
             if !type.isEmpty { body["task_types"] = .array(type.map(JSONValue.string)) }
             (body["queue"], body["max_turns"]) = (queue.map(JSONValue.string), maxTurns.map(JSONValue.integer))
+            team.add(to: &body)
+            if shared { body["shared"] = true }
             if let model { body["model"] = .string(model) }
             let agent = try await options.client().request(.post, AgentsCommand.path, body: JSONValue(members: body))
                 .body

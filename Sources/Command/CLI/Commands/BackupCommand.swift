@@ -84,8 +84,8 @@ struct BackupCommand: ParsableCommand {
                 only voter of a new generation. Start it, then add other nodes with empty data directories (`amas \
                 init`, `amas cluster add`). Writes accepted after the backup are lost, so use `amas recover-quorum` \
                 instead if any voter's data directory survives. Never start the former members with their old data \
-                directories. The `undone` list shows the users, keys, logins and tasks that, according to PostgreSQL, \
-                were changed, deleted or cancelled after the backup: repeat those changes. The command does not write \
+                directories. The `undone` list shows every deletion, revocation, rejection and other change that, \
+                according to PostgreSQL, followed the backup: repeat those changes. The command does not write \
                 to PostgreSQL. For the full procedure and how to test a backup, see docs/backup.md.
                 """)
         @Argument(help: "Backup file, or - for standard input.") var file: String

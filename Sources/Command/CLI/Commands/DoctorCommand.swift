@@ -9,8 +9,8 @@ struct DoctorCommand: AsyncParsableCommand {
         commandName: "doctor",
         abstract: "Check a node and its cluster for unsafe settings and faults, and suggest fixes.",
         discussion: """
-            With --config, checks the node's configuration, files, host and database: run it on that host as the \
-            node's user. \
+            With --config, checks the node's configuration, files, host, database and object store: run it on that \
+            host as the node's user. \
             With a cluster (--url, AMAS_URL or a login), also queries the cluster, which requires the admin role. \
             Changes nothing. Exit code 3 if there are findings.
             """)
@@ -23,6 +23,7 @@ struct DoctorCommand: AsyncParsableCommand {
             let configuration = try node.load()
             findings += NodeCheckup(configuration: configuration, file: node.config, now: time(nil)).findings
             findings += await DatabaseCheckup.findings(of: configuration)
+            findings += await ObjectStoreCheckup.findings(of: configuration)
         }
         let urls = options.allURLs.isEmpty ? options.urlsOrLogin : options.allURLs
         guard node.config != nil || !urls.isEmpty else {

@@ -59,13 +59,24 @@ struct KeysCommand: ParsableCommand {
     }
 
     struct Remove: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Revoke an API key on all nodes.")
+        static let configuration = CommandConfiguration(abstract: "Revoke an API key on all nodes, and stop what it has started.")
         @Argument(help: "Key ID: the second part of amas_ID_…, as shown by amas keys list.") var id: String
+        @Option(name: .long, help: "ID of another key of the same user, which keeps its tasks, schedules, rules and secrets.")
+        var successor: String?
+        @Flag(name: .long, help: "Only show what the key has started.") var dryRun = false
         @OptionGroup var owner: Owner
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
-            _ = try await options.client().request(.delete, "\(owner.path)/\(id.percentEncoded)")
+            let path = "\(owner.path)/\(id.percentEncoded)"
+            let workPath = owner.user.map { StartedWork.path(user: $0, key: id) } ?? "\(path)/work"
+            if dryRun { return try await StartedWork(at: workPath, options).print(options) }
+            // The summary needs another permission, and must not prevent the revocation.
+            let work = try? await StartedWork(at: workPath, options)
+            _ = try await options.client().request(.delete, path + (successor.map { "?successor=\($0.percentEncoded)" } ?? ""))
+            work?.report(
+                under: successor == nil
+                    ? "Stopped; see amas users reassign and amas users cancel-work:" : "Passed to the successor, except for leases:")
         }
     }
 }

@@ -60,6 +60,7 @@ struct MCPCommand: ParsableCommand {
             abstract: "Register a Streamable HTTP server and accept its tools.",
             discussion: "Every call needs an approval until amas mcp policy says otherwise.")
         @OptionGroup var server: Server
+        @OptionGroup var team: TeamOption
         @Argument(help: "The server's MCP URL.") var address: String
         @Option(help: "File with a bearer token for the server; - for standard input.") var bearerFile: String?
         @Option(help: "File with headers for the server, one NAME: VALUE per line.") var headersFile: String?
@@ -76,6 +77,7 @@ struct MCPCommand: ParsableCommand {
             var body: [String: JSONValue] = [
                 "name": .string(server.name), "url": .string(address), "headers": JSONValue(members: headers),
             ]
+            team.add(to: &body)
             body["timeout_seconds"] = callTimeout.map(JSONValue.integer)
             server.print(
                 try await server.options.client().request(.post, MCPCommand.path, body: JSONValue(members: body)).body)

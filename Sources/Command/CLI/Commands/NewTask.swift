@@ -19,6 +19,7 @@ struct NewTask: ParsableArguments {
     var parameterObject: String?
     @Option(name: .long, help: "Tasks with the same key run one at a time, or up to --concurrency-limit.")
     var concurrencyKey: String?
+    @OptionGroup var team: TeamOption
     @Option(name: .long, help: "How many tasks with the concurrency key run at once.")
     var concurrencyLimit: Int64?
     @Option(name: .long, help: "Agent to run. Can be repeated (default: selected automatically).")
@@ -61,6 +62,7 @@ struct NewTask: ParsableArguments {
         }
         let parameters = object.merging(try Self.parameters(parameter)) { $1 }
         if !parameters.isEmpty { members["parameters"] = JSONValue(members: parameters) }
+        team.add(to: &members)
         members["concurrency_key"] = concurrencyKey.map(JSONValue.string)
         members["concurrency_limit"] = concurrencyLimit.map(JSONValue.integer)
         if !agent.isEmpty { members["agents"] = .array(agent.map(JSONValue.string)) }

@@ -1,3 +1,4 @@
+import AgentRuntime
 import AnalysisKit
 import ArgumentParser
 import FoundationEssentials
@@ -33,7 +34,12 @@ struct RunCommand: AsyncParsableCommand {
     var failOn: SeverityThreshold?
     @Option(help: ArgumentHelp("Write the files that the task generates to this directory.", valueName: "dir"))
     var artifacts: String?
-    @Flag(help: "Use an embedded node even if a cluster is configured. Implied by --providers-from-env and --set.")
+    @Flag(help: "Apply the model's patch to the target on this machine: all of it, or nothing.")
+    var apply: Bool = false
+    @Flag(
+        help:
+            "Use an embedded node even if a cluster is configured. Implied by --providers-from-env, --linters and --set."
+    )
     var local: Bool = false
     @Flag(help: "Upload nothing: the target is a path in the cluster's workspace.")
     var remote: Bool = false
@@ -55,10 +61,15 @@ struct RunCommand: AsyncParsableCommand {
             throw ValidationError("--timeout must be from 1 to \(ClientOptions.timeouts.upperBound) seconds")
         }
         guard url == nil || !isEmbedded else {
-            throw ValidationError("--url cannot be combined with --local, --providers-from-env or --set")
+            throw ValidationError("--url cannot be combined with --local, --providers-from-env, --linters or --set")
         }
         guard !isEmbedded || (!remote && inputs.members.isEmpty) else {
             throw ValidationError("--remote, --secret and --baseline need a cluster, not an embedded node")
+        }
+        let isLocal =
+            !remote && target.map { FileManager.default.fileExists(atPath: $0) && !SourceReader.isArchive($0) } == true
+        guard !apply || isLocal else {
+            throw ValidationError("--apply needs a file or directory on this machine, not an archive")
         }
         _ = try NewTask.parameters(parameter)
     }
@@ -72,6 +83,7 @@ struct RunCommand: AsyncParsableCommand {
         }
         try TaskPrinting.checkSuccess(task)
         try saveArtifacts(of: task)
+        if apply, let target { try PatchTarget(target).applyPatch(of: task) }
         try failOn?.check(task)
     }
 
@@ -94,12 +106,15 @@ struct RunCommand: AsyncParsableCommand {
         }
         let resolved = try RunTarget(target, taskType: type)
         if !isEmbedded, let dev, resolved.isReadable(in: dev.workspace) {
-            return try await submit(resolved.name(relativeTo: dev.workspace), to: options.client())
+            let paths = try sarifPaths(workspace: dev.workspace)
+            return try await submit(resolved.name(relativeTo: dev.workspace), paths: paths, to: options.client())
         }
+        let workspace = resolved.workspaceRoots[0]
+        let paths = try sarifPaths(workspace: workspace)
         return try await EmbeddedNode.run(embedded, workspaceRoots: resolved.workspaceRoots) { url, keyFile in
             let options = ClientOptions.with(url: url, tokenFile: keyFile, timeout: timeout)
             do {
-                return try await submit(resolved.name(relativeTo: resolved.workspaceRoots[0]), to: options.client())
+                return try await submit(resolved.name(relativeTo: workspace), paths: paths, to: options.client())
             } catch let failure as CommandFailure where failure.code == .timeout {
                 // The task stops with the node, so it cannot be followed.
                 throw CommandFailure(code: .timeout, message: "no result within \(timeout) s; raise --timeout")
@@ -115,12 +130,20 @@ struct RunCommand: AsyncParsableCommand {
             Terminal.error("note: \(target) is not on this machine, so the cluster reads it in its own workspace")
             return try await submit(target, to: client)
         }
-        return try await submit(client.uploadTarget(target), titled: target, to: client)
+        return try await submit(client.uploadTarget(target), titled: target, paths: sarifPaths(), to: client)
     }
 
-    private func submit(_ target: String?, titled name: String? = nil, to client: ClusterClient) async throws
-        -> JSONValue
-    {
+    /// Nil unless a SARIF log will name files on this machine.
+    private func sarifPaths(workspace: String? = nil) throws(CommandFailure) -> SARIFPaths? {
+        guard output == .sarif, let target, !RunTarget.isURL(target), !SourceReader.isArchive(target),
+            !LocalNode.takesHostNames(type)
+        else { return nil }
+        return try SARIFPaths(target: target, workspace: workspace)
+    }
+
+    private func submit(
+        _ target: String?, titled name: String? = nil, paths: SARIFPaths? = nil, to client: ClusterClient
+    ) async throws -> JSONValue {
         let title = [type, name ?? target].compactMap(\.self).joined(separator: " ").cut(toBytes: Self.titleBytes)
         var members: [String: JSONValue] = ["task_type": .string(type), "title": .string(title)]
         members.merge(inputs.members) { $1 }
@@ -131,7 +154,7 @@ struct RunCommand: AsyncParsableCommand {
         let id = TaskPrinting.plain(created["task_id"])
         let task = try await TaskFollowing(client: client, taskID: id, notesEvents: false).run()
         // Here, because an embedded node is gone afterwards.
-        if output == .sarif { try await client.printSARIF(of: id) }
+        if output == .sarif { try await client.printSARIF(of: id, paths: paths) }
         return task
     }
 }

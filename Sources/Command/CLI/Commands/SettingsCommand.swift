@@ -31,6 +31,10 @@ extension ClusterCommand {
             var (settings, types): ([String: JSONValue], [String: JSONValue]) = ([:], [:])
             for change in changes {
                 let parts = change.split(separator: "=", maxSplits: 1).map(String.init)
+                if parts.count == 2, parts[0] == "task_visibility", parts[1] != "default" {
+                    settings[parts[0]] = .string(parts[1])
+                    continue
+                }
                 guard parts.count == 2,
                     let value = parts[1] == "default" ? .null : Int64(parts[1]).map(JSONValue.integer)
                 else {

@@ -17,6 +17,8 @@ extension TaskCommand {
         @Option(help: "Only these file roles, separated by commas, such as product,test.") var role: String?
         @Option(help: "Only rules that start with this text.") var rule: String?
         @Option(help: "Only paths that start with this text.") var path: String?
+        @Option(help: "With -o sarif: the local path that was uploaded. Paths then start at its repository's root.")
+        var uploadedFrom: String?
         @Option(help: "The cluster's URL; separate several with commas (default: $AMAS_URL).") var url: String?
         @Option(help: "A file with the API key (default: $AMAS_TOKEN, then the login).") var tokenFile: String?
         @Option(name: [.customShort("o"), .long], help: "The output format.") var output: ReportFormat = .table
@@ -25,7 +27,10 @@ extension TaskCommand {
             let client = try ClientOptions.with(url: url, tokenFile: tokenFile).client()
             let filters = [("severity", severity), ("role", role), ("rule", rule), ("path", path)]
                 .compactMap { name, value in value.map { "\(name)=\($0.percentEncoded)" } }
-            guard output != .sarif else { return try await client.printSARIF(of: id, filters: filters) }
+            guard output != .sarif else {
+                let paths = try uploadedFrom.map { try SARIFPaths(target: $0) }
+                return try await client.printSARIF(of: id, filters: filters, paths: paths)
+            }
             let query = (filters + ["limit=1000"]).joined(separator: "&")
             let body = try await client.list("/api/v1/tasks/\(id.percentEncoded)/findings?\(query)", "findings")
             guard output == .table else { return TaskPrinting.printJSON(body) }
@@ -43,12 +48,22 @@ extension TaskCommand {
 }
 
 extension ClusterClient {
-    func printSARIF(of task: String, filters: [String] = []) async throws(CommandFailure) {
+    func printSARIF(of task: String, filters: [String] = [], paths: SARIFPaths?) async throws(CommandFailure) {
         let query = filters.isEmpty ? "" : "?" + filters.joined(separator: "&")
-        try await download("/api/v1/tasks/\(task.percentEncoded)/sarif\(query)") { piece in
-            guard Terminal.write(piece, to: STDOUT_FILENO) || errno == EPIPE else {
-                throw FileError.unwritable("the output", String(cString: strerror(errno)))
-            }
+        let route = "/api/v1/tasks/\(task.percentEncoded)/sarif\(query)"
+        guard let paths, paths.changesPaths else { return try await download(route) { try Self.printPiece($0) } }
+        var bytes: [UInt8] = []
+        try await download(route) { bytes += $0 }
+        guard let log = JSONValue.read(bytes) else {
+            throw CommandFailure(code: .failed, message: "the SARIF log of \(task) is not valid JSON")
+        }
+        let rewritten = paths.rewritten(log).written() + [UInt8(ascii: "\n")]
+        try CommandFailure.reporting { try Self.printPiece(rewritten) }
+    }
+
+    private static func printPiece(_ piece: [UInt8]) throws(FileError) {
+        guard Terminal.write(piece, to: STDOUT_FILENO) || errno == EPIPE else {
+            throw FileError.unwritable("the output", String(cString: strerror(errno)))
         }
     }
 }

@@ -112,6 +112,7 @@ struct TaskCommand: ParsableCommand {
         @OptionGroup var options: ClientOptions
         @Option(name: .long, help: "Only tasks with this status.") var status: String?
         @Option(name: .long, help: "Only tasks of this type.") var type: String?
+        @Option(name: .long, help: "Only tasks of this team.") var team: String?
         @OptionGroup var failures: FailureOptions
         @Option(name: .long, help: "Maximum number of tasks (1 to 1000).") var limit: Int = 20
         @Option(name: .long, help: "Continue from the next_cursor of an earlier page.") var cursor: String?
@@ -124,6 +125,7 @@ struct TaskCommand: ParsableCommand {
             var query = "?limit=\(limit)\(failures.query)"
             if let status { query += "&status=\(status.percentEncoded)" }
             if let type { query += "&task_type=\(type.percentEncoded)" }
+            if let team { query += "&team=\(team.percentEncoded)" }
             if let cursor { query += "&cursor=\(cursor.percentEncoded)" }
             let answer = try await options.client().request(.get, "/api/v1/tasks" + query)
             TaskPrinting.printList(answer.body, options.output, showsErrors: status == "failed" || !failures.isEmpty)

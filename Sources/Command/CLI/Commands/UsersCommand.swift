@@ -11,7 +11,7 @@ struct UsersCommand: ParsableCommand {
             manager can also create agents and approve steps; admin can do everything; cluster_admin can only \
             administer the nodes. A user can have several roles.
             """,
-        subcommands: [List.self, Create.self, Change.self, Remove.self])
+        subcommands: [List.self, Create.self, Change.self, Remove.self, Held.self, Work.self, Reassign.self, CancelWork.self, DeleteUploads.self])
     static let path = "/api/v1/users"
 
     struct List: AsyncParsableCommand {
@@ -26,13 +26,13 @@ struct UsersCommand: ParsableCommand {
                 let opens = user["has_password"] == .bool(true) ? .string("password") : user["identity_provider"]
                 let cells: [JSONValue?] = [
                     user["name"], user["roles"], .string(state), opens, user["display_name"], user["email"],
-                    user["updated_at"],
+                    user["updated_at"], .array(["teams", "group_teams"].flatMap { user[$0]?.arrayValue ?? [] }),
                 ]
                 return cells.map { TaskPrinting.plain($0) }
             }
             Terminal.output(
                 Terminal.table(
-                    [["NAME", "ROLES", "STATE", "LOGIN METHODS", "DISPLAY NAME", "EMAIL", "CHANGED"]] + rows))
+                    [["NAME", "ROLES", "STATE", "LOGIN METHODS", "DISPLAY NAME", "EMAIL", "CHANGED", "TEAMS"]] + rows))
         }
     }
 
@@ -92,12 +92,15 @@ struct UsersCommand: ParsableCommand {
 
     struct Remove: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Delete a user and all the user's API keys. Resources that the user created are kept.")
+            abstract: "Delete a user and all the user's API keys. What the user has started is held.")
         @Argument(help: "User name. It cannot be reused.") var name: String
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
+            // The summary needs another permission, and must not prevent the revocation.
+            let work = try? await StartedWork(at: StartedWork.path(user: name), options)
             _ = try await options.client().request(.delete, "\(UsersCommand.path)/\(name.percentEncoded)")
+            work?.report(under: "Stopped; see amas users reassign and amas users cancel-work:")
         }
     }
 
@@ -111,12 +114,14 @@ struct UsersCommand: ParsableCommand {
 struct UserFields: ParsableArguments {
     @Option(name: .long, help: "Role. Can be repeated; replaces the user's current roles.")
     var role: [String] = []
+    @Option(name: .long, help: "Team. Can be repeated; replaces the user's current teams. '' removes all.") var team: [String] = []
     @Option(name: .long, help: "Display name.") var displayName: String?
     @Option(name: .long, help: "Email address.") var email: String?
 
     var body: [String: JSONValue] {
         var body: [String: JSONValue] = [:]
         if !role.isEmpty { body["roles"] = .array(role.map { .string($0) }) }
+        if !team.isEmpty { body["teams"] = .array(team.filter { !$0.isEmpty }.map { .string($0) }) }
         if let displayName { body["display_name"] = .string(displayName) }
         if let email { body["email"] = .string(email) }
         return body

@@ -5,15 +5,17 @@ import Node
 struct LocalNodeOptions: ParsableArguments {
     @Flag(help: "Use every AI provider whose key variable is set (OPENAI_API_KEY, GROQ_API_KEY, ...).")
     var providersFromEnv: Bool = false
+    @Flag(help: "Also run ruff, shellcheck and semgrep (with $SEMGREP_RULES) in a sandbox, where they are installed.")
+    var linters: Bool = false
     @Option(help: "Override a setting: key=value, such as egress.allow_http=true. Repeatable.")
     var set: [String] = []
 
     /// Whether any of these options was given.
-    var isUsed: Bool { providersFromEnv || !set.isEmpty }
+    var isUsed: Bool { providersFromEnv || linters || !set.isEmpty }
 
     func node(in directory: String, workspaceRoots: [String]) throws(CommandFailure) -> LocalNode {
         var node = LocalNode(directory: directory, workspaceRoots: workspaceRoots)
-        node.overrides = set
+        node.overrides = set + (linters ? ["sandbox.linters=true"] : [])
         guard providersFromEnv else { return node }
         node.providers = try EnvironmentProvider.all().map(\.id)
         guard !node.providers.isEmpty else {

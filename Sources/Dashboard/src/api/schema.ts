@@ -24,6 +24,8 @@ export interface Schemas {
     "name": string;
     "permissions": Array<string>;
     "reaches_all_tasks"?: boolean;
+    "reaches_all_teams"?: boolean;
+    "teams"?: Array<string>;
     "user": Schemas["User"] | null;
   };
   "Agent": {
@@ -50,9 +52,11 @@ export interface Schemas {
     "prompt"?: string;
     "queue"?: string | null;
     "revision"?: number;
+    "shared"?: boolean;
     "takes_any_input"?: boolean;
     "target"?: Array<string>;
     "task_types": Array<string>;
+    "team"?: string | null;
     "tools": Array<{
       "description": string;
       "name": string;
@@ -68,7 +72,9 @@ export interface Schemas {
     "name"?: string;
     "prompt"?: string;
     "queue"?: string | null;
+    "shared"?: boolean;
     "task_types"?: Array<string>;
+    "team"?: string | null;
     "tools"?: Array<string>;
   };
   "AgentFiguresList": {
@@ -342,6 +348,7 @@ export interface Schemas {
     "result_limit_bytes"?: number;
     "retained_limit_bytes"?: number;
     "task_retention_days"?: number;
+    "task_visibility"?: "all" | "team" | null;
     "tasks_per_user"?: number;
     "tombstone_limit"?: number;
     "tombstone_milliseconds"?: number;
@@ -363,6 +370,7 @@ export interface Schemas {
     "result_limit_bytes"?: number | null;
     "retained_limit_bytes"?: number | null;
     "task_retention_days"?: number | null;
+    "task_visibility"?: "all" | "team" | null;
     "tasks_per_user"?: number | null;
     "tombstone_limit"?: number | null;
     "tombstone_milliseconds"?: number | null;
@@ -393,10 +401,20 @@ export interface Schemas {
     "next_cursor": string | null;
     "total": number;
   };
+  "DecidedWork": {
+    "rules": number;
+    "schedules": number;
+    "skipped": Array<string>;
+    "tasks": number;
+  };
   "Decision": {
     "reason"?: string;
     "request"?: string;
     "step"?: string;
+  };
+  "DeletedUploads": {
+    "deleted": number;
+    "kept": number;
   };
   "Delivery": {
     "action": string;
@@ -569,6 +587,7 @@ export interface Schemas {
       "certainty": "measured" | "likely" | "possible";
       "cwe"?: string;
       "description": string;
+      "doubt"?: string;
       "evidence": string;
       "fingerprint"?: string;
       "id": string;
@@ -654,6 +673,15 @@ export interface Schemas {
     "time": string;
     "version": string;
   };
+  "HeldWorkList": {
+    "next_cursor": string | null;
+    "total": number;
+    "users": Array<{
+      "automation": number;
+      "name": string;
+      "tasks": number;
+    }>;
+  };
   "InboundEvent": {
     "data": Record<string, unknown>;
     "event_id": string;
@@ -678,6 +706,7 @@ export interface Schemas {
     "pending_deliveries": number;
     "platform": string;
     "status": "active" | "disabled" | "rate_limited" | "failing";
+    "team": string | null;
     "updated_at": string;
     "waits_until": string | null;
     "webhook_url": string;
@@ -688,6 +717,7 @@ export interface Schemas {
     "enabled"?: boolean | null;
     "name"?: string;
     "platform"?: "github" | "slack" | "n8n" | "notion" | "jira" | "salesforce";
+    "team"?: string | null;
   };
   "IntegrationList": {
     "integrations": Array<Schemas["Integration"]>;
@@ -865,6 +895,7 @@ export interface Schemas {
     "listed_at": string | null;
     "name": string;
     "protocol_version": string | null;
+    "team": string | null;
     "timeout_seconds": number;
     "tools": Array<Schemas["MCPTool"]>;
     "transport": "http" | "stdio";
@@ -949,7 +980,9 @@ export interface Schemas {
     "name": string;
     "prompt"?: string;
     "queue"?: string | null;
+    "shared"?: boolean;
     "task_types"?: Array<string>;
+    "team"?: string | null;
     "tools"?: Array<string>;
   };
   "NewFeedback": {
@@ -962,10 +995,12 @@ export interface Schemas {
     "enabled"?: boolean | null;
     "name": string;
     "platform": "github" | "slack" | "n8n" | "notion" | "jira" | "salesforce";
+    "team"?: string | null;
   };
   "NewMCPServer": {
     "headers"?: Record<string, string>;
     "name": string;
+    "team"?: string | null;
     "timeout_seconds"?: number;
     "url": string;
   };
@@ -986,6 +1021,7 @@ export interface Schemas {
     "name": string;
     "source": string;
     "task"?: Record<string, unknown> | null;
+    "team"?: string | null;
   };
   "NewSchedule": {
     "catch_up"?: "latest" | "none" | "all" | null;
@@ -996,6 +1032,7 @@ export interface Schemas {
     "name": string;
     "overlap"?: "skip" | "buffer_one" | "cancel_other" | "allow" | null;
     "task": Record<string, unknown>;
+    "team"?: string | null;
     "timezone"?: string | null;
   };
   "NewSecret": {
@@ -1035,6 +1072,7 @@ export interface Schemas {
     "strategy"?: "auto" | "parallel" | "sequential";
     "target"?: string | null;
     "task_type": string;
+    "team"?: string | null;
     "title": string;
   };
   "NewTasks": {
@@ -1048,6 +1086,7 @@ export interface Schemas {
     "name": string;
     "password"?: string;
     "roles": Array<"viewer" | "user" | "analyst" | "manager" | "admin" | "cluster_admin">;
+    "teams"?: Array<string>;
   };
   "Nothing": Record<string, never>;
   "Notification": {
@@ -1226,11 +1265,15 @@ export interface Schemas {
   "Queue": {
     "agents": Array<string>;
     "delayed": number;
+    "max_per_minute": number;
     "name": string;
     "next_waiting_since": string | null;
     "running": number;
     "waiting": number;
     "workers": number;
+  };
+  "QueueChange": {
+    "max_per_minute": number;
   };
   "QueueList": {
     "next_cursor": string | null;
@@ -1314,9 +1357,11 @@ export interface Schemas {
     "max_per_minute": number;
     "name": string;
     "owner": string;
+    "paused_reason": string | null;
     "rule_id": string;
     "source": string;
     "task"?: Record<string, unknown>;
+    "team"?: string;
     "updated_at": string;
   };
   "RuleChange": {
@@ -1330,6 +1375,7 @@ export interface Schemas {
     "name"?: string;
     "source"?: string;
     "task"?: Record<string, unknown> | null;
+    "team"?: string | null;
   };
   "RuleList": {
     "next_cursor": string | null;
@@ -1368,6 +1414,7 @@ export interface Schemas {
     "next_times": Array<string>;
     "overlap": "skip" | "buffer_one" | "cancel_other" | "allow";
     "owner": string;
+    "paused_reason": string | null;
     "recent_runs": Array<{
       "error": string | null;
       "scheduled_for": string;
@@ -1375,6 +1422,7 @@ export interface Schemas {
     }>;
     "schedule_id": string;
     "task": Record<string, unknown>;
+    "team"?: string;
     "timezone": string;
     "updated_at": string;
   };
@@ -1387,6 +1435,7 @@ export interface Schemas {
     "name"?: string;
     "overlap"?: "skip" | "buffer_one" | "cancel_other" | "allow" | null;
     "task"?: Record<string, unknown>;
+    "team"?: string | null;
     "timezone"?: string | null;
   };
   "ScheduleList": {
@@ -1399,6 +1448,7 @@ export interface Schemas {
     "key_id": string;
     "name": string;
     "owner": string;
+    "revoked_reason": string | null;
     "updated_at": string;
     "username": string;
     "users": Array<string>;
@@ -1430,6 +1480,17 @@ export interface Schemas {
     "expires_in": number;
     "token_type": string;
     "user": Schemas["User"];
+  };
+  "StartedWork": {
+    "automation": Array<{
+      "kind": "schedule" | "rule";
+      "name": string;
+      "paused_reason": string | null;
+    }>;
+    "held_tasks": number;
+    "leases": number;
+    "secrets": Array<string>;
+    "tasks": number;
   };
   "Status": {
     "status"?: string;
@@ -1498,6 +1559,7 @@ export interface Schemas {
         "certainty": "measured" | "likely" | "possible";
         "cwe"?: string;
         "description": string;
+        "doubt"?: string;
         "evidence": string;
         "fingerprint"?: string;
         "id": string;
@@ -1569,6 +1631,7 @@ export interface Schemas {
     "target": string | null;
     "task_id": string;
     "task_type": string;
+    "team": string | null;
     "title": string;
     "updated_at": string;
     "waiting"?: Schemas["Waiting"] | null;
@@ -1600,6 +1663,15 @@ export interface Schemas {
     "partial": boolean;
     "status_counts"?: Record<string, number>;
     "tasks": Array<Schemas["Task"]>;
+    "total": number;
+  };
+  "Team": {
+    "members": Array<string>;
+    "name": string;
+  };
+  "TeamList": {
+    "next_cursor": string | null;
+    "teams": Array<Schemas["Team"]>;
     "total": number;
   };
   "Ticket": {
@@ -1648,11 +1720,13 @@ export interface Schemas {
     "disabled": boolean;
     "display_name"?: string;
     "email"?: string | null;
+    "group_teams"?: Array<string>;
     "has_password"?: boolean;
     "identity_provider"?: string | null;
     "name": string;
     "revision": number;
     "roles": Array<string>;
+    "teams"?: Array<string>;
     "updated_at"?: string;
     "updated_by"?: string;
   };
@@ -1662,6 +1736,7 @@ export interface Schemas {
     "email"?: string;
     "password"?: string;
     "roles"?: Array<"viewer" | "user" | "analyst" | "manager" | "admin" | "cluster_admin">;
+    "teams"?: Array<string>;
   };
   "UserList": {
     "next_cursor": string | null;
@@ -1673,6 +1748,9 @@ export interface Schemas {
     "reason": "approval" | "held" | "dependencies" | "retry" | "limit" | "capacity" | "worker";
     "task_ids": Array<string>;
     "until": string | null;
+  };
+  "WorkCancellation": {
+    "key_id"?: string;
   };
   "WorkCheckpoint": unknown | unknown | unknown;
   "WorkClaim": {
@@ -1714,6 +1792,10 @@ export interface Schemas {
     "lease": string;
     "name": string;
   };
+  "WorkReassignment": {
+    "key_id"?: string;
+    "to": string;
+  };
   "WorkUpload": {
     "lease": string;
     "upload_id": string;
@@ -1750,6 +1832,9 @@ export interface Operations {
     "options": {
       "path": {
         "key_id": string | number;
+      };
+      "query"?: {
+        "successor"?: string;
       };
     };
     "response": null;
@@ -1845,8 +1930,19 @@ export interface Operations {
         "name": string | number;
         "key_id": string | number;
       };
+      "query"?: {
+        "successor"?: string;
+      };
     };
     "response": null;
+  };
+  "DELETE /api/v1/users/{name}/uploads": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+    };
+    "response": Schemas["DeletedUploads"];
   };
   "GET /api/v1/agents": {
     "options": {
@@ -1967,6 +2063,14 @@ export interface Operations {
     };
     "response": Schemas["APIKeyList"];
   };
+  "GET /api/v1/auth/api-keys/{key_id}/work": {
+    "options": {
+      "path": {
+        "key_id": string | number;
+      };
+    };
+    "response": Schemas["StartedWork"];
+  };
   "GET /api/v1/auth/me": {
     "options": {
       "query"?: {
@@ -2036,6 +2140,7 @@ export interface Operations {
       "query"?: {
         "task_type"?: string;
         "created_by"?: string;
+        "team"?: string;
         "agent"?: string;
         "priority"?: number;
         "created_after"?: string;
@@ -2054,6 +2159,16 @@ export interface Operations {
   "GET /api/v1/health": {
     "options": Record<string, unknown>;
     "response": Schemas["Health"];
+  };
+  "GET /api/v1/held-work": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["HeldWorkList"];
   };
   "GET /api/v1/integrations": {
     "options": {
@@ -2243,6 +2358,7 @@ export interface Operations {
         "status"?: "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
         "task_type"?: string;
         "created_by"?: string;
+        "team"?: string;
         "agent"?: string;
         "priority"?: number;
         "created_after"?: string;
@@ -2390,9 +2506,20 @@ export interface Operations {
         "rule"?: string;
         "path"?: string;
         "step"?: string;
+        "max_results"?: number;
       };
     };
     "response": null;
+  };
+  "GET /api/v1/teams": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["TeamList"];
   };
   "GET /api/v1/uploads": {
     "options": {
@@ -2447,6 +2574,17 @@ export interface Operations {
       };
     };
     "response": Schemas["APIKeyList"];
+  };
+  "GET /api/v1/users/{name}/work": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "query"?: {
+        "key_id"?: string;
+      };
+    };
+    "response": Schemas["StartedWork"];
   };
   "GET /api/v1/workers": {
     "options": {
@@ -2515,6 +2653,15 @@ export interface Operations {
       "body": Schemas["MCPToolChange"];
     };
     "response": Schemas["MCPServer"];
+  };
+  "PATCH /api/v1/queues/{queue}": {
+    "options": {
+      "path": {
+        "queue": string | number;
+      };
+      "body": Schemas["QueueChange"];
+    };
+    "response": null;
   };
   "PATCH /api/v1/rules/{rule_id}": {
     "options": {
@@ -2956,6 +3103,24 @@ export interface Operations {
       "body": Schemas["NewUser"];
     };
     "response": Schemas["User"];
+  };
+  "POST /api/v1/users/{name}/work/cancel": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "body"?: Schemas["WorkCancellation"];
+    };
+    "response": Schemas["DecidedWork"];
+  };
+  "POST /api/v1/users/{name}/work/reassign": {
+    "options": {
+      "path": {
+        "name": string | number;
+      };
+      "body": Schemas["WorkReassignment"];
+    };
+    "response": Schemas["DecidedWork"];
   };
   "POST /api/v1/work/checkpoint": {
     "options": {

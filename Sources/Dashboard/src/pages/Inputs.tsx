@@ -113,7 +113,12 @@ function Secrets(): ReactElement {
             columns={[
               { header: "Secret", kind: "main", cell: (secret) => <span className="strong">{secret.name}</span> },
               { header: "Host", cell: (secret) => secret.host },
-              { header: "Owner", cell: (secret) => secret.owner || "an integration" },
+              {
+                header: "Owner",
+                cell: (secret) =>
+                  (secret.owner || "an integration") +
+                  (secret.revoked_reason ? ` (unusable: ${secret.revoked_reason})` : ""),
+              },
               { header: "Shared with", cell: (secret) => secret.users.join(", ") || "no one" },
               { header: "Updated", cell: (secret) => <Time value={secret.updated_at} /> },
               {

@@ -100,6 +100,7 @@ function request(agent: Agent, draft: Draft): Schemas["NewTask"] {
     deadline_seconds: number("deadline_seconds"),
     max_attempts: number("max_attempts"),
     budget_usd: number("budget_usd"),
+    team: draft.team?.trim() || undefined,
     concurrency_key: concurrencyKey,
     concurrency_limit: concurrencyKey ? number("concurrency_limit") : undefined,
     auto_execute: draft.hold ? false : undefined,
@@ -301,6 +302,12 @@ function TaskForm({ agents }: { agents: Agent[] }): ReactElement {
                 "The ID of an earlier task. Only new findings are reported.",
               )}
               {field("max_attempts", "Maximum attempts", <input {...bind("max_attempts")} type="number" min={1} />)}
+              {field(
+                "team",
+                "Team",
+                <input {...bind("team")} spellCheck={false} autoCapitalize="none" />,
+                "Empty: your team, if you have exactly one.",
+              )}
               {field(
                 "concurrency_key",
                 "Concurrency key",

@@ -99,6 +99,11 @@ function QueueTable({ queues }: { queues: Queue[] }): ReactElement {
         { header: "Delayed", kind: "number", cell: (queue) => count(queue.delayed) },
         { header: "Running", kind: "number", cell: (queue) => count(queue.running) },
         { header: "Workers", kind: "number", cell: (queue) => count(queue.workers) },
+        {
+          header: "Limit per minute",
+          kind: "number",
+          cell: (queue) => (queue.max_per_minute ? count(queue.max_per_minute) : "none"),
+        },
         { header: "Next step queued", kind: "number", cell: (queue) => <Time value={queue.next_waiting_since} /> },
       ]}
     />

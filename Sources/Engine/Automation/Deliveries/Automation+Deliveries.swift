@@ -100,7 +100,9 @@ extension Automation {
             integration: integration, action: body["action"]?.stringValue ?? "",
             parameters: JSONValue(pairs: body["parameters"]?.members ?? []), source: "user/\(caller.principal.name)",
             identity: now.newID("request"), dedupeKey: body["dedupe_key"]?.stringValue)
-        let id = try await enqueue(try delivery(for: request), act: caller.act, idempotency: caller.idempotency)
+        var delivery = try delivery(for: request)
+        delivery.requester = Owner(caller.principal.grant(in: log.state))
+        let id = try await enqueue(delivery, act: caller.act, idempotency: caller.idempotency)
         guard let stored = await awaited(id, for: .zero) else {
             throw .conflict("it is a duplicate of \(id), which is no longer in the history")
         }

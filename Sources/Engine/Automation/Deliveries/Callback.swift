@@ -12,6 +12,8 @@ struct Callback: Codable, Sendable {
     var secret: String
     var user: String
 
+    var queue: String { Lane.prefix + digest((try? EgressURL(url))?.endpoint.description ?? "", user) }
+
     /// Anything but success is retried, except 410, with which a receiver asks for no more.
     static func verdict(on response: PlatformResponse, now: Int64) -> Verdict {
         switch response.status {
@@ -25,6 +27,12 @@ struct Callback: Codable, Sendable {
 
 extension Automation {
     private static let signingPurpose: String = "callback signing key"
+
+    /// Whether so many of a user's callbacks wait for this receiver that more could stop other users' submissions.
+    package func hasBacklog(ofCallbacksTo url: String, by user: String) -> Bool {
+        let state = log.state
+        return state.exceedsShare(with: state.documents(tenant, in: Callback(url: url, secret: "", user: user).queue))
+    }
 
     func callback(for event: EventRecord, _ task: TaskAutomation, eventID: String) -> Delivery {
         let type = TaskEvents.name(of: event.kind)
@@ -40,7 +48,11 @@ extension Automation {
             to: nil, action: type,
             parameters: ["type": .string(type), "timestamp": event.occurredWall.json, "data": data],
             marker: digest(event.taskID, eventID), source: "task/\(event.taskID)", taskID: event.taskID, now: now)
-        delivery.callback = Callback(url: task.callbackURL, secret: task.callbackSecret, user: event.createdBy)
+        let user = log.state.task(id: event.taskID)?.grant.user ?? event.createdBy
+        delivery.callback = Callback(url: task.callbackURL, secret: task.callbackSecret, user: user)
+        delivery.taskOwnership = event.ownership
+        // The creator has chosen the receiver, so it gets no result once the creator has lost access.
+        if event.kind != .taskCancelled { delivery.requester = Owner(name: event.createdBy, team: event.team) }
         return delivery
     }
 
@@ -51,14 +63,16 @@ extension Automation {
         let (body, id) = (delivery.parameters.written(), "msg_\(delivery.marker)")
         let signature: [HTTPHeader]
         if callback.secret.isEmpty {
-            signature = StandardWebhook.headers(id: id, time: now.seconds, body: body, seeds: try await seeds())
+            signature = StandardWebhook.headers(
+                id: id, time: now.seconds, body: body, seeds: try await seeds(), url: callback.url)
         } else {
             guard let record = log.state.secret(tenant: tenant, name: callback.secret),
-                record.isUsable(by: callback.user),
+                record.isUsable(by: callback.user), log.state.revocation(of: record, tenant: tenant) == nil,
                 record.origin == url.endpoint.description
             else { throw .invalid("callback_secret", "was deleted, or can no longer be used for this URL") }
             let secret = try await open(record, named: callback.secret)
-            signature = StandardWebhook.headers(id: id, time: now.seconds, body: body, secret: secret)
+            signature = StandardWebhook.headers(
+                id: id, time: now.seconds, body: body, secret: secret, url: callback.url)
         }
         let headers = signature + [HTTPHeader("Content-Type", "application/json")]
         return (url.endpoint, PlatformRequest(.post, url.pathAndQuery, headers: headers, body: body))

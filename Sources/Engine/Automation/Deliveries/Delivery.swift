@@ -36,6 +36,10 @@ package struct Delivery: Codable, Sendable {
     /// What created it, such as `user/NAME`, `rule/ID` or `task/ID`.
     var source: String
     var taskID: String?
+    /// Nil without a task, and in a delivery of an older release.
+    var taskOwnership: Ownership?
+    /// Who has requested it; nil for the callback of a cancellation, and in a delivery of an older release.
+    var requester: Owner?
     /// How long its receipt keeps another delivery with this marker from being created.
     var receiptSeconds: Int
     var createdWall: Wall
@@ -74,10 +78,7 @@ package struct Delivery: Codable, Sendable {
     var isOpen: Bool { status == .pending || status == .sending }
 
     /// Each integration has a queue of its own, and so has each user for each server that receives callbacks.
-    var queue: String {
-        guard let callback else { return Lane.prefix + (integrationID ?? "") }
-        return Lane.prefix + digest((try? EgressURL(callback.url))?.endpoint.description ?? "", callback.user)
-    }
+    var queue: String { callback?.queue ?? Lane.prefix + (integrationID ?? "") }
 
     /// Whether a later request with its key may try again. A step must find its failed delivery, so only keys are freed.
     var freesKey: Bool { status == .failed && progress == nil && .seconds(receiptSeconds) == Automation.keyLifetime }
@@ -89,6 +90,14 @@ package struct Delivery: Codable, Sendable {
         else { return false }
         let status = state.task(key)?.status ?? state.tombstone(key)?.status
         return status == .cancelled || status == .cancelling
+    }
+
+    /// Why it must not start. One that has started goes on, and so does one that a user has redelivered.
+    func revocation(in state: ClusterState) -> String? {
+        guard let requester, doubtWall == nil, progress == nil, startedWall == createdWall else { return nil }
+        return state.revocation(
+            of: requester.grant, tenant: tenant, needing: callback == nil ? .manager : .user,
+            team: requester.ownership.team)
     }
 
     /// - Parameter due: when an open delivery is looked at next.

@@ -49,6 +49,11 @@ struct DeliveryAttempt {
             try await commit(.failed("the task was cancelled"))
             return .now
         }
+        if let reason = delivery.revocation(in: automation.log.state) {
+            // Uncertain deliveries are kept until a user decides.
+            try await commit(.uncertain("not sent, because \(reason); redeliver or discard it"))
+            return .now
+        }
         delivery.attempts += 1
         let end: End
         do throws(AutomationError) {
@@ -58,6 +63,7 @@ struct DeliveryAttempt {
                 case .delivered(let result): .delivered(session.masked(result))
                 case .failed(let reason): .failed(session.masked(reason))
                 case .uncertain(let reason): .uncertain(session.masked(reason))
+                case .retry(let setback, let notBefore): .retry(setback, notBefore: max(notBefore, session.retryWall))
                 case let other: other
                 }
             exchanges = session.exchanges
@@ -206,7 +212,9 @@ struct DeliveryAttempt {
                 lane.limit(for: delay, from: now, in: &transaction)
                 due = delivery.createdWall
             } else {
-                lane.countFailure(at: now, in: &transaction)
+                // A destination that keeps rejecting one delivery may accept the others.
+                let isRejectedAgain = delivery.setbacks > 0 && exchanges.last?.status != nil
+                if lane.isBroken || !isRejectedAgain { lane.countFailure(at: now, in: &transaction) }
                 due = max(notBefore, now.adding(backoff()))
             }
             if now.since(delivery.startedWall) > Delivery.retryWindow {

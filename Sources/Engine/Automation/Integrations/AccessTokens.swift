@@ -22,7 +22,7 @@ extension PlatformSession {
         {
             return known.token
         }
-        let token = try await obtain(request).token
+        let token = try await obtain(request, of: integration).token
         automation.tokens.tokens.withLock { $0[integration.id] = (revision, token) }
         return token
     }
@@ -32,13 +32,14 @@ extension PlatformSession {
     }
 
     private mutating func obtain(
-        _ request: TokenRequest, before deadline: ContinuousClock.Instant? = nil
+        _ request: TokenRequest, of integration: Integration, before deadline: ContinuousClock.Instant? = nil
     ) async throws(Setback) -> (token: Credentials.Token, refreshToken: Secret?) {
         let response = try await post(request, before: deadline)
         guard let grant = request.grant(response) else {
             let reason = response.json["error_description"] ?? response.json["error"] ?? response.json["message"]
             let text = masked("the token request failed: \(reason?.stringValue ?? "status \(response.status)")")
-            if response.status == 429 { throw .limited(seconds: response.retryAfter(now: automation.now.seconds)) }
+            let verdict = integration.platform.connector.verdict(on: response, now: automation.now.seconds)
+            if case .limited(let seconds) = verdict { throw .limited(seconds: seconds) }
             throw response.status >= 500 ? .notSent(text) : .refused(text)
         }
         secrets += [grant.accessToken] + (grant.refreshToken.map { [$0] } ?? [])
@@ -95,7 +96,7 @@ extension PlatformSession {
         else { throw .notSent("the credentials have changed") }
         let granted: (token: Credentials.Token, refreshToken: Secret?)
         do throws(Setback) {
-            granted = try await obtain(request, before: deadline)
+            granted = try await obtain(request, of: integration, before: deadline)
         } catch {
             // Otherwise the request may still be on its way, and the lease has to run out.
             if case .refused = error { _ = try? await log.commit(release) }

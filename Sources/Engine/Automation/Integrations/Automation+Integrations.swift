@@ -55,7 +55,8 @@ extension Automation {
     private func changed(
         _ old: Integration?, by body: JSONValue, caller: Caller
     ) throws(AutomationError) -> (Integration, isMoved: Bool) {
-        var definition = (old?.definition ?? [:]).merging(body)
+        var definition = try caller.settingTeam(
+            in: (old?.definition ?? [:]).merging(body), from: body, old?.definition, log.state)
         try Integration.fields.checkDefinition(definition)
         guard let platform = definition["platform"]?.stringValue.flatMap(IntegrationPlatform.init),
             platform == old?.platform ?? platform
@@ -105,7 +106,9 @@ extension Automation {
             let old = try Integration.registry.get(reference, in: state)
             let rules = Rule.registry.all(in: state).filter { [$0.sourceID, $0.integrationID].contains(old.value.id) }
             guard rules.isEmpty else {
-                throw .conflict("these rules use the integration: \(rules.map(\.name).joined(separator: ", "))")
+                throw .conflict(
+                    "these rules use the integration: \(rules.map { caller.principal.reaches($0.owner.ownership) ? $0.name : $0.id }.joined(separator: ", "))"
+                )
             }
             var transaction = Integration.registry.delete(old)
             transaction.command.secret = removing(secretOf: old.value, in: state)

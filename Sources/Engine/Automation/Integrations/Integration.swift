@@ -9,6 +9,7 @@ package struct Integration: Named {
         .uniqueName,
         Field("platform", .choice(IntegrationPlatform.allCases.map(\.rawValue)), "Cannot be changed.", required: true),
         Field("config", .object, "The platform's settings."), Field("credentials", .object, "Write-only."), .enabled,
+        .team,
     ]
     static var registry: Registry<Integration> { Registry(collection: .integration, limit: 1_000) }
 
@@ -21,6 +22,7 @@ package struct Integration: Named {
     var createdWall: Wall
     var updatedWall: Wall
 
+    var ownership: Ownership { Ownership(owner: createdBy, team: definition["team"]?.stringValue ?? "") }
     var secretName: String { "integration.\(id)" }
 
     var config: Config {
@@ -60,6 +62,7 @@ package struct Integration: Named {
             "webhook_url": "\(publicURL)/api/v1/integrations/webhooks/\(platform.rawValue)?integration=\(id)",
             "pending_deliveries": JSONValue(state.documents(tenant, in: lane.queue).count { _ in true }),
             "waits_until": JSONValue(time: lane.notBefore > now ? lane.notBefore : nil),
+            "team": definition["team"] ?? .null,
             "created_by": .string(createdBy), "created_at": createdWall.json, "updated_at": updatedWall.json,
         ]
     }

@@ -79,6 +79,8 @@ struct PlatformSession: Sendable {
     /// Masked in everything that is recorded.
     var secrets: [Secret]
     private(set) var exchanges: [Exchange] = []
+    /// The time that the last response has named in `Retry-After`; 0 for none.
+    private(set) var retryWall: Wall = 0
     private let integration: Integration?
     private let authorization: Authorization
     private var baseURL: String
@@ -151,6 +153,7 @@ struct PlatformSession: Sendable {
         case .accepted: return response
         case .limited(let seconds): throw .limited(seconds: seconds)
         case .refused(let reason), .unauthorized(let reason): throw .refused(masked(reason))
+        case .unavailable(let reason): throw .notSent(reason)
         case .unknown(let reason): throw .unknown(masked(reason))
         }
     }
@@ -172,8 +175,8 @@ struct PlatformSession: Sendable {
         let (url, start, now) = (baseURL + request.path, ContinuousClock.now, automation.now)
         var exchange = Exchange(
             wall: now, method: request.method.rawValue,
-            url: masked(integration == nil ? String(url.prefix { $0 != "?" }) : url), request: recorded(request.body),
-            milliseconds: 0)
+            url: masked(integration == nil ? String(url.prefix { $0 != "?" }) : url),
+            request: recorded(request.recordsBodies ? request.body : []), milliseconds: 0)
         var outcome = "not_sent"
         defer {
             exchange.milliseconds = Int((ContinuousClock.now - start) / .milliseconds(1))
@@ -189,7 +192,8 @@ struct PlatformSession: Sendable {
             exchange.error = masked(error.reason)
             throw error
         }
-        (exchange.status, exchange.response) = (response.status, recorded(response.body))
+        (exchange.status, exchange.response) = (response.status, recorded(request.recordsBodies ? response.body : []))
+        retryWall = response.retryAfter(now: now.seconds).map { automation.now.adding(.seconds($0)) } ?? 0
         var verdict =
             integration?.platform.connector.verdict(on: response, now: now.seconds)
             ?? Callback.verdict(on: response, now: now.seconds)
@@ -199,6 +203,7 @@ struct PlatformSession: Sendable {
             case .accepted: "accepted"
             case .refused, .unauthorized: "refused"
             case .limited: "limited"
+            case .unavailable: "not_sent"
             case .unknown: "indeterminate"
             }
         return (response, verdict)
@@ -221,6 +226,7 @@ struct PlatformSession: Sendable {
             deadlines: EgressDeadlines(connect: min(left / 2, .seconds(5)), firstByte: left, idle: left, total: left),
             maximumResponseBytes: 16 << 20)
         request.reusesConnection = deadline == nil
+        request.allowsProxy = automation.usesProxy && integration != nil
         do throws(EgressError) {
             let reply = try await automation.client.collect(request)
             return PlatformResponse(status: reply.status, headers: reply.head.headers, body: reply.body)

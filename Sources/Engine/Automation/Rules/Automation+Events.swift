@@ -22,6 +22,11 @@ final class RuleThrottle: Sendable {
             return counts.byRule[rule.id, default: 0] <= rule.maxPerMinute ? nil : (minute + 1) * 60 * .second
         }
     }
+
+    /// Takes back an admission that has not led to a firing.
+    func refund(_ rule: Rule) {
+        counts.withLock { $0.byRule[rule.id] = max(0, $0.byRule[rule.id, default: 0] - 1) }
+    }
 }
 
 extension Automation {
@@ -57,11 +62,13 @@ extension Automation {
             guard try await save(transaction) else { return .now }
         }
         var postponed: Wall?
+        var failure: AutomationError?
         let rules =
             document.record.automation.isSilent
             ? [] : rules(seeing: entry.type, from: String(document.id.prefix { $0 != "/" }))
         if !rules.isEmpty, let trigger = try await triggerIfReadable(document, intake) {
-            for rule in rules {
+            for rule in rules
+            where rule.reaches(trigger.context, as: try? owners.principal(of: rule.owner), in: log.state) {
                 for item in trigger.items(for: rule) where entry.firings.count < Self.firingsPerEvent {
                     guard !entry.firings.contains(where: { $0.ruleID == rule.id && $0.item == item.key }),
                         Filter.mismatch(rule.definition["filter"] ?? [:], in: item.context) == nil
@@ -70,13 +77,24 @@ extension Automation {
                         postponed = later
                         break
                     }
-                    let (firing, transaction, act) = try await fire(rule, item, trigger, intake)
-                    entry.firings.append(firing)
-                    guard try await save(transaction, act: act) else { return .now }
-                    report(firing, of: rule)
+                    let committed = entry.firings
+                    do throws(AutomationError) {
+                        let (firing, transaction, act) = try await fire(rule, item, trigger, intake)
+                        entry.firings.append(firing)
+                        guard try await save(transaction, act: act) else { return .now }
+                        report(firing, of: rule)
+                    } catch {
+                        throttle.refund(rule)
+                        guard !error.isClusterFault else { throw error }
+                        // The other rules fire now, and the event is retried for this one.
+                        entry.firings = committed
+                        failure = error
+                        break
+                    }
                 }
             }
         }
+        if let failure { throw failure }
         if let postponed { _ = try await save(due: postponed) } else { try await finish(document, entry) }
         return .now
     }
@@ -157,15 +175,19 @@ extension Automation {
         var (firing, transaction) = (
             Firing(ruleID: rule.id, item: item.key, wall: now, outcome: .duplicate), Transaction()
         )
-        if let task = item.context["task"]?["id"]?.stringValue {
-            _ = try await owners.principal(
-                rule.owner, needing: .readTasks, on: task, of: item.context["task"]?["created_by"]?.stringValue,
-                method: "GET", path: "/api/v1/tasks/\(task)")
+        if item.context["task"] != nil {
+            // `Rule.reaches` has checked the team of a real task, and a dry run's example has none.
+            var principal = try owners.principal(of: rule.owner)
+            principal.scope = nil
+            try await requireReading(item.context, of: rule, by: principal, in: state)
         }
+        try Template.checkSize(of: rule.definition, with: item.context)
         guard let template = rule.definition["task"] else {
             let request = try request(of: rule, item, trigger, in: state)
             try await owners.requireUse(of: request.integration, by: rule.owner)
-            let delivery = try delivery(for: request)
+            var delivery = try delivery(for: request)
+            delivery.requester = Owner(rule.owner.grant)
+            delivery.taskOwnership = item.context.taskOwnership
             firing.deliveryID = state.document(.receipt, delivery.marker)?.decoded()
             guard firing.deliveryID == nil else { return (firing, transaction) }
             delivery.create(in: &transaction)

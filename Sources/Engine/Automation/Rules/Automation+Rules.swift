@@ -12,6 +12,8 @@ extension Automation {
         Field("event_type", .text, "The type of the event in `event`."),
         Field("event", .object, "The fields of an inbound event."),
     ]
+    /// The most that templates may insert into all firings of a dry run.
+    private static let dryRunBytes = 16 << 20
 
     package func rules() async throws(AutomationError) -> Listing {
         let state = try await log.current()
@@ -31,21 +33,30 @@ extension Automation {
             let old = try reference.map { reference throws(AutomationError) in
                 try Rule.registry.get(reference, in: state)
             }
-            let definition = (old?.value.shownDefinition(in: state) ?? [:]).merging(body)
+            let merged = (old?.value.shownDefinition(in: state) ?? [:]).merging(body)
+            let definition = try caller.settingTeam(in: merged, from: body, old?.value.definition, state)
             try Rule.fields.checkDefinition(definition)
             var rule: Rule
-            if let old, body.members.allSatisfy({ $0.name == "enabled" }) {
+            if let old, body.keepsOwner {
                 rule = old.value
                 (rule.definition, rule.updatedWall) = (definition, now)
+                try rule.owner.adoptTeam(of: definition, in: state)
+                if rule.isEnabled { try rule.owner.requireUnrevoked() }
             } else {
                 rule = try await checked(definition, replacing: old?.value, by: caller.principal, in: state, intake)
             }
-            let record = DocumentRecord(rule, tags: rule.isEnabled ? [rule.sourceID] : [])
-            var transaction = try Rule.registry.save(rule, as: record, replacing: old, in: state)
-            watch(rule, isActive: rule.isEnabled, in: &transaction)
-            return transaction
+            return try saving(rule, replacing: old, in: state)
         }
         return try await rule(id)
+    }
+
+    func saving(_ rule: Rule, replacing old: Stored<Rule>?, in state: ClusterState) throws(AutomationError)
+        -> Transaction
+    {
+        let record = DocumentRecord(rule, tags: rule.isActive ? [rule.sourceID] : [])
+        var transaction = try Rule.registry.save(rule, as: record, replacing: old, in: state)
+        watch(rule, isActive: rule.isActive, in: &transaction)
+        return transaction
     }
 
     private func watch(_ rule: Rule, isActive: Bool, in transaction: inout Transaction) {
@@ -65,7 +76,9 @@ extension Automation {
         _ intake: any TaskIntake
     ) async throws(AutomationError) -> Rule {
         func integration(_ value: JSONValue?, _ field: String) throws(AutomationError) -> Integration {
-            guard let found = Integration.registry.find(value?.stringValue ?? "", in: state) else {
+            guard let found = Integration.registry.find(value?.stringValue ?? "", in: state),
+                principal.reaches(found.value.ownership)
+            else {
                 throw .invalid(field, "no integration has this name or ID")
             }
             return found.value
@@ -74,7 +87,14 @@ extension Automation {
         var rule = Rule(
             id: old?.id ?? now.newID("rule"), definition: definition,
             sourceID: isOnTasks ? DocumentName.tasks : try integration(definition["source"], "source").id,
-            owner: try owners.owner(principal), createdWall: old?.createdWall ?? now, updatedWall: now)
+            owner: try owners.owner(principal, of: definition), createdWall: old?.createdWall ?? now, updatedWall: now)
+        if let source = Integration.registry.find(rule.sourceID, in: state)?.value {
+            for event in rule.events where event != "*" && old?.events.contains(event) != true {
+                if let objection = source.platform.connector.objection(toEvent: event, source.config) {
+                    throw .invalid("events", objection)
+                }
+            }
+        }
         let examples = try rule.examples(in: state)
         var faults = Filter.faults(in: definition["filter"] ?? [:], examples: examples)
         for name in ["dedupe_key", "baseline_target"] {
@@ -128,12 +148,30 @@ extension Automation {
             throw .forbidden("permission task:read is required")
         }
         let context = try await sample(body, for: rule, in: state, intake)
+        if body["event_id"] ?? body["task_id"] != nil {
+            try await requireReading(context, of: rule, by: caller, in: state)
+        }
         let trigger = Trigger(id: "dry-run", context: context, task: TaskAutomation())
         var (results, reason): ([JSONValue], String?) = ([], "the rule does not name this event type")
-        for item in trigger.items(for: rule) {
+        var insertedBytes = 0
+        let isSeen =
+            body["event_id"] ?? body["task_id"] == nil
+            || rule.reaches(context, as: try? owners.principal(of: rule.owner), in: state)
+        if !isSeen { reason = "the event belongs to another team than the rule" }
+        for item in trigger.items(for: rule) where isSeen {
             if let path = Filter.mismatch(rule.definition["filter"] ?? [:], in: item.context) {
                 reason = "the filter on \(path) does not match"
                 continue
+            }
+            do throws(AutomationError) {
+                insertedBytes += try Template.checkSize(of: rule.definition, with: item.context)
+            } catch {
+                results.append(["task": .null, "parameters": .null, "error": .string(error.description)])
+                break
+            }
+            guard insertedBytes <= Self.dryRunBytes else {
+                throw .invalid(
+                    "task_id", "the firings exceed \(Self.dryRunBytes >> 20) MiB; use a task with fewer findings")
             }
             var error: String?
             do throws(AutomationError) {

@@ -5,7 +5,7 @@ package import JSON
 /// When an event matches, submits a task or performs an action.
 package struct Rule: Named {
     package static let fields: [Field] = [
-        .uniqueName, .enabled,
+        .uniqueName, .enabled, .team,
         Field("source", .text, "The name or ID of an integration, or `tasks`.", required: true),
         Field("events", .texts, "Event types. A type also matches its subtypes, and `*` matches all.", required: true),
         Field("filter", .object, "Paths and the conditions that their values must meet."),
@@ -33,6 +33,7 @@ package struct Rule: Named {
 
     var events: [String] { definition["events"]?.texts ?? [] }
     var maxPerMinute: Int { Int(Self.fields.completing(definition)["max_per_minute"]?.integerValue ?? 1) }
+    var isActive: Bool { isEnabled && owner.revocation == nil }
     var statusID: String { "rule/\(id)" }
 
     func sees(_ type: String) -> Bool {
@@ -79,9 +80,10 @@ package struct Rule: Named {
 
     func json(in state: ClusterState) -> JSONValue {
         let last: Firing? = state.document(.status, statusID)?.decoded()
-        return JSONValue(pairs: [("rule_id", .string(id))]).appending(shownDefinition(in: state)).appending([
-            "owner": .string(owner.name), "last_firing": last?.json ?? .null, "created_at": createdWall.json,
-            "updated_at": updatedWall.json,
-        ])
+        return JSONValue(pairs: [("rule_id", .string(id))]).appending(owner.showing(shownDefinition(in: state)))
+            .appending([
+                "owner": .string(owner.name), "last_firing": last?.json ?? .null, "created_at": createdWall.json,
+                "updated_at": updatedWall.json,
+            ])
     }
 }

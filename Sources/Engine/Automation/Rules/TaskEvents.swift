@@ -37,6 +37,7 @@ package enum TaskEvents {
     private static let exampleTask: JSONValue = [
         "id": "task_01example", "title": "Scan", "type": "security_scan", "status": "completed",
         "summary": "1 finding.", "target": "git+https://example.com/org/repo.git#main", "created_by": "operator",
+        "team": "",
         "quality_score": 0.9, "error": "", "step": "", "url": "https://amas.example.com/ui/tasks/task_01example",
         "rule": "", "schedule": "", "findings": [exampleFinding], "finding_count": 1, "max_severity": "high",
         "partial": false, "report": "# Scan\n\n1 finding.",
@@ -109,7 +110,9 @@ package enum TaskEvents {
             "report": .string(report.cut(toBytes: reportBytes)),
         ]
         return [
-            "task": fields.mappingStrings(Automation.redacted).appending(["findings": .array(findings.map(json))]),
+            "task": fields.mappingStrings(Automation.redacted).appending([
+                "team": .string(task.team), "findings": .array(findings.map(json)),
+            ]),
             "origin": source["origin"] ?? [:],
         ]
     }

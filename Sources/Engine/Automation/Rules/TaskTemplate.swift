@@ -13,6 +13,7 @@ struct TaskTemplate {
     /// Connectors build these from the configured repositories, and a task's own target has been checked before.
     private static let trustedTargets: [String] = [
         "event.git_target", "event.base_git_target", "origin.git_target", "origin.base_git_target", "task.target",
+        "event.merge_base_git_target", "origin.merge_base_git_target",
     ]
     private static let titleCharacters: Int = 250
     private static let descriptionCharacters: Int = 5_000
@@ -21,7 +22,9 @@ struct TaskTemplate {
 
     func faults(examples: [JSONValue]) -> [FieldFault] {
         var faults = template.members.flatMap { name, value -> [FieldFault] in
-            if ["depends_on", "run_at"].contains(name) { return [FieldFault("task.\(name)", "cannot be used here")] }
+            if ["depends_on", "run_at", "team"].contains(name) {
+                return [FieldFault("task.\(name)", "cannot be used here")]
+            }
             guard Self.templated.contains(name) || !Template.hasPlaceholders(value) else {
                 return [FieldFault("task.\(name)", "cannot be a template")]
             }

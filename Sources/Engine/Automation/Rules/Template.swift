@@ -9,6 +9,9 @@ enum Template {
         case placeholder(String)
     }
 
+    /// The most that the placeholders of one template may insert together.
+    static let maximumInsertedBytes = 2 << 20
+
     /// Nil if a placeholder is not closed.
     private static func parts(of text: String) -> [Part]? {
         var (parts, rest) = ([Part](), text[...])
@@ -83,6 +86,32 @@ enum Template {
         case .array(let elements) where elements.allSatisfy({ $0.stringValue != nil }):
             value.texts.joined(separator: ", ")
         case .bool, .integer, .number, .array, .object: String(decoding: value.written(), as: UTF8.self)
+        }
+    }
+
+    /// Measures what rendering would insert, one value at a time, and stops at the limit.
+    /// - Returns: the number of bytes.
+    @discardableResult
+    static func checkSize(of template: JSONValue, with context: JSONValue) throws(AutomationError) -> Int {
+        var bytes = 0
+        for path in paths(in: template) {
+            bytes += value(at: path, in: context).written().count
+            guard bytes <= maximumInsertedBytes else {
+                throw .invalid(
+                    "template",
+                    "inserts more than \(maximumInsertedBytes >> 20) MiB at {{\(path)}}; use fewer or smaller values")
+            }
+        }
+        return bytes
+    }
+
+    private static func paths(in template: JSONValue) -> [String] {
+        guard let text = template.stringValue else {
+            return (template.arrayValue ?? template.members.map(\.value)).flatMap { paths(in: $0) }
+        }
+        return (parts(of: text) ?? []).compactMap { part in
+            guard case .placeholder(let path) = part else { return nil }
+            return path
         }
     }
 

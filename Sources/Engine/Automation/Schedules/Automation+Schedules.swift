@@ -25,14 +25,19 @@ extension Automation {
     ) async throws(AutomationError) -> JSONValue {
         let id = try await Schedule.registry.change(on: log, by: caller) { state throws(AutomationError) in
             let old = try reference.map { reference throws(AutomationError) in
-                try own(reference, caller.principal, in: state)
+                try Schedule.registry.get(reference, in: state)
             }
             var kept = old?.value.definition ?? [:]
             if body["cron"]?.stringValue != nil || body["every_seconds"]?.integerValue != nil {
                 kept = kept.merging(["cron": .null, "every_seconds": .null])
             }
-            let definition = kept.merging(body)
+            let definition = try caller.settingTeam(in: kept.merging(body), from: body, old?.value.definition, state)
             try Schedule.fields.checkDefinition(definition)
+            if let zone = body["timezone"]?.stringValue, body["timezone"] != kept["timezone"],
+                TimeZoneDatabase.isAbbreviation(zone)
+            {
+                throw .invalid("timezone", "\(zone) is ambiguous; use an IANA time zone, such as Europe/London")
+            }
             var schedule =
                 old?.value
                 ?? Schedule(
@@ -40,12 +45,19 @@ extension Automation {
                     updatedWall: now)
             (schedule.definition, schedule.updatedWall) = (definition, now)
             guard let first = try schedule.timing().next(after: now) else { throw .invalid("cron", "never fires") }
-            if old == nil || body.members.contains(where: { $0.name != "enabled" }) {
-                schedule.owner = try owners.owner(caller.principal)
+            if old != nil, body.keepsOwner { try schedule.owner.adoptTeam(of: definition, in: state) }
+            if old == nil || !body.keepsOwner {
+                let own = state.documents(.schedule).lazy.filter { $0.record.tags == [caller.principal.name] }
+                guard !state.exceedsShare(with: own) else {
+                    throw .conflict(
+                        "the storage for schedules is filling up, and yours exceed your share; delete some first")
+                }
+                schedule.owner = try owners.owner(caller.principal, of: definition)
                 try schedule.task.faults(examples: [schedule.context(at: first)]).check()
                 try await schedule.task.check(
                     with: schedule.context(at: first), for: try await owners.submitter(schedule.owner), intake)
             } else if schedule.isEnabled {
+                try schedule.owner.requireUnrevoked()
                 try await schedule.task.check(with: schedule.context(at: first), for: caller.principal, intake)
             }
             let isRetimed = ["cron", "timezone", "every_seconds"].contains {
@@ -61,7 +73,7 @@ extension Automation {
 
     package func deleteSchedule(_ reference: String, by caller: Caller) async throws(AutomationError) {
         try await Schedule.registry.change(on: log, by: caller) { state throws(AutomationError) in
-            Schedule.registry.delete(try own(reference, caller.principal, in: state))
+            Schedule.registry.delete(try Schedule.registry.get(reference, in: state))
         }
     }
 
@@ -70,7 +82,7 @@ extension Automation {
         async throws(AutomationError) -> JSONValue
     {
         let id = try await Schedule.registry.change(on: log, by: caller) { state throws(AutomationError) in
-            var (old, transaction) = (try own(reference, caller.principal, in: state), Transaction())
+            var (old, transaction) = (try Schedule.registry.get(reference, in: state), Transaction())
             // It runs as its owner, which must not let the caller do more.
             try await old.value.task.check(with: old.value.context(at: now), for: caller.principal, intake)
             let task = try await task(of: old.value, at: now, intake)
@@ -80,16 +92,6 @@ extension Automation {
             return transaction
         }
         return try await schedule(id)
-    }
-
-    private func own(_ reference: String, _ caller: Principal, in state: ClusterState) throws(AutomationError)
-        -> Stored<Schedule>
-    {
-        let stored = try Schedule.registry.get(reference, in: state)
-        guard caller.may(.createTasks, toTaskOf: stored.value.owner.name) else {
-            throw .forbidden("the schedule belongs to another user")
-        }
-        return stored
     }
 
     private func task(of schedule: Schedule, at instant: Wall, _ intake: any TaskIntake) async throws(AutomationError)
@@ -114,7 +116,9 @@ extension Automation {
         {
             (schedule.nextWall, count) = (timing.next(after: next), count + 1)
         }
-        if count == 0 {
+        if count == 0, let corrected = timing.correction(of: instant) {
+            schedule.nextWall = corrected
+        } else if count == 0 {
             let following = timing.next(after: instant)
             let previous = schedule.lastTaskID.flatMap { TaskKey(tenant: tenant, id: $0) }.flatMap {
                 log.state.task($0)

@@ -1,6 +1,3 @@
-import FoundationEssentials
-import FoundationInternationalization
-
 /// A five-field cron expression in a time zone.
 ///
 /// As in Vixie cron, a day matches if either of two restricted day fields does. Across a change of daylight saving time,
@@ -11,6 +8,29 @@ struct CronExpression: Sendable {
         var message: String
     }
 
+    /// One weekday of the month: `mon#2` is the second Monday, and `5L` the last Friday.
+    private struct Occurrence {
+        let weekday: Int
+        /// Nil for the last one.
+        let ordinal: Int?
+
+        init?(_ item: Substring) {
+            let name = item.prefix { $0 != "#" && $0 != "l" }
+            let suffix = String(item.dropFirst(name.count))
+            guard let number = CronExpression.dayNames.firstIndex(of: String(name)) ?? Int(name),
+                (0...7).contains(number), ["l", "#1", "#2", "#3", "#4", "#5"].contains(suffix)
+            else { return nil }
+            weekday = number % 7
+            ordinal = Int(suffix.dropFirst())
+        }
+
+        func matches(_ date: CalendarDay) -> Bool {
+            guard date.weekday == weekday else { return false }
+            guard let ordinal else { return date.day + 7 > date.daysInMonth }
+            return (date.day + 6) / 7 == ordinal
+        }
+    }
+
     private static let macros: [String: String] = [
         "@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0",
         "@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
@@ -19,28 +39,21 @@ struct CronExpression: Sendable {
         "jan", "feb", "mar", "apr", "may", "jun", "jul", "aug", "sep", "oct", "nov", "dec",
     ]
     private static let dayNames: [String] = ["sun", "mon", "tue", "wed", "thu", "fri", "sat"]
-    private static let day: Int64 = 86_400
+    private static let day = CalendarDay.seconds
     /// The longest gap between two 29ths of February.
     private static let searchedDays: Int64 = 8 * 366
 
     private let minutes: [Int]
     private let hours: [Int]
     private let days: Set<Int>
+    private let hasLastDay: Bool
     private let months: Set<Int>
     private let weekdays: Set<Int>
+    private let occurrences: [Occurrence]
     private let needsBothDays: Bool
-    private let zone: TimeZone
+    private let zone: ZoneRules
 
-    /// An IANA name, in any case.
-    static func zone(named name: String) -> TimeZone? {
-        // The list is also what makes a static build link the time zone database. It lacks renamed zones such as
-        // Asia/Kolkata.
-        let known = TimeZone.knownTimeZoneIdentifiers.first { $0.lowercased() == name.lowercased() }
-        let capitalized = zip("/" + name, name).map { "/_".contains($0) ? $1.uppercased() : $1.lowercased() }.joined()
-        return TimeZone(identifier: known ?? name) ?? TimeZone(identifier: capitalized)
-    }
-
-    init(_ text: String, in zone: TimeZone) throws(Fault) {
+    init(_ text: String, in zone: ZoneRules) throws(Fault) {
         let fields = (Self.macros[text.lowercased()] ?? text.lowercased()).split(whereSeparator: \.isWhitespace)
         guard fields.count == 5 else {
             throw Fault(
@@ -48,17 +61,21 @@ struct CronExpression: Sendable {
                     "must have five fields (minute, hour, day of month, month, day of week), or be a macro such as @daily"
             )
         }
-        minutes = try Self.values(fields[0], "minute", 0...59).sorted()
-        hours = try Self.values(fields[1], "hour", 0...23).sorted()
-        days = try Self.values(fields[2], "day of month", 1...31)
-        months = try Self.values(fields[3], "month", 1...12, names: Self.monthNames)
-        weekdays = Set(try Self.values(fields[4], "day of week", 0...7, names: Self.dayNames).map { $0 % 7 })
+        let items = fields.map { $0.split(separator: ",", omittingEmptySubsequences: false) }
+        minutes = try Self.values(items[0], "minute", 0...59).sorted()
+        hours = try Self.values(items[1], "hour", 0...23).sorted()
+        days = try Self.values(items[2].filter { $0 != "l" }, "day of month", 1...31)
+        hasLastDay = items[2].contains("l")
+        months = try Self.values(items[3], "month", 1...12, names: Self.monthNames)
+        occurrences = items[4].compactMap(Occurrence.init)
+        let everyWeek = items[4].filter { Occurrence($0) == nil }
+        weekdays = Set(try Self.values(everyWeek, "day of week", 0...7, names: Self.dayNames).map { $0 % 7 })
         needsBothDays = [fields[2], fields[4]].contains { $0.hasPrefix("*") || $0 == "?" }
         self.zone = zone
     }
 
     private static func values(
-        _ field: Substring, _ title: String, _ range: ClosedRange<Int>, names: [String] = []
+        _ items: [Substring], _ title: String, _ range: ClosedRange<Int>, names: [String] = []
     ) throws(Fault) -> Set<Int> {
         func number(_ text: Substring) -> Int? {
             (names.firstIndex(of: String(text)).map { $0 + range.lowerBound } ?? Int(text)).flatMap {
@@ -66,7 +83,7 @@ struct CronExpression: Sendable {
             }
         }
         var values: Set<Int> = []
-        for item in field.split(separator: ",", omittingEmptySubsequences: false) {
+        for item in items {
             let parts = item.split(separator: "/", omittingEmptySubsequences: false)
             let ends = parts[0].split(separator: "-", omittingEmptySubsequences: false)
             let isAll = parts[0] == "*" || parts[0] == "?"
@@ -75,7 +92,7 @@ struct CronExpression: Sendable {
             // `mon-sun` and `5-0` end on Sunday.
             if names == dayNames, ends.count == 2, last == 0, first != 0 { last = 7 }
             guard parts.count <= 2, ends.count <= 2, let first, let last, first <= last,
-                let step = parts.count == 2 ? Int(parts[1]) : 1, (1...range.upperBound).contains(step)
+                let step = parts.count == 2 ? Int(parts[1]) : 1, (1...range.count).contains(step)
             else {
                 throw Fault(
                     message:
@@ -101,11 +118,10 @@ struct CronExpression: Sendable {
     }
 
     private func matches(_ day: Int64) -> Bool {
-        var calendar = Calendar(identifier: .gregorian)
-        calendar.timeZone = .gmt
-        let date = calendar.dateComponents([.month, .day], from: Date(timeIntervalSince1970: Double(day * Self.day)))
-        let (isDay, isWeekday) = (days.contains(date.day ?? 0), weekdays.contains(Int((day + 4) % 7)))
-        return months.contains(date.month ?? 0) && (needsBothDays ? isDay && isWeekday : isDay || isWeekday)
+        let date = CalendarDay(day)
+        let isDay = days.contains(date.day) || hasLastDay && date.day == date.daysInMonth
+        let isWeekday = weekdays.contains(date.weekday) || occurrences.contains { $0.matches(date) }
+        return months.contains(date.month) && (needsBothDays ? isDay && isWeekday : isDay || isWeekday)
     }
 
     private func instants(on day: Int64) -> [Int64] {
@@ -119,7 +135,5 @@ struct CronExpression: Sendable {
         }
     }
 
-    private func offset(at time: Int64) -> Int64 {
-        Int64(zone.secondsFromGMT(for: Date(timeIntervalSince1970: Double(time))))
-    }
+    private func offset(at time: Int64) -> Int64 { zone.offset(at: time) }
 }

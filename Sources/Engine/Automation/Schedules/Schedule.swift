@@ -30,10 +30,16 @@ package struct Schedule: Named {
             case .interval(let length): time / .second * .second + length
             }
         }
+
+        /// The later instant that replaces one which was computed with other time zone rules. Otherwise both would fire.
+        func correction(of instant: Wall) -> Wall? {
+            guard case .cron = self, let actual = next(after: instant - .second), actual != instant else { return nil }
+            return actual.since(instant) <= .seconds(3_600) ? actual : nil
+        }
     }
 
     package static let fields: [Field] = [
-        .uniqueName, .enabled,
+        .uniqueName, .enabled, .team,
         Field("cron", .text, "Five fields, or a macro such as `@daily`. Alternative to `every_seconds`."),
         Field("timezone", .text, "The IANA time zone of `cron`.", default: "UTC"),
         Field("every_seconds", .integer(1...366 * 86_400), "The interval. Alternative to `cron`."),
@@ -73,7 +79,7 @@ package struct Schedule: Named {
     var task: TaskTemplate { TaskTemplate(template: definition["task"] ?? [:]) }
 
     func timing() throws(AutomationError) -> Timing {
-        guard let zone = CronExpression.zone(named: settings["timezone"]?.stringValue ?? "") else {
+        guard let zone = TimeZoneDatabase.current.zone(named: settings["timezone"]?.stringValue ?? "") else {
             throw .invalid("timezone", "must be an IANA time zone, such as Europe/Berlin")
         }
         switch (definition["cron"]?.stringValue, definition["every_seconds"]?.integerValue) {
@@ -107,14 +113,16 @@ package struct Schedule: Named {
         lastTaskID = run.taskID ?? lastTaskID
     }
 
-    var record: DocumentRecord { DocumentRecord(self, queue: nextWall == nil ? "" : Self.queue, due: nextWall ?? 0) }
+    var record: DocumentRecord {
+        DocumentRecord(self, tags: [owner.name], queue: nextWall == nil ? "" : Self.queue, due: nextWall ?? 0)
+    }
 
     func json(now: Wall) -> JSONValue {
         let timing = try? timing()
         let times = (nextWall ?? timing?.next(after: now)).map {
             Array(sequence(first: $0) { timing?.next(after: $0) }.prefix(5))
         }
-        return JSONValue(pairs: [("schedule_id", .string(id))]).appending(settings).appending([
+        return JSONValue(pairs: [("schedule_id", .string(id))]).appending(owner.showing(settings)).appending([
             "owner": .string(owner.name), "next_times": .array((times ?? []).map(\.json)),
             "recent_runs": .array(
                 runs.map {

@@ -94,6 +94,7 @@ struct Registry<Value: Named>: Sendable {
 
 extension Field {
     static let uniqueName = Field("name", .text, "Unique. Routes accept it in place of the ID.", required: true)
+    static let team = Field("team", .text, "Default: the caller's team, if the caller has exactly one. Null: no team.")
     static let enabled = Field("enabled", .flag, "False pauses it.", default: true)
 }
 

@@ -8,9 +8,16 @@ public struct KnownAgents: Sendable {
     /// keeps all that has left the cluster's since.
     public let made: [AgentView]
 
-    public init(_ builtIn: AgentCatalog, in state: ClusterState, tenant: String) {
+    public init(_ builtIn: AgentCatalog, in state: ClusterState, tenant: String, scope: TeamScope? = nil) {
         self.builtIn = builtIn
-        made = state.agents(tenant: tenant)
+        made = state.agents(tenant: tenant).filter { $0.record.isUsable(in: scope) }
+    }
+
+    /// The agents that may run the steps of a task.
+    init(_ builtIn: AgentCatalog, in state: ClusterState, for task: TaskView) {
+        self.builtIn = builtIn
+        let named = task.spec.steps.map(\.agent)
+        made = state.agents(tenant: task.key.tenant).filter { named.contains($0.id) && !state.isDeleted(agent: $0.id, for: task) }
     }
 
     /// Nil also for one whose tools this build does not have.

@@ -53,19 +53,22 @@ struct EarlierResults: Sendable {
     /// Of a step's result, or of a whole task's, which calls its findings `key_findings`.
     private static func result(source: String, agent: String, summary: String?, json: [UInt8]?) -> EarlierResult {
         let value = json.flatMap { try? AgentJSON.decode(Found.self, from: $0) }
-        return EarlierResult(
+        var result = EarlierResult(
             source: source, agent: agent, summary: summary ?? "",
             findings: Array((value?.findings ?? value?.keyFindings ?? []).prefix(findings)),
             recommendations: value?.recommendations ?? [])
+        result.patch = value?.artifacts?.first(where: \.isPatch)?.content ?? ""
+        return result
     }
 
     private struct Found: Decodable {
         var findings: [Finding]?
         var keyFindings: [Finding]?
         var recommendations: [String]?
+        var artifacts: [Artifact]?
 
         enum CodingKeys: String, CodingKey {
-            case findings, recommendations
+            case findings, recommendations, artifacts
             case keyFindings = "key_findings"
         }
     }

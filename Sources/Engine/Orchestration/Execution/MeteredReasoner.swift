@@ -12,6 +12,8 @@ struct MeteredReasoner: Reasoner {
     /// How often a step looks whether others have left it something.
     private static let pause = Duration.milliseconds(50)
 
+    var acceptsSourceText: Bool { reasoner.acceptsSourceText }
+
     func reason(_ request: ReasoningRequest) async -> ReasoningOutcome {
         var request = request
         if let deadline = run.answerDeadline {

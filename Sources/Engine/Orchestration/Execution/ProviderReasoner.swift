@@ -29,9 +29,13 @@ public struct ProviderReasoner: Reasoner {
         self.options = options
     }
 
+    public var acceptsSourceText: Bool { !router.providersOfOpaqueContent(options).isEmpty }
+
     public func reason(_ request: ReasoningRequest) async -> ReasoningOutcome {
         var options = options
+        if request.hasSourceText { options.providers = router.providersOfOpaqueContent(options) }
         options.maximumCost = request.maximumCostMicroUSD.map { MicroUSD($0) }
+        options.hardCostLimit = options.maximumCost
         if let deadline = request.deadline { options.budget = min(deadline - .now, options.budget) }
         do throws(RoutingError) {
             let answer = try await router.complete(request.chat, options) { request.chat(fitting: $0) }

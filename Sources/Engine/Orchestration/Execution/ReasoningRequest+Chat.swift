@@ -3,6 +3,8 @@ import JSON
 import Providers
 
 extension ReasoningRequest {
+    private static let bytesPerKeptTurn = 1_000
+
     /// The conversation so far in the providers' terms.
     var chat: ChatRequest {
         var messages = [ChatMessage(.system, instruction), ChatMessage(.user, message)]
@@ -33,19 +35,20 @@ extension ReasoningRequest {
     }
 
     /// The same within a model's context, leaving a quarter of it for the response. The instruction stays whole; the tools,
-    /// the later turns and the least severe evidence give way.
+    /// the oldest turns and the least severe evidence give way.
     func chat(fitting contextTokens: Int) -> ChatRequest {
         let room = (contextTokens - min(contextTokens / 4, 2 * maximumTokens)) * ChatRequest.bytesPerDenseToken
         var chat = chat
         guard chat.promptBytes > room else { return chat }
-        if chat.toolsAreOptional, chat.schemaBytes > room / 4, !chat.messages.contains(where: { $0.role == .tool }) {
-            chat.tools = []
+        var request = self
+        if chat.schemaBytes > room / 4, hasSourceText || !chat.messages.contains(where: { $0.role == .tool }) {
+            request.tools.removeAll(where: \.isOptional)
         }
-        let later = chat.messages.indices.dropFirst(2)
-        for index in later {
-            let share = max(256, room / 4 / later.count)
-            chat.messages[index].text = String(decoding: chat.messages[index].text.utf8.prefix(share), as: UTF8.self)
-        }
+        let free = room - instruction.utf8.count - request.chat.schemaBytes
+        // Even a trimmed turn takes room. Calls with effects stay, so that the model does not repeat them.
+        if hasSourceText, answerSchema != nil { request.turns = turns.suffix(max(1, free / Self.bytesPerKeptTurn)) }
+        request.trimTurns(toBytes: max(free * 2 / 3, free - message.utf8.count))
+        chat = request.chat
         chat.messages[1].text = ""
         chat.messages[1].text = messageWithin(room - chat.promptBytes)
         return chat

@@ -6,6 +6,6 @@ public protocol RemoteToolSource: Sendable {
     /// Closes the connections when `body` has ended.
     /// - Parameter names: `SERVER/TOOL`, or `SERVER/*` for all tools of a server.
     func withTools(
-        _ names: [String], _ body: (RemoteTools) async throws(AgentError) -> AgentResult
+        _ names: [String], of agent: AgentID, _ body: (RemoteTools) async throws(AgentError) -> AgentResult
     ) async throws(AgentError) -> AgentResult
 }

@@ -13,4 +13,5 @@ public struct StepAction: Sendable {
     public let title: String
     public let target: String
     public let earlier: [EarlierResult]
+    public var checkpoints: (any CheckpointLog)?
 }

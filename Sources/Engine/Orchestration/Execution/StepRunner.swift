@@ -28,6 +28,9 @@ public struct StepRunner: Sendable {
     public var allowsSecretFiles = true
     /// Nil: model calls and tool calls are not recorded.
     public var journal: JournalRecorder?
+    public var source = SourcePolicy()
+    /// Nil: agents cannot run commands.
+    public var sandbox: Sandbox?
 
     /// - Parameters:
     ///   - catalog: the agents of this build; those that clients have made come from the state.
@@ -81,6 +84,10 @@ public struct StepRunner: Sendable {
             limits: limits, deadline: surroundings.deadline, effects: surroundings.effects,
             redact: redact, progress: surroundings.progress)
         context.checkpoints = surroundings.checkpoints
+        context.source = source
+        context.sandbox = sandbox
+        context.spareResultBytes = Int(Int32(clamping: surroundings.resultLimitBytes)) - limits.resultBytes
+        if spec.budgetMicroUsd > 0 { context.budgetMicroUSD = Int64(clamping: spec.budgetMicroUsd) }
         if let journal = surroundings.journal { context.recordToolCall = { journal.record($0) } }
         do throws(AgentError) {
             guard declaration.queue.isEmpty else {
@@ -113,7 +120,7 @@ public struct StepRunner: Sendable {
         let names = agent.declaration.remoteTools
         guard !names.isEmpty else { return try await run(with: RemoteTools()) }
         guard let remoteTools else { throw .unavailable(reason: "this node has no MCP client", mayPass: false) }
-        return try await remoteTools.withTools(names, run)
+        return try await remoteTools.withTools(names, of: agent.declaration.id, run)
     }
 
     private func toolHost(for step: PlanStep, of spec: TaskSpec, in surroundings: Surroundings) -> any ToolHost {
@@ -123,7 +130,7 @@ public struct StepRunner: Sendable {
                 StepAction(
                     call: call, identity: "\(surroundings.taskID).\(surroundings.runAttempt).\(step.id)",
                     taskID: surroundings.taskID, user: spec.createdBy, title: spec.title, target: spec.target,
-                    earlier: surroundings.earlier))
+                    earlier: surroundings.earlier, checkpoints: surroundings.checkpoints))
         }
     }
 
@@ -161,7 +168,7 @@ public struct StepRunner: Sendable {
 
     /// The words of the tools that failed; the summary if none did and there was still nothing to look at.
     private static func reasons(_ result: AgentResult) -> String {
-        let failures = ToolFailure.among(result.tools).map { "\($0.names): \($0.reason)" }
+        let failures = ToolFailure.among(result.tools).map(\.message)
         return failures.isEmpty ? result.summary : failures.joined(separator: "; ")
     }
 

@@ -12,6 +12,7 @@ struct StepTelemetry: Sendable {
     private let cost: CounterFamily
     private let tools: CounterFamily
     private let reports: CounterFamily
+    private let patches: CounterFamily
 
     init(registry: MetricsRegistry) {
         executions = registry.counters(
@@ -30,6 +31,7 @@ struct StepTelemetry: Sendable {
             "amas_agent_cost_usd_total", help: "Cost of agent results.", unit: .usd, labels: ["agent"])
         tools = registry.counters(
             "amas_agent_tool_runs_total", help: "Tool runs by agents: ok or failed.", labels: ["agent", "result"])
+        patches = registry.counters("amas_agent_patches_total", help: "Agent results with a patch.", labels: ["agent"])
         reports = registry.counters(
             "amas_agent_model_reports_total",
             help: "Reports for which a model was configured: with its output (used) or without it (missing).",
@@ -58,6 +60,7 @@ struct StepTelemetry: Sendable {
         if result.modelError != nil || !result.attempts.isEmpty {
             reports.with(result.modelError == nil ? "used" : "missing").increment()
         }
+        if result.artifacts.contains(where: \.isPatch) { patches.with(agent).increment() }
         for tool in result.tools { tools.with(agent, tool.ok ? "ok" : "failed").increment() }
     }
 }

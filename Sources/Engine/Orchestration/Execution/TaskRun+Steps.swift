@@ -56,7 +56,7 @@ extension TaskRun {
         let journal = runner.journal?.journal(ofStep: ordinal, attempt: view.record.attempt, of: key)
         return StepRunner.Surroundings(
             taskID: key.id, runAttempt: view.record.runAttempt,
-            agents: KnownAgents(runner.catalog, in: state, tenant: key.tenant),
+            agents: KnownAgents(runner.catalog, in: state, for: view),
             earlier: try await EarlierResults(state: state, archive: archive).before(ordinal, of: key),
             effects: StepEffects(run: self, ordinal: ordinal),
             checkpoints: state.machineVersion < ClusterState.workersSince ? nil : StepCheckpoints(run: self, ordinal: ordinal),

@@ -8,10 +8,13 @@ public struct FileExpiry: Sendable {
 
     private let files: FileStore
     private let cluster: Cluster
+    private let otherUploads: @Sendable () -> Set<String>
 
-    public init(_ files: FileStore, cluster: Cluster) {
+    /// - Parameter otherUploads: the uploads to keep besides those of unfinished tasks.
+    public init(_ files: FileStore, cluster: Cluster, keeping otherUploads: @escaping @Sendable () -> Set<String>) {
         self.files = files
         self.cluster = cluster
+        self.otherUploads = otherUploads
     }
 
     public var duty: LeaderDuty {
@@ -19,7 +22,9 @@ public struct FileExpiry: Sendable {
             guard cluster.state.machineVersion >= ClusterState.inputsSince else { return .idle }
             // A strong read, so that a deposed leader does not overlook a task that needs an upload.
             if (try? await cluster.read(.strong)) != nil {
-                let inUse = { cluster.state.uploadsInUse.union(cluster.state.checkpointFilesInUse) }
+                let inUse = {
+                    otherUploads().union(cluster.state.uploadsInUse).union(cluster.state.checkpointFilesInUse)
+                }
                 while !Task.isCancelled, try await files.removeExpired(inUse: inUse) > 0 {}
             }
             return .sleep(Self.interval)

@@ -34,13 +34,15 @@ struct StepInputs: InputOwner {
     func run(_ agent: Agent, _ input: AgentInput, in context: AgentContext) async throws(AgentError) -> AgentResult {
         var (input, context) = (input, context)
         if !spec.baselineTaskID.isEmpty { try await addBaseline(to: &input) }
+        if context.reasoner == nil || !context.source.sendsSource { input.baseTarget = nil }
+        context.scratch = services.fetcher
         context.limits.resultBytes -= AgentResult.StoredList.encodedBytes
         var result = try await services.fetcher.withLocalCopy(
             of: input, for: agent.declaration.target, owner: self, deadline: context.deadline
         ) { input, roots throws(AgentError) in
             context.workspace = context.workspace.adding(roots)
             context.tools = FetchedTools(host: context.tools, roots: roots)
-            return try await agent.run(input, in: context)
+            return try await agent.run(input, in: context).namingOnFailure(input.uncheckedParts)
         }
         guard result.allFindings.count > result.findings.count else { return result }
         do {
@@ -55,9 +57,15 @@ struct StepInputs: InputOwner {
 
     func credential(for endpoint: Endpoint) async throws(AgentError) -> Credential? {
         guard !spec.secret.isEmpty else { return nil }
+        let user = run.cluster.state.task(run.key)?.grant.user ?? user
         guard let record = run.cluster.state.secret(tenant: tenant, name: spec.secret), record.isUsable(by: user) else {
             throw .invalidInput([
                 FieldError(field: "secret", message: "was deleted, or is no longer shared with \(user)")
+            ])
+        }
+        if let reason = run.cluster.state.revocation(of: record, tenant: tenant) {
+            throw .invalidInput([
+                FieldError(field: "secret", message: "no longer works, because \(reason); store it again")
             ])
         }
         guard record.origin == endpoint.description else { return nil }
@@ -84,6 +92,18 @@ struct StepInputs: InputOwner {
         return pinned
     }
 
+    /// A target with the files that the baseline task has read; nil if its own may have changed since.
+    private func earlierVersion(_ target: String, of task: TaskKey) -> String? {
+        switch try? RemoteInput.named(by: target, for: [.workspacePath]) {
+        case .upload: return target
+        case .git(let url, let ref):
+            let pinned = run.cluster.state.task(task)?.record.pinnedCommit(of: "\(url.text)#\(ref ?? "HEAD")")
+            let commit = pinned ?? ref.flatMap { $0.count >= 40 && $0.allSatisfy(\.isHexDigit) ? $0 : nil }
+            return commit.map { "git+\(url.text)#\($0)" }
+        case .file, nil: return nil
+        }
+    }
+
     private func addBaseline(to input: inout AgentInput) async throws(AgentError) {
         let name = "baseline \(spec.baselineTaskID)"
         do {
@@ -91,11 +111,16 @@ struct StepInputs: InputOwner {
                 let task = try await EarlierResults(state: run.cluster.state, archive: run.archive).task(key)
             else { throw AgentError.unreadable(path: name, reason: "the task no longer exists") }
             let findings = try await TaskFindings(of: task, in: services.files)
-            var fingerprints: Set<String> = []
+            var titles: [String: String] = [:]
             try await findings.read {
-                if let text = $0.finding["fingerprint"]?.stringValue { fingerprints.insert(text) }
+                if let text = $0.finding["fingerprint"]?.stringValue {
+                    titles[text] = $0.finding["title"]?.stringValue ?? ""
+                }
             }
-            input.baseline = fingerprints.subtracting([""])
+            input.baseline = Set(titles.keys).subtracting([""])
+            input.baselineTitles = titles
+            input.hasBaseline = true
+            input.baseTarget = task.target.flatMap { earlierVersion($0, of: key) }
             if !findings.isComplete || task.status != .completed {
                 input.notes.append("Not all findings of the \(name) are available, so known findings may be listed.")
             }
@@ -107,6 +132,20 @@ struct StepInputs: InputOwner {
     }
 }
 
+extension AgentResult {
+    /// A failed step shows no coverage, although what its agent misses may be what was not fetched.
+    fileprivate func namingOnFailure(_ notFetched: [String]) -> AgentResult {
+        guard !success, !notFetched.isEmpty else { return self }
+        let parts = notFetched.joined(separator: ", ")
+        var result = self
+        result.summary += " Left out: \(parts)."
+        for index in tools.indices {
+            result.tools[index].error = tools[index].error.map { "\($0); left out: \(parts)" }
+        }
+        return result
+    }
+}
+
 private struct FetchedTools: ToolHost {
     let host: any ToolHost
     let roots: FetchedRoots
@@ -115,7 +154,8 @@ private struct FetchedTools: ToolHost {
         _ tools: [any Tool], _ arguments: JSONValue, in session: ToolSession
     ) async throws(AgentError) -> [ToolOutcome] {
         var session = session
-        session.fetched = roots
+        session.fetched.target = roots.target
+        session.fetched.parameters += roots.parameters
         return try await host.run(tools, arguments, in: session)
     }
 }

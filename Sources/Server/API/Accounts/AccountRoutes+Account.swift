@@ -18,6 +18,8 @@ extension AccountRoutes {
             json.field("expires_at", caller.expiresAt.map { WallTime(unsigned: $0).rfc3339 })
             json.field("permissions", strings: caller.permissions.names)
             json.field("reaches_all_tasks", caller.reachesAllTasks)
+            json.field("teams", strings: caller.teams)
+            json.field("reaches_all_teams", caller.scope == nil)
             json.name("user")
             if let user = state.user(tenant: caller.tenant, name: caller.name) {
                 json.object(user.write)
@@ -105,7 +107,7 @@ extension AccountRoutes {
     func deleteKey(_ call: Call) async throws(Problem) -> Answer {
         try requireLogin(call.caller)
         let id = call.parameters[0]
-        return try await removeKey(id, of: call.caller.name, call.act("key/\(id)"))
+        return try await removeKey(id, of: call.caller.name, call)
     }
 
     /// `DELETE /api/v1/users/{name}/api-keys/{key_id}`: for one that has got about, whose owner is not at hand.
@@ -113,14 +115,34 @@ extension AccountRoutes {
         let (user, _) = try await user(for: call)
         try requireAuthority(over: user, call.caller)
         let id = call.parameters[1]
-        return try await removeKey(id, of: user.name, call.act("key/\(id)"))
+        return try await removeKey(id, of: user.name, call)
     }
 
-    private func removeKey(_ id: String, of owner: String, _ act: Act) async throws(Problem) -> Answer {
+    /// The state forgets a key when it expires, but what the key has started goes on.
+    private func hasExpiredWithWork(_ id: String, of owner: String, _ call: Call) async throws(Problem) -> Bool {
+        let state = cluster.state
+        guard state.supportsTeams, state.credential(tenant: call.tenant, id: id) == nil else { return false }
+        return try await Problem.offLoop {
+            !StartedWork(of: owner, key: id, tenant: call.tenant, in: state).isEmpty
+                && state.revocation(of: Grant(user: "", apiKey: id), tenant: call.tenant, needing: .user) == nil
+        }
+    }
+
+    private func removeKey(_ id: String, of owner: String, _ call: Call) async throws(Problem) -> Answer {
+        let successor = call.query["successor"]
+        if successor == "" { throw .badRequest("successor", "must be the ID of an API key") }
+        if successor != nil { try cluster.state.require(version: ClusterState.teamsSince, for: "successor") }
         do throws(AccessFailure) {
-            try await accounts.removeKey(id, of: owner, act: act)
+            try await accounts.removeKey(id, of: owner, successor: successor ?? "", act: call.act("key/\(id)"))
         } catch {
-            throw Problem(error)
+            guard error == .rejected(.unknownCredential), successor == nil, try await hasExpiredWithWork(id, of: owner, call) else {
+                throw Problem(error)
+            }
+            do throws(AccessFailure) {
+                try await accounts.revokeExpiredKey(id, act: call.act("key/\(id)"))
+            } catch {
+                throw Problem(error)
+            }
         }
         return nothing()
     }

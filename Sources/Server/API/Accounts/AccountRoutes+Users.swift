@@ -107,7 +107,7 @@ extension AccountRoutes {
 
     // MARK: Parts
 
-    private static let userFields = ["display_name", "email", "roles", "password", "disabled"]
+    private static let userFields = ["display_name", "email", "roles", "password", "disabled", "teams"]
 
     private func change(_ fields: inout BodyFields) -> UserChange {
         var change = UserChange()
@@ -116,11 +116,14 @@ extension AccountRoutes {
         change.roles = fields.words("roles", of: Role.self)
         change.password = fields.text("password", 1...limits.passwordBytes)
         change.isDisabled = fields.flag("disabled")
+        change.teams = fields.texts("teams", 1...Limits.version1.identifierBytes, atMost: Limits.version1.teamsPerUser)
+        if change.teams?.allSatisfy(TeamName.isValid) == false { fields.refuse("teams", "each must be \(TeamName.expectation)") }
         return change
     }
 
     private func requireAuthority(toGive change: UserChange, _ caller: Principal) async throws(Problem) {
-        guard change.roles != nil || change.password != nil else { return }
+        if change.teams?.isEmpty == false { try cluster.state.require(version: ClusterState.teamsSince, for: "teams") }
+        guard change.roles != nil || change.password != nil || change.teams != nil else { return }
         switch caller.credential {
         case .operatorKey, .login: break
         case .apiKey, .identityProvider, .lease:
@@ -129,6 +132,10 @@ extension AccountRoutes {
             guard change.password == nil, !givesAuthority else {
                 throw Problem(.forbidden, "setting a password or granting a role with user:admin requires a user login")
             }
+        }
+        // A team opens its tasks to the user.
+        guard change.teams == nil || caller.may(.readTasks) else {
+            throw Problem(.forbidden, "teams: permission \(Permission.readTasks.rawValue) is required")
         }
         guard caller.holds(change.roles ?? []) else {
             throw Problem(.forbidden, "you cannot grant a role with permissions that you lack")
@@ -168,6 +175,8 @@ extension UserView {
         json.field("display_name", spec.displayName)
         json.field("email", spec.email.isEmpty ? nil : spec.email)
         json.field("roles", strings: spec.roles)
+        json.field("teams", strings: spec.teams)
+        json.field("group_teams", strings: spec.groupTeams)
         json.field("disabled", spec.isDisabled)
         json.field("has_password", !spec.passwordHash.isEmpty)
         json.field("identity_provider", spec.issuer.isEmpty ? nil : spec.issuer)

@@ -81,10 +81,17 @@ struct AccountRoutes: RouteGroup, RequestHandler {
             Route(
                 method: .delete, path: "\(path)/{key_id}", access: .needs(.useAccount),
                 traits: .confidential, operation: "delete_api_key",
-                summary: "Revoke one of the caller's API keys on all nodes.",
-                responses: [.init(204, "Deleted.")], handler: deleteKey),
+                summary: "Revoke one of the caller's API keys on all nodes, and stop what it has started.",
+                query: [Self.successor],
+                responses: [.init(204, "Deleted."), Self.badSuccessor], handler: deleteKey),
         ]
     }
+
+    private static let successor = QueryParameter(
+        "successor", "Another key of the same user, which keeps this key's tasks, schedules, rules and secrets.", Schemas.filled)
+
+    private static let badSuccessor = Route.Response(
+        422, "The successor is not another key of this user, or has fewer permissions.", schema: "Problem")
 
     private static let loginTooOld = Route.Response(
         401, "Authentication failed, or the operation requires a more recent login.", schema: "Problem")
@@ -130,7 +137,8 @@ struct AccountRoutes: RouteGroup, RequestHandler {
                 method: .delete, path: "\(one)/api-keys/{key_id}", access: .needs(.changeUsers),
                 operation: "delete_user_api_key",
                 summary: "Revoke a user's API key on all nodes. The key ID is the second part of the key.",
-                responses: [.init(204, "Deleted.")], handler: deleteKeyOfUser),
+                query: [Self.successor],
+                responses: [.init(204, "Deleted."), Self.badSuccessor], handler: deleteKeyOfUser),
             Route(
                 method: .get, path: "/api/v1/roles", access: .needs(.useAccount), operation: "list_roles",
                 summary: "List the roles and their permissions.",

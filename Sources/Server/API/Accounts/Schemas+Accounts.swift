@@ -1,5 +1,6 @@
 import APICore
 import Access
+import ClusterState
 import JSON
 import Workers
 
@@ -77,6 +78,7 @@ extension Schemas {
     private static let userFields: [String: JSONValue] = [
         "display_name": text(0...limits.displayNameBytes), "email": text(0...limits.emailBytes), "roles": roles,
         "password": newPassword, "disabled": boolean,
+        "teams": ["type": "array", "items": teamName, "maxItems": .integer(Int64(Limits.version1.teamsPerUser))],
     ]
 
     private static let oldPassword = text(1...limits.passwordBytes)
@@ -85,6 +87,7 @@ extension Schemas {
     private static let user = object(
         [
             "name": string, "display_name": string, "email": nullable(string), "roles": list(of: string),
+            "teams": list(of: string), "group_teams": list(of: string),
             "disabled": boolean, "has_password": boolean, "identity_provider": nullable(string), "created_by": string,
             "created_at": time, "updated_by": string, "updated_at": time, "revision": integer,
         ], required: ["name", "roles", "disabled", "revision"])
@@ -96,7 +99,7 @@ extension Schemas {
                 ["kind": word(["operator_key", "login", "api_key", "identity_provider"]), "id": string],
                 required: ["kind"]),
             "expires_at": nullable(time), "permissions": list(of: string), "reaches_all_tasks": boolean,
-            "user": nullable(reference("User")),
+            "teams": list(of: string), "reaches_all_teams": boolean, "user": nullable(reference("User")),
         ], required: ["name", "credential", "permissions", "user"])
 
     private static let createdKey: JSONValue = [

@@ -40,7 +40,8 @@ extension AgentDeclaration {
         }
         json.name("tools")
         let remote = remoteTools.map { (name: $0, summary: "From the MCP server \($0.prefix { $0 != "/" }).") }
-        json.array(of: tools.map { (name: $0.name.rawValue, summary: $0.summary) } + remote) { json, tool in
+        let files = fileTools.map { (name: $0.rawValue, summary: $0.summary) }
+        json.array(of: tools.map { (name: $0.name.rawValue, summary: $0.summary) } + files + remote) { json, tool in
             json.object { json in
                 json.field("name", tool.name)
                 json.field("description", tool.summary)
@@ -65,6 +66,8 @@ extension AgentDeclaration {
         json.field("prompt", view.record.spec.prompt)
         json.field("model", view.record.spec.model.isEmpty ? nil : view.record.spec.model)
         json.field("version", view.record.version)
+        json.field("team", view.record.spec.team.isEmpty ? nil : view.record.spec.team)
+        json.field("shared", view.record.spec.isShared)
         json.field("created_by", view.record.createdBy)
         json.field("created_at", WallTime(unsigned: view.record.createdWall).rfc3339)
         json.field("updated_by", view.record.updatedBy)

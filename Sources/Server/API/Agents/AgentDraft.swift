@@ -17,7 +17,7 @@ struct AgentDraft {
     private(set) var spec: AgentSpec
     private(set) var problems: [FieldProblem] = []
 
-    static let fields = ["agent_id", "name", "description", "prompt", "tools", "task_types", "model", "queue", "max_turns"]
+    static let fields = ["agent_id", "name", "description", "prompt", "tools", "task_types", "model", "queue", "max_turns", "team", "shared"]
 
     /// - Parameter known: what the agent is now; empty for a new one. Only the fields that the body has are changed.
     init(_ body: JSONNode, over known: AgentSpec, catalog: AgentCatalog, models: [String]?, mcpServers: [MCPServer], limits: APILimits) {
@@ -55,14 +55,18 @@ struct AgentDraft {
             let names = texts(field, value, limit: limits.agentTools)
             (spec.tools, spec.mcpTools) = (names.filter { !$0.contains("/") }, names.filter { $0.contains("/") })
             for name in spec.mcpTools { checkMCPTool(name) }
-            let unknown = spec.tools.filter { catalog.tool(ToolName(rawValue: $0)) == nil }
+            let unknown = spec.tools.filter { catalog.tool(ToolName(rawValue: $0)) == nil && FileTool(rawValue: $0) == nil }
             if !unknown.isEmpty {
-                let known = catalog.tools.map(\.name.rawValue).joined(separator: ", ")
+                let known = (catalog.tools.map(\.name.rawValue) + FileTool.allCases.map(\.rawValue)).joined(separator: ", ")
                 refuse(field, "unknown tool \(unknown.joined(separator: ", ")); available tools: \(known)")
             }
         case "queue":
             spec.queue = value.isNull ? "" : value.stringValue ?? "?"
             if !value.isNull, !QueueName.isValid(spec.queue) { refuse(field, "must be \(QueueName.expectation)") }
+        case "team": break
+        case "shared":
+            guard case .bool(let isShared) = value.value else { return refuse(field, "must be a boolean, not \(value.typeName)") }
+            spec.isShared = isShared
         case "max_turns":
             guard let turns = value.integerValue, (2...limits.agentTurns).contains(turns) else {
                 return refuse(field, "must be a whole number from 2 to \(limits.agentTurns)")

@@ -19,7 +19,7 @@ extension AgentRoutes {
     func listAgents(_ call: Call) async throws(Problem) -> Answer {
         let request = try PageRequest(call, limits)
         let state = try await state(for: call)
-        let made = state.agents(tenant: call.caller.tenant).map { ListedAgent.made($0) }
+        let made = KnownAgents(catalog, in: state, tenant: call.tenant, scope: call.caller.scope).made.map { ListedAgent.made($0) }
         var page = request.page(of: catalog.declarations.map { ListedAgent.builtIn($0) } + made, id: \.id)
         page.elements = try await readable(page.elements, by: .readAgents, call) { ($0.id, nil) }[...]
         return page.answer("agents", from: state, to: call) { json, agent in
@@ -46,7 +46,9 @@ extension AgentRoutes {
         }
         var state = try await state(for: call)
         if state.agent(tenant: call.caller.tenant, id: id) == nil { state = try await newest() }
-        guard state.agent(tenant: call.caller.tenant, id: id) != nil else { throw refusal(.unknownAgent) }
+        guard state.agent(tenant: call.caller.tenant, id: id)?.record.isUsable(in: call.caller.scope) == true else {
+            throw refusal(.unknownAgent)
+        }
         let figures = await database.figures(ofAgent: id, call)
         return try answer(id, call, in: state) { Self.writeFigures(figures, to: &$0) }
     }
@@ -62,7 +64,7 @@ extension AgentRoutes {
         }
         if catalog.agent(AgentID(rawValue: id)) != nil { draft.refuse("agent_id", "is the ID of a built-in agent") }
         guard draft.problems.isEmpty else { throw Problem(.invalid, fields: draft.problems) }
-        var answer = try await define(id, draft.spec, observed: 0, call, idempotency: try idempotency(call))
+        var answer = try await define(id, owned(draft.spec, replacing: nil, call), observed: 0, call, idempotency: try idempotency(call))
         answer.status = 201
         answer.headers[.location] = "/api/v1/agents/\(id)"
         return answer
@@ -76,7 +78,7 @@ extension AgentRoutes {
             try object(call.body, fields: fields), over: known.record.spec, catalog: catalog, models: agentModels,
             mcpServers: try await mcpServers(for: call), limits: limits)
         guard draft.problems.isEmpty else { throw Problem(.invalid, fields: draft.problems) }
-        return try await define(id, draft.spec, observed: known.record.revision, call)
+        return try await define(id, owned(draft.spec, replacing: known.record.spec, call), observed: known.record.revision, call)
     }
 
     /// `DELETE /api/v1/agents/{agent_id}`: tasks that name it and have not begun fail with that reason.
@@ -97,11 +99,28 @@ extension AgentRoutes {
 
     // MARK: Parts
 
+    /// Adds the agent's team, and checks that the agent takes nothing from another team.
+    private func owned(_ draft: AgentSpec, replacing old: AgentSpec?, _ call: Call) async throws(Problem) -> AgentSpec {
+        var spec = draft
+        spec.team = try team(JSONNode.body(call.body, limits).node["team"], current: old?.team, call)
+        // Tasks of all teams are routed to a shared agent by their type.
+        if spec.isShared, old?.isShared != true || old?.taskTypes != spec.taskTypes {
+            try cluster.state.require(version: ClusterState.teamsSince, for: "shared")
+            guard call.caller.roles.contains(.admin) else {
+                throw Problem(.forbidden, "only an administrator can share an agent, or change a shared agent's task types")
+            }
+        }
+        if call.caller.scope != nil, !spec.queue.isEmpty, spec.queue != old?.queue {
+            try QueueAccess(call.caller, in: await newest()).requireControl(of: spec.queue)
+        }
+        return spec
+    }
+
     /// A server may have been registered through another node a moment ago.
     private func mcpServers(for call: Call) async throws(Problem) -> [MCPServer] {
         let tools = JSONValue.read(call.body)?["tools"]?.arrayValue ?? []
         guard let mcp, tools.contains(where: { $0.stringValue?.contains("/") == true }) else { return [] }
-        return mcp.all(in: try await newest()).map(\.server)
+        return mcp.all(in: try await newest()).map(\.server).filter { $0.isUsable(by: call.caller) }
     }
 
     private var agentModels: [String]? {
@@ -116,9 +135,10 @@ extension AgentRoutes {
         guard catalog.agent(AgentID(rawValue: id)) == nil else {
             throw Problem(.wrongState, "a built-in agent cannot be changed or deleted")
         }
-        guard let view = try await newest().agent(tenant: call.caller.tenant, id: id) else {
+        guard let view = try await newest().agent(tenant: call.caller.tenant, id: id), view.record.isUsable(in: call.caller.scope) else {
             throw refusal(.unknownAgent)
         }
+        guard call.caller.reaches(view.record.ownership) else { throw Problem(.forbidden, "the agent belongs to another team") }
         try call.requireVersion(view.entityTag)
         return (id, view)
     }
@@ -127,6 +147,9 @@ extension AgentRoutes {
         _ id: String, _ spec: AgentSpec, observed: UInt64, _ call: Call, idempotency: IdempotencyKey? = nil
     ) async throws(Problem) -> Answer {
         if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "an agent with a queue or MCP tools") }
+        if let tool = spec.tools.first(where: { FileTool(rawValue: $0) != nil }) {
+            try cluster.state.require(version: ClusterState.journalSince, for: "the tool \(tool)")
+        }
         var command = AgentDefined()
         command.agentID = id
         command.spec = spec
@@ -179,8 +202,9 @@ extension AgentRoutes {
         _ id: String, _ call: Call, in state: ClusterState, _ rest: (inout JSONWriter) -> Void = { _ in }
     ) throws(Problem) -> Answer {
         guard let view = state.agent(tenant: call.caller.tenant, id: id) else { throw refusal(.unknownAgent) }
+        guard view.record.isUsable(in: call.caller.scope) else { throw Problem(.wrongState, "an agent with this ID already exists") }
         let agent = declaration(view)
-        let precedence = KnownAgents(catalog, in: state, tenant: call.caller.tenant).precedence(over: agent)
+        let precedence = KnownAgents(catalog, in: state, tenant: call.caller.tenant, scope: call.caller.scope).precedence(over: agent)
         var answer = Answer.json { json in
             agent.write(to: &json, view: view, precedence: precedence)
             rest(&json)

@@ -46,6 +46,8 @@ extension Schemas {
             "anyOf": [text(matching: "^\(QueueName.pattern)$", example: "billing"), ["type": "null"]],
             "description": "Workers of this queue run the agent. It then has no tools, and its default task type is its ID.",
         ],
+        "team": newTeam,
+        "shared": ["type": "boolean", "description": "All teams may see it and give it tasks. Only an administrator sets this."],
         "max_turns": [
             "type": "integer", "minimum": 2, "maximum": .integer(limits.agentTurns),
             "description": "Model turns of an agent with MCP tools. Default: 25.",
@@ -76,7 +78,7 @@ extension Schemas {
                 "description": "A task must set at least one of these. Empty: none is required.",
             ],
             "takes_any_input": ["type": "boolean", "description": "It also accepts undeclared parameters and any target."],
-            "queue": nullable(string), "max_turns": nullable(integer),
+            "team": nullable(string), "shared": boolean, "queue": nullable(string), "max_turns": nullable(integer),
             "prompt": string, "model": nullable(string), "version": integer, "created_by": string, "created_at": time,
             "updated_by": string, "updated_at": time, "revision": integer,
             "figures": [

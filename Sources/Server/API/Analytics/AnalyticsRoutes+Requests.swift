@@ -11,7 +11,7 @@ import Telemetry
 extension AnalyticsRoutes {
     /// `GET /api/v1/analytics/tasks`: what the tasks come to that were created in a time.
     func readTaskFigures(_ call: Call) async throws(Problem) -> Answer {
-        let query = try FiguresQuery(call, now: clock(), limits)
+        let query = try await database.restricting(FiguresQuery(call, now: clock(), limits), to: call)
         return try await queryCache.answer(.analytics, key: "tasks \(query.key)", call) { () async throws(Problem) in
             let series = try await database.query { (history, cluster) async throws(StorageError) in
                 try await history.figures.tasks(query, of: cluster)
@@ -28,7 +28,8 @@ extension AnalyticsRoutes {
 
     /// `GET /api/v1/analytics/agents`: the same of the agents' runs that ended in a time.
     func readAgentFigures(_ call: Call) async throws(Problem) -> Answer {
-        let (query, request) = (try FiguresQuery(call, now: clock(), limits), try PageRequest(call, limits))
+        let request = try PageRequest(call, limits)
+        let query = try await database.restricting(FiguresQuery(call, now: clock(), limits), to: call)
         let paging = ["limit", "offset", "cursor"].map { call.query[$0] }
         return try await queryCache.answer(.analytics, key: "agents \(query.key) \(paging)", call) {
             () async throws(Problem) in
@@ -61,7 +62,8 @@ extension HistoryReader {
         let now = clock()
         var query = FiguresQuery(tenant: call.caller.tenant, from: now.daysBefore(limits.figuresDays), to: now)
         query.agent = id
-        let (asked, newest) = (query, limits.figuresRuns)
+        guard let asked = try? await restricting(query, to: call) else { return nil }
+        let newest = limits.figuresRuns
         let agents = try? await self.query { (history, cluster) async throws(StorageError) in
             try await history.figures.agents(asked, newest: newest, of: cluster)
         }
@@ -93,6 +95,7 @@ extension FiguresQuery {
 
     fileprivate var key: String {
         "\(from.microsecondsSince1970) \(to.microsecondsSince1970) \([bucket.rawValue, tenant, taskType, agent])"
+            + " \(hiddenCreators) \(scope.map { [$0.user] + $0.teams } ?? [])"
     }
 
     fileprivate func write(to json: inout JSONWriter) {

@@ -24,7 +24,7 @@ extension AutomationRoutes {
                 .get, all, .needs(.readIntegrations), "list_integrations", "List integrations.",
                 query: PageRequest.parameters,
                 responses: [.init(200, "A page of integrations.", schema: "IntegrationList")]
-            ) { try $1.page("integrations", try await $0.integrations()) },
+            ) { try await $1.page("integrations", of: .integration, try await $0.integrations()) },
             route(
                 .post, all, .needs(.changeIntegrations), "create_integration", "Connect an account on a platform.",
                 body: "NewIntegration", isKeyed: true,
@@ -66,7 +66,11 @@ extension AutomationRoutes {
                 .get, one + "/events", .needs(.readIntegrations), "list_integration_events",
                 "List recent inbound events with what rules did, newest first. The ID `tasks` lists task events.",
                 query: PageRequest.parameters, responses: [.init(200, "A page of events.", schema: "InboundEventList")]
-            ) { try $1.page("events", try await $0.events(from: $1.id)) },
+            ) { automation, request in
+                try await request.page("events", automation.events(from: request.id)) {
+                    Automation.owners(ofEvent: $0, from: request.id, in: $1)
+                }
+            },
             trigger,
         ]
     }
@@ -79,6 +83,8 @@ extension AutomationRoutes {
         ) { [waits = context.waits] automation, request in
             var delivery = try await automation.trigger(request.id, request.body, by: request.caller)
             let id = delivery["delivery_id"]?.stringValue ?? ""
+            // A duplicate returns the first delivery, which may be about a task that the caller cannot read.
+            _ = try await request.require(.delivery, id)
             if let seconds = try request.call.wait(limits: request.limits) {
                 let later = await waits.run(limit: request.limits.waiters) {
                     await automation.delivery(id, waiting: .seconds(seconds))
@@ -164,7 +170,9 @@ extension AutomationRoutes.Request {
         }
         if task == "" { throw Problem.badRequest("task_id", "must not be empty") }
         if integration == "" { throw Problem.badRequest("integration", "must not be empty") }
-        return try page(
-            "deliveries", try await automation.deliveries(integration: integration, status: status ?? nil, task: task))
+        if let integration, integration != "callback" { _ = try await require(.integration, integration) }
+        return try await page(
+            "deliveries", of: .delivery,
+            try await automation.deliveries(integration: integration, status: status ?? nil, task: task))
     }
 }

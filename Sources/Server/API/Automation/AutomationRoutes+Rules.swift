@@ -11,7 +11,7 @@ extension AutomationRoutes {
             route(
                 .get, all, .needs(.readIntegrations), "list_rules", "List rules.", query: PageRequest.parameters,
                 responses: [.init(200, "A page of rules.", schema: "RuleList")]
-            ) { try $1.page("rules", try await $0.rules()) },
+            ) { try await $1.page("rules", of: .rule, try await $0.rules()) },
             route(
                 .post, all, .needs(.changeIntegrations), "create_rule", "Create a rule. It runs with your permissions.",
                 body: "NewRule", isKeyed: true, responses: [.init(201, "The rule.", schema: "Rule")]
@@ -48,7 +48,7 @@ extension AutomationRoutes {
             route(
                 .get, all, .needs(.readTasks), "list_schedules", "List schedules.", query: PageRequest.parameters,
                 responses: [.init(200, "A page of schedules.", schema: "ScheduleList")]
-            ) { try $1.page("schedules", try await $0.schedules()) },
+            ) { try await $1.page("schedules", of: .schedule, try await $0.schedules()) },
             route(
                 .post, all, .needs(.createTasks), "create_schedule",
                 "Create a schedule. It runs with your permissions.",

@@ -15,18 +15,26 @@ import Telemetry
 package struct AutomationRoutes: RouteGroup, RequestHandler {
     typealias Work = @Sendable (Automation, Request) async throws -> Answer
 
-    struct Request: Sendable {
-        let call: Call
+    struct Request: RequestHandler {
+        var call: Call
         let caller: Caller
         /// A JSON object; empty if there is no body.
         let body: JSONValue
-        let limits: APILimits
+        let context: APIContext
 
         /// The first name in the path.
         var id: String { call.parameters[0] }
 
-        func page(_ name: String, _ listing: Listing) throws(Problem) -> Answer {
-            let page = try PageRequest(call, limits).page(of: listing.ids) { $0 }
+        func page(_ name: String, of kind: AutomationObject, _ listing: Listing) async throws(Problem) -> Answer {
+            try await page(name, listing) { Automation.find(kind, $0, in: $1)?.owners }
+        }
+
+        /// - Parameter owners: returns nil for an element that is gone.
+        func page(_ name: String, _ listing: Listing, owners: (String, ClusterState) -> DataOwners?)
+            async throws(Problem) -> Answer
+        {
+            let ids = try await visible(listing.ids, owners: owners)
+            let page = try PageRequest(call, limits).page(of: ids) { $0 }
             var answer = Answer.json { writer in
                 writer.name(name)
                 writer.array(of: page.elements) { $0.raw(listing.json($1).written()) }
@@ -79,8 +87,8 @@ package struct AutomationRoutes: RouteGroup, RequestHandler {
             let caller = Caller(
                 call.caller, act: call.act(), idempotency: isKeyed ? try idempotency(call) : nil)
             let request = Request(
-                call: call, caller: caller, body: node.map(JSONValue.init) ?? [:], limits: limits)
-            return try await Problem.offLoop { try await work(automation, request) }
+                call: call, caller: caller, body: node.map(JSONValue.init) ?? [:], context: context)
+            return try await Problem.offLoop { try await work(automation, request.authorized()) }
         }
     }
 

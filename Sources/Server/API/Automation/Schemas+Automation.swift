@@ -19,6 +19,7 @@ extension Schemas {
                 "integration_id": string, "name": string, "platform": string, "enabled": boolean,
                 "status": choice(["active", "disabled", "rate_limited", "failing"]), "config": anyObject,
                 "credential_names": list(of: string), "webhook_url": string, "pending_deliveries": integer,
+                "team": nullable(string),
                 "waits_until": nullable(time), "created_by": string, "created_at": time, "updated_at": time,
             ])
         ),
@@ -151,7 +152,9 @@ extension Schemas {
                     ($0.name, schema($0))
                 })
         }
-        let common: [String: JSONValue] = ["owner": string, "created_at": time, "updated_at": time]
+        let common: [String: JSONValue] = [
+            "owner": string, "paused_reason": nullable(string), "created_at": time, "updated_at": time,
+        ]
         return record(
             properties(always: true).merging(others) { $1 }.merging(common) { $1 }, optional: properties(always: false))
     }

@@ -22,7 +22,7 @@ extension ClusterRoutes {
 
     /// `PATCH /api/v1/cluster/settings`: what the body has; `null` brings a default back, and 0 lifts the limit of a type.
     func changeSettings(_ call: Call) async throws(Problem) -> Answer {
-        let body = try object(call.body, fields: ClusterSetting.all.map(\.name) + [ClusterSetting.typeLimits])
+        let body = try object(call.body, fields: ClusterSetting.all.map(\.name) + [ClusterSetting.typeLimits, ClusterSetting.taskVisibility])
         for _ in 0..<Self.settingsAttempts {
             let observed = try await newest().settings
             let command = SettingsChanged.with {
@@ -31,10 +31,13 @@ extension ClusterRoutes {
             }
             let agents = KnownAgents(catalog, in: cluster.state, tenant: call.caller.tenant)
             let change = try changed(command, by: body, agents)
+            if change.settings.separatesTeams != observed.separatesTeams {
+                try await require(.changeUsers, for: ClusterSetting.taskVisibility, call)
+            }
             let retention = [observed, change.settings].map { [$0.taskRetentionDays, $0.eventRetentionDays] }
             if retention[0] != retention[1] {
                 try await require(.deleteTasks, for: "retention deletes tasks", call)
-                guard call.caller.reachesAllTasks else {
+                guard call.caller.reachesAllTasks, call.caller.scope == nil else {
                     throw Problem(.forbidden, "retention deletes the tasks of all users, which your roles do not allow")
                 }
             }
@@ -69,6 +72,12 @@ extension ClusterRoutes {
             guard setting.set(try number(setting.name, value), in: &command.settings) else {
                 throw .invalid(setting.name, "is too large")
             }
+        }
+        if let value = body[ClusterSetting.taskVisibility] {
+            guard value.isNull || ["all", "team"].contains(value.stringValue) else {
+                throw .invalid(ClusterSetting.taskVisibility, "must be all or team")
+            }
+            command.settings.separatesTeams = value.stringValue == "team"
         }
         guard let limits = body[ClusterSetting.typeLimits] else { return command }
         guard case .object(let members) = limits.value else {
@@ -109,6 +118,7 @@ extension ClusterRoutes {
                 json.name(setting.name)
                 json.integer(setting.value(in: settings))
             }
+            json.field("task_visibility", settings.taskVisibility)
             json.name(ClusterSetting.typeLimits)
             json.object { json in
                 for limit in settings.typeLimits {

@@ -37,6 +37,8 @@ struct ClusterSetting: Sendable {
     }
 
     static let typeLimits = "type_limits"
+    static let taskVisibility = "task_visibility"
+    static let taskVisibilityMeaning = "all, or team: users see and control only what belongs to their teams."
 
     static let all: [ClusterSetting] = [
         .init("tasks_per_user", .short(\.tasksPerUser), "Maximum concurrent tasks per user; 0 means unlimited."),
@@ -91,6 +93,9 @@ extension Schemas {
                 "additionalProperties": ["type": types, "minimum": 0],
             ])
         ]
+        properties[ClusterSetting.taskVisibility] = [
+            "enum": ["all", "team", .null], "description": .string(ClusterSetting.taskVisibilityMeaning),
+        ]
         for setting in ClusterSetting.all {
             properties[setting.name] = ["type": types, "minimum": 0, "description": .string(setting.meaning)]
         }
@@ -99,10 +104,15 @@ extension Schemas {
 }
 
 extension Settings {
+    var taskVisibility: String { separatesTeams ? "team" : "all" }
+
     /// Every cluster setting as the API names it.
     public var described: [(name: String, value: JSONValue, meaning: String)] {
         let limits = JSONValue(pairs: typeLimits.map { ($0.taskType, .integer(Int64($0.tasks))) })
         return ClusterSetting.all.map { ($0.name, .integer(Int64(clamping: $0.value(in: self))), $0.meaning) }
-            + [(ClusterSetting.typeLimits, limits, "Maximum concurrent tasks, by task type.")]
+            + [
+                (ClusterSetting.typeLimits, limits, "Maximum concurrent tasks, by task type."),
+                (ClusterSetting.taskVisibility, JSONValue.string(taskVisibility), ClusterSetting.taskVisibilityMeaning),
+            ]
     }
 }

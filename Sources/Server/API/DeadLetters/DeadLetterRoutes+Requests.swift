@@ -16,7 +16,7 @@ extension DeadLetterRoutes {
         let state = try await state(for: call)
         var letters = state.deadLetters(tenant: call.caller.tenant)
         if let visibility = visibility(for: call) {
-            letters = try await visibility.shown(letters, madeBy: \.record.createdBy)
+            letters = try await visibility.shown(letters, of: \.record.ownership)
         }
         let page = request.page(of: letters) { $0.key.id }
         return page.answer("dead_letters", from: state, to: call) { json, letter in

@@ -69,10 +69,10 @@ extension EventRoutes {
             if rest.events.isEmpty, rest.gap == nil { return Answer(status: 204) }
         }
         let place = try sockets.openStream(for: call.caller)
-        let creator = seen.task(history.key)?.spec.createdBy ?? history.stored?.createdBy ?? ""
+        let ownership = seen.task(history.key)?.spec.ownership ?? history.stored?.ownership ?? .unknown
         let stream = TaskEventStream(
             history: history, principal: call.caller, gate: sockets, waits: streamWaits, limits: limits, clock: clock,
-            isConsented: { await self.isStillConsented(call, to: .readTasks, taskOf: creator) })
+            isConsented: { await self.allows(.readTasks, onTaskOf: ownership, call) })
         let position = isKnown ? start : nil
         var answer = Answer.stream(type: "text/event-stream") { write in
             defer { withExtendedLifetime(place) {} }

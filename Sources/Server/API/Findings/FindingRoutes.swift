@@ -9,6 +9,14 @@ import Storage
 
 /// A task's findings, as a list and as SARIF.
 struct FindingRoutes: RouteGroup, RequestHandler {
+    private static let resultLimits = 1...10_000_000
+    private static let maxResults = QueryParameter(
+        "max_results", "Keep this many results, the most severe ones. The default is GitHub's limit.",
+        [
+            "type": "integer", "minimum": 1, "maximum": .integer(Int64(resultLimits.upperBound)),
+            "default": .integer(Int64(SARIFSelection.defaultLimit)),
+        ])
+
     let context: APIContext
     let tasks: TaskReader
     let files: FileStore?
@@ -25,7 +33,8 @@ struct FindingRoutes: RouteGroup, RequestHandler {
             Route(
                 method: .get, path: "/api/v1/tasks/{task_id}/sarif", access: .needs(.readTasks),
                 operation: "export_findings", summary: "Get a task's findings as SARIF 2.1.0.",
-                query: FindingFilter.parameters, responses: [.init(200, "A SARIF log (application/sarif+json).")],
+                query: FindingFilter.parameters + [Self.maxResults],
+                responses: [.init(200, "A SARIF log (application/sarif+json).")],
                 handler: exportFindings),
         ]
     }
@@ -57,14 +66,25 @@ struct FindingRoutes: RouteGroup, RequestHandler {
 
     private func exportFindings(_ call: Call) async throws(Problem) -> Answer {
         let filter = try FindingFilter(call)
+        guard let limit = Int(call.query["max_results"] ?? "\(SARIFSelection.defaultLimit)"),
+            Self.resultLimits.contains(limit)
+        else { throw .badRequest("max_results", "must be a whole number from 1 to \(Self.resultLimits.upperBound)") }
         let (task, findings) = try await findings(call)
+        let counts = try await Problem.offLoop {
+            var counts: [String: Int] = [:]
+            try await findings.read { entry in
+                if filter.matches(entry) { counts[entry.severity, default: 0] += 1 }
+            }
+            return counts
+        }
         return .stream(type: "application/sarif+json") { [version] write in
             var log = SARIFLog()
+            var selection = SARIFSelection(counts: counts, limit: limit)
             try await findings.read { entry in
-                if filter.matches(entry) { log.add(entry.finding) }
+                if filter.matches(entry), selection.admit(severity: entry.severity) { log.add(entry.finding) }
                 if let piece = log.takePiece() { try await write(piece) }
             }
-            try await write(log.finish(task, findings, version: version))
+            try await write(log.finish(task, findings, omitted: selection.omitted, version: version))
         }
     }
 
@@ -72,6 +92,10 @@ struct FindingRoutes: RouteGroup, RequestHandler {
         let task = try await tasks.document(try key(call), try await newest(), isStrong: true)
         return (task, try await Problem.offLoop { [files] in try await TaskFindings(of: task, in: files) })
     }
+}
+
+extension TaskFindings.Entry {
+    fileprivate var severity: String { finding["severity"]?.stringValue ?? "" }
 }
 
 private struct FindingFilter: Sendable {
@@ -107,7 +131,7 @@ private struct FindingFilter: Sendable {
 
     func matches(_ entry: TaskFindings.Entry) -> Bool {
         let finding = entry.finding
-        return severity.contains(finding["severity"]?.stringValue ?? "")
+        return severity.contains(entry.severity)
             && role.contains(finding["role"]?.stringValue ?? FileRole.product.rawValue)
             && (finding["rule"]?.stringValue ?? "").hasPrefix(rule)
             && (finding["location"]?["path"]?.stringValue ?? "").hasPrefix(path) && (step.isEmpty || step == entry.step)

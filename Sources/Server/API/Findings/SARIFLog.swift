@@ -3,10 +3,13 @@ import Egress
 import JSON
 import Orchestration
 import Storage
+import TextEncoding
 
 /// Writes a SARIF 2.1.0 log piece by piece. The results come first, because the rules are known only after them.
 struct SARIFLog {
     private static let pieceBytes: Int = 256 << 10
+    /// GitHub takes 1,024 characters in the description of a rule.
+    private static let descriptionBytes = 1_000
     /// GitHub derives its severity from this score.
     private static let securityScores: [String: String] = [
         "critical": "9.5", "high": "8.0", "medium": "5.5", "low": "2.0", "info": "0.0",
@@ -28,9 +31,15 @@ struct SARIFLog {
                 properties["tags"] = ["security", .string("external/cwe/\(cwe.lowercased())")]
                 properties["security-severity"] = Self.securityScores[severity].map(JSONValue.string)
             }
+            // GitHub requires all three texts. A finding's title is not used, because it describes only one result.
+            let description = (text("description").isEmpty ? rule : text("description"))
+                .cut(toBytes: Self.descriptionBytes)
+            let firstSentence = description.firstRange(of: ". ").map { String(description[...$0.lowerBound]) }
             rules.append([
-                "id": .string(rule), "fullDescription": Self.message(text("description")),
-                "help": Self.message(text("remediation")), "properties": JSONValue(members: properties),
+                "id": .string(rule), "shortDescription": Self.message(firstSentence ?? description),
+                "fullDescription": Self.message(description),
+                "help": Self.message(text("remediation").isEmpty ? description : text("remediation")),
+                "properties": JSONValue(members: properties),
             ])
         }
         let levels = ["critical": "error", "high": "error", "medium": "warning"]
@@ -55,10 +64,11 @@ struct SARIFLog {
         return pending
     }
 
-    func finish(_ task: StoredTask, _ findings: TaskFindings, version: String) -> [UInt8] {
-        let warnings =
+    func finish(_ task: StoredTask, _ findings: TaskFindings, omitted: Int, version: String) -> [UInt8] {
+        var warnings =
             findings.gaps + (findings.isComplete ? [] : ["The full list of findings is not available."])
             + [task.failure?.message].compactMap(\.self)
+        if omitted > 0 { warnings.append("Results of the lowest severity left out by max_results: \(omitted).") }
         let rest: JSONValue = [
             "tool": ["driver": ["name": "AMAS", "version": .string(version), "rules": .array(rules)]],
             "invocations": [
@@ -81,9 +91,11 @@ struct SARIFLog {
 
     private static func location(_ location: JSONNode?) -> JSONValue {
         let path = location?["path"]?.stringValue ?? ""
+        // GitHub rejects a log with any scheme but `file`, so a URL becomes the relative path HOST/PATH.
+        let url = try? EgressURL(path)
+        let file = url.map { url in "\(url.endpoint.host)\(url.pathAndQuery.prefix { $0 != "?" })" } ?? path
         let uri =
-            (try? EgressURL(path))?.text
-            ?? path.split(separator: "/", omittingEmptySubsequences: false).map { PercentEncoding.encode(String($0)) }
+            file.split(separator: "/", omittingEmptySubsequences: url != nil).map { PercentEncoding.encode(String($0)) }
             .joined(separator: "/")
         var members: [String: JSONValue] = [
             "physicalLocation": [
@@ -91,6 +103,7 @@ struct SARIFLog {
                 "region": ["startLine": .integer(max(1, location?["line"]?.integerValue ?? 1))],
             ]
         ]
+        if let url { members["message"] = message(url.text) }
         if let pointer = location?["pointer"]?.stringValue, !pointer.isEmpty {
             members["logicalLocations"] = [["fullyQualifiedName": .string(pointer)]]
         }

@@ -75,7 +75,8 @@ package struct GraphRoutes: RouteGroup, RequestHandler {
         for id in [GraphParameter.taskID, .otherTaskID].compactMap({ call.query[$0.rawValue] }) {
             try await requirePolicy(allowsReading: id, call)
         }
-        request.hiddenCreators = try await hiddenCreators(call)
+        request.hiddenCreators = try await HistoryReader(context: context, history: cache.history).hiddenCreators(call)
+        request.scope = call.caller.scope
         return try await cache.answer(.graph, key: request.identity, call) { [request] () async throws(Problem) in
             QueryCache.Response(body: try await body(for: request))
         }
@@ -90,27 +91,9 @@ package struct GraphRoutes: RouteGroup, RequestHandler {
 
     /// A task that the query names must pass the same check as when it is read by itself.
     private func requirePolicy(allowsReading id: String, _ call: Call) async throws(Problem) {
-        guard let policy, let key = TaskKey(tenant: call.caller.tenant, id: id) else { return }
-        var context = call.policyContext
-        context.path = "/api/v1/tasks/\(id)"
-        let allowed = try await policy.permissions(
-            [.readTasks], leftTo: call.caller, on: id, of: tasks.creator(of: key), in: context)
-        if allowed.isEmpty { throw Problem(.forbidden, "denied by the cluster's policy") }
-    }
-
-    /// Sums cannot be filtered afterwards, so the policy is queried first about everyone who has a task or may create
-    /// one meanwhile. Creators beyond the limit are hidden.
-    private func hiddenCreators(_ call: Call) async throws(Problem) -> [String] {
-        guard let policy else { return [] }
-        let tenant = call.caller.tenant
-        let stored = try await withService { (service, cluster) async throws(GraphError) in
-            try await service.creators(tenant: tenant, of: cluster)
-        }
-        let known = Set(stored)
-        let names = stored + cluster.state.userNames(tenant: tenant).filter { !known.contains($0) }
-        let visibility = TaskVisibility(policy, for: call.caller, at: call.origin.address)
-        return try await visibility.hidden(among: Array(names.prefix(limits.policyUsers)))
-            + names.dropFirst(limits.policyUsers)
+        guard policy != nil, let key = TaskKey(tenant: call.caller.tenant, id: id) else { return }
+        let ownership = try await tasks.ownership(of: key)
+        try await require(.readingTask(id, of: ownership, from: call.origin.address), call, missing: notFound)
     }
 
     private func rebuild(_ call: Call) async throws(Problem) -> Answer {

@@ -26,7 +26,7 @@ extension Schemas {
             "Secret",
             record([
                 "name": string, "host": string, "username": string, "owner": string, "users": list(of: string),
-                "key_id": string, "updated_at": time,
+                "key_id": string, "revoked_reason": nullable(string), "updated_at": time,
             ])
         ),
         ("SecretList", page("secrets", of: reference("Secret"))),

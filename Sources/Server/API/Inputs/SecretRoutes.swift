@@ -61,13 +61,13 @@ package struct SecretRoutes: RouteGroup, RequestHandler {
         let (request, state) = (try PageRequest(call, limits), try await cluster.newest())
         let visible = state.secrets(tenant: call.tenant).filter { $0.record.isVisible(to: call.caller) }
         return request.page(of: visible, id: \.name).answer("secrets", from: state, to: call) { json, secret in
-            json.object { secret.record.write(to: &$0, named: secret.name) }
+            json.object { secret.record.write(to: &$0, named: secret.name, in: state, call) }
         }
     }
 
     private func read(_ call: Call) async throws(Problem) -> Answer {
         let record = try await secret(call)
-        return .json { record.write(to: &$0, named: call.parameters[0]) }
+        return .json { record.write(to: &$0, named: call.parameters[0], in: cluster.state, call) }
     }
 
     private func create(_ call: Call) async throws(Problem) -> Answer {
@@ -90,7 +90,10 @@ package struct SecretRoutes: RouteGroup, RequestHandler {
     private func replace(_ call: Call) async throws(Problem) -> Answer {
         var fields = try BodyFields(of: call, known: Self.fields, limits)
         let known = try await ownSecret(call)
-        let (record, value) = try draft(&fields, owner: known.owner)
+        // An administrator takes over the secret of a user who has lost access, or it would still not work.
+        let isOrphaned =
+            cluster.state.revocation(of: Grant(user: known.owner), tenant: call.tenant, needing: .user) != nil
+        let (record, value) = try draft(&fields, owner: isOrphaned ? call.caller.name : known.owner)
         return try await store(record, value, named: call.parameters[0], replacing: known.revision, call)
     }
 
@@ -142,6 +145,7 @@ package struct SecretRoutes: RouteGroup, RequestHandler {
         let vault = try cluster.state.require(vault)
         var command = SecretChanged()
         (command.name, command.record, command.observedRevision) = (name, record, revision)
+        command.record.apiKey = call.caller.grant(in: cluster.state).apiKey
         do throws(SecretError) {
             try await vault.seal(value, in: &command.record, tenant: call.tenant, name: name)
         } catch {
@@ -149,7 +153,7 @@ package struct SecretRoutes: RouteGroup, RequestHandler {
         }
         try await propose(command, call)
         let stored = cluster.state.secret(tenant: call.tenant, name: name) ?? command.record
-        return .json { stored.write(to: &$0, named: name) }
+        return .json { stored.write(to: &$0, named: name, in: cluster.state, call) }
     }
 
     private func propose(_ command: SecretChanged, _ call: Call) async throws(Problem) {
@@ -169,13 +173,14 @@ package struct SecretRoutes: RouteGroup, RequestHandler {
 extension SecretRecord {
     fileprivate func isVisible(to caller: Principal) -> Bool { isUsable(by: caller.name) || caller.may(.changeSecrets) }
 
-    fileprivate func write(to json: inout JSONWriter, named name: String) {
+    fileprivate func write(to json: inout JSONWriter, named name: String, in state: ClusterState, _ call: Call) {
         json.field("name", name)
         json.field("host", origin.hasPrefix("https://") ? String(origin.dropFirst("https://".count)) : origin)
         json.field("username", username)
         json.field("owner", owner)
         json.field("users", strings: users)
         json.field("key_id", keyID)
+        json.field("revoked_reason", state.revocation(of: self, tenant: call.tenant))
         json.field("updated_at", WallTime(unsigned: updatedWall).rfc3339)
     }
 }

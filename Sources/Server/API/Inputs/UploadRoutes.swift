@@ -1,5 +1,6 @@
 package import APICore
 import Access
+import Automation
 import ClusterState
 import HTTPTypes
 import Inputs
@@ -109,6 +110,9 @@ package struct UploadRoutes: RouteGroup, RequestHandler {
         try await Problem.offLoop { [cluster] in
             guard try await !cluster.newest().uploadsInUse.contains(file.id) else {
                 throw Problem(.wrongState, "an unfinished task needs this upload; wait for it, or cancel it")
+            }
+            guard !cluster.state.uploadsOfAutomation.contains(file.id) else {
+                throw Problem(.wrongState, "a schedule or rule names this upload; change or delete it first")
             }
             try await files.discard(file.id)
         }

@@ -57,8 +57,8 @@ struct JournalRoutes: RouteGroup, RequestHandler {
         let task = try await tasks.document(key, state, isStrong: isStrong)
         var showsContent = false
         for permission in [Permission.executeTasks, .cancelTasks, .approveSteps]
-        where !showsContent && call.caller.may(permission, toTaskOf: task.createdBy) {
-            showsContent = await isStillConsented(call, to: permission, taskOf: task.createdBy)
+        where !showsContent {
+            showsContent = await allows(permission, onTaskOf: task.ownership, call)
         }
         // The document may come from a newer state than the first one.
         let current = cluster.state

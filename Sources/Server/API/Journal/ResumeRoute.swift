@@ -49,6 +49,7 @@ struct ResumeRoute: RouteGroup, RequestHandler {
         let key = try key(call)
         var fields = try fields(of: call, known: ["from", "step"])
         var command = ExecuteTask()
+        command.apiKey = call.caller.grant(in: cluster.state).apiKey
         command.resumption.from = fields.text("from", 1...Limits.version1.checkpointNameBytes) ?? ""
         let step = fields.text("step", 1...limits.stepIDBytes)
         try fields.check()

@@ -1,10 +1,12 @@
 import Access
+import AgentRuntime
+import AnalysisKit
 import JSON
 import Learning
 import Orchestration
 
 extension LearnedModels {
-    func write(to json: inout JSONWriter, for caller: Principal) {
+    func write(to json: inout JSONWriter, for caller: Principal, among agents: KnownAgents?) {
         json.field("model_version", version)
         json.field("health", health.rawValue)
         json.field("examples", through)
@@ -29,8 +31,13 @@ extension LearnedModels {
                 json.field("samples", bin.samples)
             }
         }
+        var ratings = caller.may(.readAgents) ? models.ratings(for: caller.name) : []
+        if let agents {
+            let types = Set(agents.taskTypes)
+            ratings.removeAll { !types.contains($0.taskType) || agents.agent(AgentID(rawValue: $0.agent)) == nil }
+        }
         json.name("ratings")
-        json.array(of: caller.may(.readAgents) ? models.ratings(for: caller.name) : []) { json, rating in
+        json.array(of: ratings) { json, rating in
             json.object { json in
                 json.field("task_type", rating.taskType)
                 json.field("agent_id", rating.agent)

@@ -1,5 +1,6 @@
 package import APICore
 import Access
+package import AgentRuntime
 import ClusterState
 import HTTPTypes
 import JSON
@@ -18,13 +19,17 @@ package final class ModelRoutes: RouteGroup, RequestHandler {
     private let learner: Learner
     private let store: LearningStore?
     private let sizes: TargetSizes
+    private let catalog: AgentCatalog
     private let isRetraining = Atomic(false)
 
-    package init(_ context: APIContext, learner: Learner, store: LearningStore?, sizes: TargetSizes) {
+    package init(
+        _ context: APIContext, learner: Learner, store: LearningStore?, sizes: TargetSizes, catalog: AgentCatalog
+    ) {
         self.context = context
         self.learner = learner
         self.store = store
         self.sizes = sizes
+        self.catalog = catalog
     }
 
     package var schemas: [NamedSchema] { Schemas.learnedModels }
@@ -80,7 +85,12 @@ package final class ModelRoutes: RouteGroup, RequestHandler {
     }
 
     private func read(_ call: Call) async throws(Problem) -> Answer {
-        .json { learner.advance(to: cluster.state).write(to: &$0, for: call.caller) }
+        .json { learner.advance(to: cluster.state).write(to: &$0, for: call.caller, among: agents(for: call)) }
+    }
+
+    /// Nil if the caller may see the ratings of all agents.
+    private func agents(for call: Call) -> KnownAgents? {
+        call.caller.scope.map { KnownAgents(catalog, in: cluster.state, tenant: call.tenant, scope: $0) }
     }
 
     private func retrain(_ call: Call) async throws(Problem) -> Answer {
@@ -98,7 +108,7 @@ package final class ModelRoutes: RouteGroup, RequestHandler {
         }
         if case .rejected(let rejection) = outcome { throw rejection == .stale ? busy : Problem(rejection) }
         return .json { json in
-            learner.advance(to: cluster.state).write(to: &json, for: call.caller)
+            learner.advance(to: cluster.state).write(to: &json, for: call.caller, among: agents(for: call))
             json.field("trained_on", retraining.examples)
         }
     }

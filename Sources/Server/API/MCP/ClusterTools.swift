@@ -38,7 +38,11 @@ struct ClusterTools: RequestHandler {
 
     /// The members of the result; nil for an unknown tool.
     func call(_ name: String, _ arguments: JSONNode?, for call: Call) async -> [String: JSONValue]? {
-        let arguments = arguments.flatMap { $0.isNull ? nil : $0 } ?? JSONNode(value: .object([]), range: 0..<0)
+        var arguments = arguments.flatMap { $0.isNull ? nil : $0 } ?? JSONNode(value: .object([]), range: 0..<0)
+        // Models often fill the arguments that they do not need with null or an empty string.
+        if case .object(let members) = arguments.value {
+            arguments.value = .object(members.filter { !$0.value.isNull && $0.value.stringValue != "" })
+        }
         let content: JSONValue
         do throws(Problem) {
             switch name {

@@ -79,15 +79,20 @@ package struct MCPServerRoutes: RouteGroup, RequestHandler {
 
     private func find(_ call: Call) async throws(Problem) -> (stored: StoredServer, state: ClusterState) {
         let state = try await newest()
-        guard let stored = mcp?.find(call.parameters[0], in: state) else {
+        guard let stored = mcp?.find(call.parameters[0], in: state), stored.server.isUsable(by: call.caller) else {
             throw Problem(.notFound, "MCP server not found")
+        }
+        guard [.get, .head].contains(call.head.method) || call.caller.reaches(stored.server.ownership ?? .unknown)
+        else {
+            throw Problem(.forbidden, "all teams use this MCP server, so only an administrator can change it")
         }
         return (stored, state)
     }
 
     private func list(_ call: Call) async throws(Problem) -> Answer {
         let (request, state) = (try PageRequest(call, limits), try await newest())
-        return request.page(of: mcp?.all(in: state) ?? [], id: \.server.name).answer(
+        let servers = (mcp?.all(in: state) ?? []).filter { $0.server.isUsable(by: call.caller) }
+        return request.page(of: servers, id: \.server.name).answer(
             "servers", from: state, to: call
         ) {
             json, stored in json.object(stored.server.write)
@@ -95,12 +100,13 @@ package struct MCPServerRoutes: RouteGroup, RequestHandler {
     }
 
     private func create(_ call: Call) async throws(Problem) -> Answer {
-        let body = try object(call.body, fields: ["name", "url", "headers", "timeout_seconds"])
+        let body = try object(call.body, fields: ["name", "url", "headers", "timeout_seconds", "team"])
         var fields = BodyFields(body)
         var stored = StoredServer(MCPServer(name: fields.requiredText("name", 1...40)))
         if !MCPServer.isName(stored.server.name) {
             fields.refuse("name", "must be characters of a-z, 0-9, hyphens and underscores")
         }
+        stored.server.ownership = Ownership(owner: call.caller.name, team: try team(body["team"], call))
         fields.require("url")
         var credentials = MCPCredentials(url: "", headers: [:])
         try read(body, &fields, into: &stored.server, &credentials)
@@ -256,10 +262,13 @@ package struct MCPServerRoutes: RouteGroup, RequestHandler {
 }
 
 extension MCPServer {
+    func isUsable(by caller: Principal) -> Bool { ownership.map(caller.reaches) ?? true }
+
     fileprivate func write(to json: inout JSONWriter) {
         json.field("name", name)
         json.field("transport", url.isEmpty ? "stdio" : "http")
         json.field("url", url.isEmpty ? nil : url)
+        json.field("team", ownership.flatMap { $0.team.isEmpty ? nil : $0.team })
         json.field("headers", strings: headerNames)
         json.field("timeout_seconds", timeoutSeconds)
         json.field("protocol_version", protocolVersion.isEmpty ? nil : protocolVersion)

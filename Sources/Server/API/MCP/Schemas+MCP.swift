@@ -12,7 +12,8 @@ extension Schemas {
                 "headers": [
                     "type": "array", "items": string, "description": "The names of the headers that are sent.",
                 ],
-                "timeout_seconds": integer, "protocol_version": nullable(string), "listed_at": nullable(time),
+                "team": nullable(string), "timeout_seconds": integer, "protocol_version": nullable(string),
+                "listed_at": nullable(time),
                 "tools": list(of: reference("MCPTool")),
             ])
         ),
@@ -30,7 +31,9 @@ extension Schemas {
         (
             "NewMCPServer",
             object(
-                serverFields.merging(["name": text(matching: MCPServer.namePattern, example: "tickets")]) { $1 },
+                serverFields.merging([
+                    "name": text(matching: MCPServer.namePattern, example: "tickets"), "team": newTeam,
+                ]) { $1 },
                 required: ["name", "url"], isClosed: true)
         ),
         ("MCPServerChange", object(serverFields, isClosed: true)),

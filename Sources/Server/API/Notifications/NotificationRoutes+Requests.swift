@@ -30,7 +30,7 @@ extension NotificationRoutes {
             try await history.notifications.list(asked, of: cluster)
         }
         if let visibility = visibility(for: call) {
-            list.notifications = try await visibility.shown(list.notifications, madeBy: \.event.record.createdBy)
+            list.notifications = try await visibility.shown(list.notifications, of: \.event.record.ownership)
         }
         var answer = Answer.json { json in
             json.name("notifications")
@@ -61,6 +61,7 @@ extension NotificationRoutes {
             tenant: caller.tenant, reader: caller.name,
             decidesForOthers: caller.may(.approveSteps) && caller.reachesAllTasks)
         if let visibility = visibility(for: call) { query.hiddenCreators = try await hiddenCreators(visibility, call) }
+        query.scope = caller.scope
         return query
     }
 

@@ -19,6 +19,7 @@ final class SubmissionGate: Sendable {
         var lastEnd: ContinuousClock.Instant?
         /// Rises while more than a third of the submissions are rejected, and falls otherwise.
         var pressure: Int = 0
+        var arrivals = RecentArrivals()
     }
 
     /// A backlog that lasts less than this is a burst, and is accepted.
@@ -43,10 +44,17 @@ final class SubmissionGate: Sendable {
     /// - Parameters:
     ///   - delay: how long the request has waited for its event loop.
     ///   - hasRoom: whether the budget takes this many tasks.
-    func enter(at now: ContinuousClock.Instant = .now, after delay: Duration = .zero, hasRoom: (Int) -> Bool)
+    func enter(
+        at now: ContinuousClock.Instant = .now, after delay: Duration = .zero, user: String = "", hasRoom: (Int) -> Bool
+    )
         -> Refusal?
     {
         state.withLock { state in
+            if state.arrivals.recordAndIsLight(user, at: now), state.pending < 2 * limit {
+                // Other users cause the overload, and the log decides about the budget.
+                state.pending += 1
+                return nil
+            }
             if let until = state.overloadedUntil, now < until {
                 // Under lasting overload a long queue only adds delay, and takes the log from tasks that could finish.
                 let isLate: Bool = state.pending > 0 && delay >= Self.loopDelay

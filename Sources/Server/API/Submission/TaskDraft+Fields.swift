@@ -23,6 +23,7 @@ extension TaskDraft {
         case "baseline_task_id": spec.baselineTaskID = identifier(field, value)
         case "callback_url", "callback_secret", "run_at": takeAutomation(field, value)
         case "plan": plan = value
+        case "team": team = value
         case "depends_on": dependencies(value)
         case "auto_execute": autoExecute(value)
         case "deadline_seconds": deadline(value)

@@ -3,6 +3,7 @@ import AgentRuntime
 import AnalysisKit
 import ClusterState
 import Egress
+import Integrations
 import JSON
 import Learning
 import Orchestration
@@ -20,6 +21,7 @@ struct TaskDraft {
     var problems: [FieldProblem] = []
     var agents: [AgentID]?
     var plan: JSONNode?
+    var team: JSONNode?
     var policy: Selection.Policy?
     var selection: Selection?
     var ranking: Ranking?
@@ -30,7 +32,7 @@ struct TaskDraft {
     static let fields = [
         "title", "description", "task_type", "target", "parameters", "priority", "agents", "strategy", "plan",
         "depends_on", "auto_execute", "deadline_seconds", "max_attempts", "budget_usd", "selection", "secret",
-        "baseline_task_id", "callback_url", "callback_secret", "run_at", "concurrency_key", "concurrency_limit",
+        "baseline_task_id", "callback_url", "callback_secret", "run_at", "concurrency_key", "concurrency_limit", "team",
     ]
 
     struct Accepted {
@@ -40,6 +42,9 @@ struct TaskDraft {
         var servers: Set<Endpoint>
         var actions: [ActionCall]
         var namesSecretFile: Bool
+        /// A parameter or an action that nodes before state machine version 12 would ignore or fail on.
+        var newFeature: String?
+        var team: JSONNode?
     }
 
     /// Reads and checks a body.
@@ -75,7 +80,16 @@ struct TaskDraft {
         draft.spec.prediction = Payload(bytes: prediction.document(with: draft.selection))
         return Accepted(
             spec: draft.spec, prediction: prediction, servers: draft.servers, actions: draft.actions,
-            namesSecretFile: ([draft.parameters] + draft.stepParameters.values).contains { $0["secret_file"] != nil })
+            namesSecretFile: ([draft.parameters] + draft.stepParameters.values).contains { $0["secret_file"] != nil },
+            newFeature: draft.newFeature, team: draft.team)
+    }
+
+    private var newFeature: String? {
+        if actions.contains(where: { $0.action == Action.proposePatch }) { return Action.proposePatch }
+        return [AgentDeclaration.fixParameter, AgentDeclaration.sarifParameter].first { name in
+            (parameters[name] != nil || stepParameters.values.contains { $0[name] != nil })
+                && spec.steps.contains { catalog.agent(AgentID(rawValue: $0.agent))?.declares(name) == true }
+        }
     }
 
     private var summary: String? {

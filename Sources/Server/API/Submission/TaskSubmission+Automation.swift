@@ -56,11 +56,17 @@ extension TaskSubmission {
         }
         guard draft.spec.hasAutomation else { return }
         let settings = draft.spec.automation
+        if !settings.callbackURL.isEmpty,
+            automation.hasBacklog(ofCallbacksTo: settings.callbackURL, by: call.caller.name)
+        {
+            throw Problem(
+                .overloaded, "too many of your callbacks wait for this receiver; repair it, or leave out callback_url")
+        }
         if !draft.actions.isEmpty { try await require(.useIntegrations, for: "parameters.integration", call) }
         let state = draft.actions.isEmpty ? cluster.state : try await newest()
         try await Problem.offLoop { [automation] in
             try state.requireDocuments()
-            for action in draft.actions { try automation.check(action, in: state) }
+            for action in draft.actions { try automation.check(action, for: call.caller, in: state) }
             if !settings.callbackURL.isEmpty, settings.callbackSecret.isEmpty {
                 _ = try await automation.callbackKeys()
             }

@@ -46,6 +46,9 @@ extension TaskSubmission {
         guard let record = try await newest().secret(tenant: call.tenant, name: name),
             record.isUsable(by: call.caller.name)
         else { throw .invalid(field, "does not exist, or is not shared with you") }
+        if let reason = cluster.state.revocation(of: record, tenant: call.tenant) {
+            throw .invalid(field, "no longer works, because \(reason); store it again")
+        }
         return record
     }
 

@@ -1,7 +1,7 @@
 import APICore
 package import Access
 package import Automation
-import ClusterState
+package import ClusterState
 package import JSON
 package import Orchestration
 package import Storage
@@ -14,6 +14,16 @@ extension TaskSubmission: TaskIntake {
             return PreparedTask(checked.command, downloads: checked.downloads)
         } catch {
             throw AutomationError(error)
+        }
+    }
+
+    package func evidence(on ids: [String]) async throws(AutomationError) -> [TaskEvidence] {
+        guard let store = tasks.store, let identity = ClusterIdentity(cluster.state) else { return [] }
+        do throws(StorageError) {
+            let found = try await store.evidence(on: ids, tenant: Cluster.defaultTenant, archiveOf: nil, of: identity)
+            return found.map(\.evidence)
+        } catch {
+            throw AutomationError(Problem(error))
         }
     }
 

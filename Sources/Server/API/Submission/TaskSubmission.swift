@@ -5,6 +5,7 @@ import Automation
 import ClusterState
 import Egress
 import HTTPTypes
+import JSON
 import Orchestration
 import Providers
 import Storage
@@ -61,9 +62,10 @@ package final class TaskSubmission: RequestHandler {
         // A repeated request takes no room, and gets its first outcome under any load.
         let isGated = idempotency.map { !cluster.state.knows($0, tenant: call.tenant) } ?? true
         let delay = LoopExecutor.current?.delay ?? .zero
-        if isGated, let refusal = submissions.enter(after: delay, hasRoom: { cluster.state.hasRoom(forTasks: $0) }) {
+        let user = call.caller.name
+        if isGated, let refusal = submissions.enter(after: delay, user: user, hasRoom: { cluster.state.hasRoom(forTasks: $0, of: user) }) {
             metrics.refusals.with(refusal.rawValue).increment()
-            var problem = Problem(.overloaded(retryAfterSeconds: Limits.version1.overloadRetrySeconds))
+            var problem = commands.explained(Problem(.overloaded(retryAfterSeconds: Limits.version1.overloadRetrySeconds)), to: call)
             if refusal == .backlog { problem.detail = "tasks arrive faster than this node can accept them" }
             throw problem
         }
@@ -77,8 +79,12 @@ package final class TaskSubmission: RequestHandler {
     func submission(_ call: Call) async throws(Problem) -> (command: SubmitTask, downloads: Bool) {
         let draft = try await draft(call, seed: .random(in: 1 ... .max))
         var spec = draft.spec
+        spec.team = try team(draft.team, call)
+        spec.apiKey = call.caller.grant(in: cluster.state).apiKey
+        spec.separatesConcurrency = !spec.concurrencyKey.isEmpty && cluster.state.settings.separatesTeams
         if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
         if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "concurrency_key") }
+        if let feature = draft.newFeature { try cluster.state.require(version: ClusterState.journalSince, for: feature) }
         try await requireReading(of: spec.dependsOn, in: "depends_on", call)
         try await checkAutomation(of: draft, call)
         try await keepUploads(of: spec)
@@ -92,7 +98,10 @@ package final class TaskSubmission: RequestHandler {
 
     /// `POST /api/v1/predict/task`
     func predictTask(_ call: Call) async throws(Problem) -> Answer {
-        .json(try await draft(call, seed: nil).prediction.write)
+        let draft = try await draft(call, seed: nil)
+        // A body that a submission would refuse gets no prediction either.
+        _ = try team(draft.team, call)
+        return .json(draft.prediction.write)
     }
 }
 
@@ -102,23 +111,22 @@ extension TaskSubmission {
         guard tasks.isEmpty || call.caller.may(.readTasks) else {
             throw Problem(.forbidden, "\(field): permission \(Permission.readTasks.rawValue) is required")
         }
-        guard let policy else { return }
+        guard context.objects.restricts(call.caller) else { return }
         for task in tasks {
             guard let key = TaskKey(tenant: call.caller.tenant, id: task) else { continue }
-            let owner: String
+            let owner: Ownership
             do throws(Problem) {
-                owner = try await self.tasks.creator(of: key)
+                owner = try await self.tasks.ownership(of: key)
             } catch {
                 // The log says so itself.
                 guard error.code == .notFound else { throw error }
                 continue
             }
-            // The question that reading the task itself would raise.
-            let left = try await policy.permissions(
-                [.readTasks], leftTo: call.caller, on: task, of: owner,
-                in: .init(address: call.origin.address, method: "GET", path: "/api/v1/tasks/\(task)"))
-            if left.isEmpty {
-                throw Problem(.forbidden, "\(field): the cluster's policy denies reading \(task)")
+            let request = ObjectAuthorizer.Request.readingTask(task, of: owner, from: call.origin.address)
+            switch try await context.objects.decisions(on: [request], for: call.caller)[0] {
+            case .allowed: break
+            case .hidden: throw field == "depends_on" ? Problem(.unknownDependency(id: task)) : .invalid(field, "task not found")
+            case .notOwner, .deniedByPolicy: throw Problem(.forbidden, "\(field): the cluster's policy denies reading \(task)")
             }
         }
     }
@@ -130,6 +138,14 @@ extension TaskSubmission {
         return bytes == 0 ? first : try await draft(call, seed: seed, uploadBytes: bytes)
     }
 
+    /// An agent's workers get the task's input. So the task's team decides which agents it can have, and not all that
+    /// its creator can reach.
+    private func agentScope(_ call: Call, in state: ClusterState) throws(Problem) -> TeamScope? {
+        guard state.settings.separatesTeams else { return nil }
+        let team = try team(JSONNode.body(call.body, limits).node["team"], call)
+        return TeamScope(user: call.caller.name, teams: team.isEmpty ? call.caller.teams : [team])
+    }
+
     /// What is wrong with a task may be right already: an agent that was made on another node a moment ago.
     private func draft(_ call: Call, seed: UInt64?, uploadBytes: UInt64) async throws(Problem) -> TaskDraft.Accepted {
         func read(in state: ClusterState) async throws(Problem) -> TaskDraft.Accepted {
@@ -138,7 +154,8 @@ extension TaskSubmission {
                 conditions: TaskConditions(state, providers: router.providers),
                 learnsBuiltInTypes: state.settings.learnedSelection > 0, seed: seed, uploadBytes: uploadBytes)
             return try await TaskDraft.read(
-                call.body, agents: KnownAgents(catalog, in: state, tenant: call.caller.tenant), selecting: context,
+                call.body, agents: KnownAgents(catalog, in: state, tenant: call.caller.tenant, scope: agentScope(call, in: state)),
+                selecting: context,
                 egress: egress(), limits: limits)
         }
         let seen = cluster.state

@@ -63,6 +63,11 @@ extension SystemRoutes {
         guard let leader = status.standing.leader else {
             return ComponentHealth(name: "cluster", status: .down, detail: "no leader", figures: figures)
         }
+        if status.unreadyReason == nil, state.isAdmissionTight {
+            let percent = state.admittedBytes * 100 / state.settings.admissionLimitBytes
+            let detail = "\(percent) % of the admission budget is used; the users who hold the most get 503"
+            return ComponentHealth(name: "cluster", status: .degraded, detail: detail, figures: figures)
+        }
         return ComponentHealth(
             name: "cluster", status: status.unreadyReason == nil ? .ok : .degraded,
             detail: status.unreadyReason ?? "the leader is \(cluster.name(of: leader))", figures: figures)

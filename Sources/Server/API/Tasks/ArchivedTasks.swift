@@ -8,7 +8,7 @@ struct ArchivedTasks: Sendable {
     /// What a read needs of a task.
     struct Entry {
         var completedWall: UInt64
-        var createdBy: String
+        var ownership: Ownership
         var entityTag: String
         /// The response body.
         var json: [UInt8]
@@ -44,28 +44,36 @@ struct ArchivedTasks: Sendable {
 
     private func name(of key: TaskKey, in state: ClusterState) -> String? {
         guard let archive = state.archiveVersion(of: key), let cluster = state.clusterID else { return nil }
-        return "\(version) \(cluster) \(state.generation) \(archive) \(key.id) \(key.tenant)"
+        return "\(version) \(Entry.format) \(cluster) \(state.generation) \(archive) \(key.id) \(key.tenant)"
     }
 }
 
 extension ArchivedTasks.Entry {
     /// No UTF-8 text contains it.
     private static let separator: UInt8 = 0xFF
+    /// Builds of one version with different entries may share a cache.
+    fileprivate static let format = 2
 
     fileprivate init(_ task: StoredTask) {
         completedWall = UInt64(clamping: task.completedAt?.microsecondsSince1970 ?? 0)
-        (createdBy, entityTag, json) = (task.createdBy, task.entityTag, task.encoded())
+        ownership = task.ownership
+        entityTag = task.entityTag
+        json = task.encoded()
     }
 
     fileprivate init?(bytes: [UInt8]) {
-        let parts = bytes.split(separator: Self.separator, maxSplits: 3, omittingEmptySubsequences: false)
-        guard parts.count == 4, let wall = UInt64(String(decoding: parts[0], as: UTF8.self)) else { return nil }
-        (completedWall, json) = (wall, Array(parts[3]))
-        (createdBy, entityTag) = (String(decoding: parts[1], as: UTF8.self), String(decoding: parts[2], as: UTF8.self))
+        let parts = bytes.split(separator: Self.separator, maxSplits: 4, omittingEmptySubsequences: false)
+        let texts = parts.dropLast().map { String(decoding: $0, as: UTF8.self) }
+        guard texts.count == 4, let wall = UInt64(texts[0]) else { return nil }
+        completedWall = wall
+        ownership = Ownership(owner: texts[1], team: texts[2])
+        entityTag = texts[3]
+        json = Array(parts[4])
     }
 
     fileprivate var bytes: [UInt8] {
-        ["\(completedWall)", createdBy, entityTag].flatMap { Array($0.utf8) + [Self.separator] } + json
+        ["\(completedWall)", ownership.owner, ownership.team, entityTag].flatMap { Array($0.utf8) + [Self.separator] }
+            + json
     }
 }
 

@@ -28,6 +28,7 @@ struct ErrorGroupRoutes: RouteGroup, RequestHandler {
 
     private func listErrorGroups(_ call: Call) async throws(Problem) -> Answer {
         var filter = TaskFilter(tenant: call.caller.tenant)
+        filter.scope = call.caller.scope
         var reader = QueryParameterReader(query: call.query)
         filter.readParameters(from: &reader)
         guard reader.problems.isEmpty else { throw Problem(.badRequest, fields: reader.problems) }

@@ -72,7 +72,7 @@ extension Schemas {
             "deadline_seconds": amount(upTo: limits.deadlineSeconds),
             "max_attempts": whole(1...Int(limits.maxAttempts)),
             "budget_usd": dollars,
-            "concurrency_key": text(1...256), "concurrency_limit": whole(1...Int(limits.concurrency)),
+            "team": newTeam, "concurrency_key": text(1...256), "concurrency_limit": whole(1...Int(limits.concurrency)),
         ], required: ["title", "task_type"], isClosed: true,
         others: [
             "examples": [["title": "A first look", "task_type": "code_analysis", "target": "."]],
@@ -107,7 +107,7 @@ extension Schemas {
             "duration_seconds": nullable(number), "execution_metadata": metadata,
             "error_details": failure,
             "created_at": time, "updated_at": time, "started_at": nullable(time), "completed_at": nullable(time),
-            "created_by": string, "revision": integer,
+            "created_by": string, "team": nullable(string), "revision": integer,
         ], optional: ["waiting": waiting])
 
     private static let failure = nullable(

@@ -53,6 +53,7 @@ extension StoredTask {
             json.field("started_at", startedAt?.rfc3339)
             json.field("completed_at", completedAt?.rfc3339)
             json.field("created_by", createdBy)
+            json.field("team", team.isEmpty ? nil : team)
             json.field("revision", revision.rawValue)
             more(&json)
         }

@@ -19,7 +19,7 @@ extension TaskCommands {
             }
             let state = cluster.state
             guard let store = tasks.store, let identity = ClusterIdentity(state), command.lacksEvidence(rejection) else {
-                throw refusal(rejection)
+                throw explained(refusal(rejection), to: call)
             }
             guard state.machineVersion >= Command.evidenceSince else {
                 throw try await refusalWithoutEvidence(rejection, command, call)
@@ -54,7 +54,13 @@ extension TaskCommands {
         }
         var live = cluster.state.task(key)
         if live == nil { live = try await newest().task(key) }
-        if (live?.spec ?? execute.archive.spec).automation.performsActions {
+        let spec = live?.spec ?? execute.archive.spec
+        for step in spec.steps where live?.status.isTerminal != false && call.caller.scope != nil {
+            guard cluster.state.agent(tenant: call.tenant, id: step.agent)?.record.isUsable(in: call.caller.scope) != false else {
+                throw Problem(.forbidden, "the agent \(step.agent) belongs to another team")
+            }
+        }
+        if spec.automation.performsActions {
             try await require(.useIntegrations, for: "the task performs an action", call)
         }
     }

@@ -16,11 +16,22 @@ struct TaskCommands: RequestHandler {
         let key = try key(call)
         if !call.body.isEmpty { _ = try object(call.body, fields: []) }
         var command = ExecuteTask()
+        command.apiKey = call.caller.grant(in: cluster.state).apiKey
         command.taskID = key.id
         command.onlyDeadLetter = onlyDeadLetter
         command.requestedBy = call.caller.name
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }
         return try await triggered(try await propose(Provable(.execute(command)), call))
+    }
+
+    /// Names the caller's share if that is why admission has refused.
+    func explained(_ problem: Problem, to call: Call) -> Problem {
+        guard problem.code == .overloaded, cluster.state.exceedsShare(call.caller.name) else { return problem }
+        var problem = problem
+        problem.detail =
+            "the admission limit is nearly reached, and the tasks of \(call.caller.name) that are live or not yet written "
+            + "to PostgreSQL have used up their share; wait for some, or cancel them"
+        return problem
     }
 
     func triggered(_ accepted: Accepted) async throws(Problem) -> Answer {

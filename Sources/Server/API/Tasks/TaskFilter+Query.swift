@@ -21,6 +21,7 @@ extension TaskFilter {
     static let queryParameters: [QueryParameter] = [
         .init("task_type", "The task's type.", Schemas.string),
         .init("created_by", "User who created the task.", Schemas.string),
+        .init("team", "The task's team.", Schemas.string),
         .init("agent", "An agent in the task's plan.", Schemas.string),
         .init("priority", "The task's priority.", ["type": "integer", "minimum": 1, "maximum": 10]),
         .init("created_after", "Created at this time or later.", Schemas.time),
@@ -41,6 +42,7 @@ extension TaskFilter {
         let isTime = "must be an RFC 3339 time"
         taskType = reader.query["task_type"]
         createdBy = reader.query["created_by"]
+        team = reader.query["team"]
         agent = reader.query["agent"]
         priority = reader.read("priority", "must be a whole number from 1 to 10") { text in
             UInt32(digits: text).flatMap { 1...10 ~= $0 ? $0 : nil }

@@ -6,20 +6,20 @@ import Storage
 
 extension TaskReader {
     /// As the log has it, or PostgreSQL: it never changes, so that any copy will do.
-    func creator(of key: TaskKey) async throws(Problem) -> String {
-        if let creator = cluster.state.creator(of: key) { return creator }
-        if let (task, _) = try? await archive?.entry(key, in: cluster.state) { return task.createdBy }
+    func ownership(of key: TaskKey) async throws(Problem) -> Ownership {
+        if let ownership = cluster.state.ownership(of: key) { return ownership }
+        if let (task, _) = try? await archive?.entry(key, in: cluster.state) { return task.ownership }
         // This node may be behind.
-        if let creator = try await newest().creator(of: key) { return creator }
+        if let ownership = try await newest().ownership(of: key) { return ownership }
         // Since the first look the task may have come, gone to PostgreSQL, and left the live state.
         guard let stored = try await stored(key).get() else { throw notFound }
-        return stored.createdBy
+        return stored.ownership
     }
 }
 
 extension ClusterState {
     /// Nil for a task that has left the state without being a dead letter.
-    fileprivate func creator(of key: TaskKey) -> String? {
-        task(key)?.spec.createdBy ?? deadLetter(key)?.record.createdBy
+    fileprivate func ownership(of key: TaskKey) -> Ownership? {
+        task(key)?.spec.ownership ?? deadLetter(key)?.record.ownership
     }
 }

@@ -76,7 +76,7 @@ extension TaskRoutes {
             query.filter.hiddenCreators += hidden
             (page, isPartial) = try await listing(query, state)
         }
-        page.tasks = try await visibility.shown(page.tasks, madeBy: \.createdBy)
+        page.tasks = try await visibility.shown(page.tasks, of: \.ownership)
         return (page, isPartial)
     }
 
@@ -116,6 +116,7 @@ extension TaskRoutes {
 extension TaskListQuery {
     fileprivate init(_ call: Call, _ limits: APILimits) throws(Problem) {
         self.init(TaskFilter(tenant: call.caller.tenant), limit: limits.pageDefault)
+        filter.scope = call.caller.scope
         var reader = QueryParameterReader(query: call.query)
         filter.status = reader.read(
             "status", "must be one of \(TaskStatus.allCases.map(\.name).joined(separator: ", "))"

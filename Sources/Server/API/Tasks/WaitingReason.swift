@@ -9,6 +9,8 @@ struct WaitingReason: Equatable {
         case approval, held, dependencies, retry, limit, capacity, worker
     }
 
+    private static let noRoomForResults = "Waiting for room for its results (cluster setting admission_limit_bytes)."
+
     let kind: Kind
     let message: String
     /// The dependencies that have not completed.
@@ -21,13 +23,22 @@ struct WaitingReason: Equatable {
         let record = task.record
         guard !task.status.isTerminal, task.status != .cancelling else { return nil }
         let awaited = record.approvals.filter { $0.code == .awaited }
-        if !awaited.isEmpty {
+        if !record.revocation.isEmpty {
+            kind = .held
+            message = "Held because \(record.revocation). An administrator can reassign or cancel it."
+        } else if !awaited.isEmpty {
             let steps = awaited.map { task.spec.steps[Int($0.step)].id }.joined(separator: ", ")
             (kind, message) = (.approval, "Waiting for approval of \(awaited.count == 1 ? "step" : "steps") \(steps).")
         } else if let job = record.jobs.first(where: { !$0.hasLease }) {
             if job.resumeAt != 0 {
                 (kind, message) = (.retry, "Backing off before attempt \(job.claims + 1).")
                 until = now.wall(at: ClusterTime(microseconds: job.resumeAt))
+            } else if case let queue = state.queue(tenant: task.key.tenant, name: job.queue), queue.resumeAt != 0 {
+                kind = .limit
+                message = "The queue \(job.queue) starts at most \(queue.perMinute) steps a minute."
+            } else if !state.mayStartWork || !state.mayLease(for: job.user) {
+                kind = .capacity
+                message = Self.noRoomForResults
             } else {
                 let counts = state.jobCounts(tenant: task.key.tenant, queue: job.queue)
                 kind = .worker
@@ -70,6 +81,9 @@ struct WaitingReason: Equatable {
             let setting = record.awaitedPermit.hasPrefix("user:") ? "tasks_per_user" : "type_limits"
             let subject = record.awaitedPermit.replacing(":", with: " ", maxReplacements: 1)
             (kind, message) = (.limit, "The concurrency limit of \(subject) is reached (cluster setting \(setting)).")
+        } else if !state.mayStartWork {
+            kind = .capacity
+            message = Self.noRoomForResults
         } else {
             let hasSlots = state.nodes.contains { $0.status == .available && $0.record.slots > 0 }
             kind = .capacity

@@ -38,9 +38,10 @@ enum ChannelSnapshot {
         var known: [[UInt8]: Bool] = [:]
         func isVisible(_ task: TaskView) -> Bool {
             guard let visibility else { return true }
-            let creator = Array(task.spec.createdBy.utf8)
+            let ownership = task.spec.ownership
+            let creator = Array("\(ownership.team)/\(ownership.owner)".utf8)
             if let answer = known[creator] { return answer }
-            let answer = isShown(visibility.shows(tasksOf: task.spec.createdBy, grace: grace))
+            let answer = isShown(visibility.shows(tasksOf: ownership, grace: grace))
             known[creator] = answer
             return answer
         }

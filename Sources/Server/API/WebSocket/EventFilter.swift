@@ -47,7 +47,7 @@ struct EventFilter: Equatable, Sendable {
     }
 
     func admits(_ task: Subject) -> Bool {
-        if let createdBy, task.creator != createdBy { return false }
+        if let createdBy, task.ownership.owner != createdBy { return false }
         // Better one too many than one too few.
         guard let type = task.type, !taskTypes.isEmpty else { return true }
         return taskTypes.contains(type)
@@ -57,18 +57,18 @@ struct EventFilter: Equatable, Sendable {
     struct Subject: Sendable {
         /// Nil: the task has left the live state, and nobody here knows it.
         var type: String?
-        var creator: String
+        var ownership: Ownership
 
         init(_ spec: TaskSpec) {
             type = spec.taskType
-            creator = spec.createdBy
+            ownership = spec.ownership
         }
 
         /// Nil for an event that is about no task.
         init?(_ event: EventRecord, in state: ClusterState) {
             guard let key = TaskKey(tenant: event.tenant, id: event.taskID) else { return nil }
             type = event.taskType.isEmpty ? state.task(key)?.spec.taskType : event.taskType
-            creator = event.createdBy
+            ownership = event.ownership
         }
     }
 }

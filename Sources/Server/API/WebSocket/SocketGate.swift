@@ -75,7 +75,7 @@ final class SocketGate: Sendable {
 
     /// Whether the client of an open socket may still do all that it could at first.
     func upholds(_ principal: Principal) -> Bool {
-        access.current(principal).map { principal.permissions.isSubset(of: $0.permissions) } ?? false
+        access.current(principal).map { principal.permissions.isSubset(of: $0.permissions) && principal.scope == $0.scope } ?? false
     }
 
     /// Who the client of an open socket is by a newer credential: the same user, who may do as much as before.
@@ -103,7 +103,8 @@ final class SocketGate: Sendable {
 
     /// Nil: the client hears of everybody's tasks.
     func visibility(for principal: Principal, at address: String) -> TaskVisibility? {
-        policy.map { TaskVisibility($0, for: principal, at: address) }
+        let objects = ObjectAuthorizer(policy: policy?.agent) { [policy] in policy?.count($0) }
+        return TaskVisibility(objects, for: principal, at: address)
     }
 
     /// The applicant, with what the policy leaves of the channels. Nil for a ticket that is no good, and for a caller

@@ -8,7 +8,7 @@ import NIOCore
 extension SocketHandler {
     /// Whether the client may hear what somebody's task does; nil if the policy must be asked.
     /// - Parameter creator: nil: nobody knows.
-    func verdict(on creator: String?, in channel: EventChannel) -> Bool? {
+    func verdict(on creator: Ownership?, in channel: EventChannel) -> Bool? {
         guard let visibility, channel.permission == .readTasks else { return true }
         guard let creator else { return false }
         return visibility.shows(tasksOf: creator)
@@ -16,9 +16,9 @@ extension SocketHandler {
 
     /// The same of an event that is worth no replay: the next one will find the answer.
     func mayHear(_ message: EventMessage, on channel: EventChannel) -> Bool {
-        if let verdict = verdict(on: message.task?.creator, in: channel) { return verdict }
+        if let verdict = verdict(on: message.task?.ownership, in: channel) { return verdict }
         // One question at a time: such events come faster than answers.
-        if openQuestions == 0, let creator = message.task?.creator { ask(about: [creator]) { _ in } }
+        if openQuestions == 0, let creator = message.task?.ownership { ask(about: [creator]) { _ in } }
         return false
     }
 
@@ -26,8 +26,8 @@ extension SocketHandler {
     /// itself.
     func shown(_ events: [Event], on channel: EventChannel) -> [Event]? {
         guard visibility != nil else { return events }
-        let verdicts = events.map { verdict(on: $0.record.createdBy, in: channel) }
-        let open = zip(events, verdicts).compactMap { $1 == nil ? $0.record.createdBy : nil }
+        let verdicts = events.map { verdict(on: $0.record.ownership, in: channel) }
+        let open = zip(events, verdicts).compactMap { $1 == nil ? $0.record.ownership : nil }
         guard open.isEmpty else {
             ask(about: open) { _ in }
             return nil
@@ -45,7 +45,7 @@ extension SocketHandler {
         let tasks = ChannelSnapshot.tasks(
             of: channel, in: state, tenant: principal.tenant, filter: filter, visibility: visibility, limits: limits
         ) { $0 != false }
-        let open = tasks.map(\.spec.createdBy).filter { verdict(on: $0, in: channel) == nil }
+        let open = tasks.map(\.spec.ownership).filter { verdict(on: $0, in: channel) == nil }
         guard !open.isEmpty else { return true }
         ask(about: open, then: next)
         return false
@@ -56,16 +56,16 @@ extension SocketHandler {
         guard visibility != nil, case .task(let id) = channel, let key = TaskKey(tenant: principal.tenant, id: id),
             let task = state.task(key)
         else { return false }
-        return verdict(on: task.spec.createdBy, in: channel) == false
+        return verdict(on: task.spec.ownership, in: channel) == false
     }
 
     /// Without an answer the client is sent away: it comes back to where it was.
-    private func ask(about creators: [String], then next: @escaping @Sendable (SocketHandler) -> Void) {
+    private func ask(about creators: [Ownership], then next: @escaping @Sendable (SocketHandler) -> Void) {
         guard let visibility, let loop = context?.eventLoop else { return }
         openQuestions += 1
         let bound = NIOLoopBound(self, eventLoop: loop)
         Task {
-            let isAnswered = (try? await visibility.hidden(among: creators)) != nil
+            let isAnswered = (try? await visibility.shown(creators, of: \.self)) != nil
             loop.execute {
                 let socket = bound.value
                 socket.openQuestions -= 1

@@ -19,7 +19,7 @@ extension SocketHandler {
         guard !isHidden(channel, in: state) else {
             // It may have had the channel until now.
             leave(channel)
-            return refuse(channel, "denied by the cluster's policy", id)
+            return refuse(channel, principal.scope == nil ? "denied by the cluster's policy" : "the task is not visible to you", id)
         }
         let epoch = StreamEpoch.name(of: state)
         let end = EventOffset.end(of: state.index)
@@ -120,7 +120,7 @@ extension SocketHandler {
             return send(text, coalescingKey: message.coalescingKey.map { "\(channel.name) \($0)" })
         }
         guard subscription.mode == .live, offset > subscription.floor else { return }
-        switch verdict(on: message.task?.creator, in: channel) {
+        switch verdict(on: message.task?.ownership, in: channel) {
         case true?: send(text)
         case false?: break
         case nil:

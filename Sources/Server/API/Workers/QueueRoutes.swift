@@ -4,6 +4,7 @@ import ClusterState
 import HTTPTypes
 import JSON
 import Orchestration
+import RaftServer
 import Telemetry
 package import Workers
 
@@ -36,6 +37,12 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
                 method: .get, path: "/api/v1/queues", access: .needs(.readAgents), operation: "list_queues",
                 summary: "List the worker queues with their agents, steps and workers.", query: PageRequest.parameters,
                 responses: [.init(200, "A page of queues.", schema: "QueueList")], handler: listQueues),
+            Route(
+                method: .patch, path: "/api/v1/queues/{queue}", access: .needs(.changeAgents),
+                operation: "change_queue",
+                summary: "Limit how many steps of a queue start in a minute, over all its workers.",
+                body: .json(schema: "QueueChange", isOptional: false), responses: [.init(204, "Changed.")],
+                handler: change),
             Route(
                 method: .get, path: "/api/v1/workers", access: .needs(.readAgents), operation: "list_workers",
                 summary: "List the workers that are asking for steps or running them.", query: PageRequest.parameters,
@@ -83,10 +90,37 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
         return workers.values.sorted { $0.name < $1.name }
     }
 
+    private func change(_ call: Call) async throws(Problem) -> Answer {
+        var fields = try fields(of: call, known: ["max_per_minute"])
+        fields.require("max_per_minute")
+        var command = QueueLimited()
+        command.queue = call.parameters[0]
+        command.perMinute = UInt32(
+            fields.integer("max_per_minute", 0...Int64(Limits.version1.queueStepsPerMinute)) ?? 0)
+        try fields.check()
+        let state = try await newest()
+        try state.require(version: ClusterState.teamsSince, for: "a queue's rate limit")
+        let access = QueueAccess(call.caller, in: state)
+        let missing = Problem(.notFound, "no agent has this queue")
+        guard QueueName.isValid(command.queue), access.shows(command.queue) else { throw missing }
+        try access.requireControl(of: command.queue)
+        let outcome: Outcome
+        do throws(RequestError) {
+            outcome = try await propose(.queueLimited(command), for: call)
+        } catch {
+            throw Problem(write: error)
+        }
+        if case .rejected(let rejection) = outcome { throw rejection == .unknownAgent ? missing : refusal(rejection) }
+        return nothing()
+    }
+
     private func listQueues(_ call: Call) async throws(Problem) -> Answer {
         let (request, state) = (try PageRequest(call, limits), try await cluster.newest())
-        let (workers, agents) = (workers(of: call.tenant, in: state), state.agents(tenant: call.tenant))
-        let names = Set(state.workerQueues(tenant: call.tenant) + workers.flatMap(\.queues)).sorted()
+        let workers = workers(of: call.tenant, in: state)
+        let agents = state.agents(tenant: call.tenant).filter { $0.record.isUsable(in: call.caller.scope) }
+        let names = Set(state.workerQueues(tenant: call.tenant) + workers.flatMap(\.queues)).filter(
+            QueueAccess(call.caller, in: state).shows
+        ).sorted()
         return request.page(of: names, id: \.self).answer("queues", from: state, to: call) { json, queue in
             let counts = state.jobCounts(tenant: call.tenant, queue: queue)
             json.object { json in
@@ -96,6 +130,7 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
                 json.field("delayed", counts.delayed)
                 json.field("running", counts.running)
                 json.field("workers", workers.count { $0.queues.contains(queue) })
+                json.field("max_per_minute", state.queue(tenant: call.tenant, name: queue).perMinute)
                 let next = state.firstJob(tenant: call.tenant, queue: queue)
                 json.field("next_waiting_since", next.map { WallTime(unsigned: $0.record.offeredWall).rfc3339 })
             }
@@ -104,7 +139,15 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
 
     private func listWorkers(_ call: Call) async throws(Problem) -> Answer {
         let (request, state) = (try PageRequest(call, limits), try await cluster.newest())
-        let page = request.page(of: workers(of: call.tenant, in: state), id: \.name)
+        let access = QueueAccess(call.caller, in: state)
+        var shown: [Worker] = []
+        for var worker in workers(of: call.tenant, in: state) {
+            worker.queues = worker.queues.filter(access.shows)
+            guard !worker.queues.isEmpty else { continue }
+            worker.jobs = try await visibility(for: call)?.shown(worker.jobs, of: \.task.spec.ownership) ?? worker.jobs
+            shown.append(worker)
+        }
+        let page = request.page(of: shown, id: \.name)
         return page.answer("workers", from: state, to: call) { json, worker in
             let oldest = worker.jobs.sorted { $0.record.lease.claimedWall < $1.record.lease.claimedWall }.prefix(
                 Self.shownJobs)

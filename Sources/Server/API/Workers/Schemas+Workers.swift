@@ -19,8 +19,14 @@ extension Schemas {
             "Queue",
             record([
                 "name": string, "agents": list(of: string), "waiting": integer, "delayed": integer, "running": integer,
-                "workers": integer, "next_waiting_since": nullable(time),
+                "workers": integer, "max_per_minute": integer, "next_waiting_since": nullable(time),
             ])
+        ),
+        (
+            "QueueChange",
+            object(
+                ["max_per_minute": whole(0...Int(Limits.version1.queueStepsPerMinute))], required: ["max_per_minute"],
+                isClosed: true)
         ),
         ("QueueList", page("queues", of: "Queue")),
         (

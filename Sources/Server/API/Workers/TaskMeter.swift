@@ -67,6 +67,7 @@ struct TaskMeter: Sendable {
         }
         guard left > 0 else { throw Self.exhausted }
         let most = MicroUSD(Int64(clamping: left))
+        options.hardCostLimit = most
         guard options.maximumCost.map({ most < $0 }) ?? true else { return }
         options.maximumCost = most
         limitsCall = true
@@ -105,7 +106,8 @@ struct TaskMeter: Sendable {
                 start = .now
                 let state = cluster.state
                 guard let now = state.task(key), let rest = now.budgetLeft else { return command.microUsd }
-                return command.microUsd + rest - min(rest, state.reservedBudget(of: now.record))
+                let reserved = max(command.microUsd, min(rest, command.worstCaseMicroUsd))
+                return reserved + rest - min(rest, state.reservedBudget(of: now.record))
             case .rejected(.stale):
                 _ = await cluster.waitForTask(key, milliseconds: Self.reservationPollMilliseconds) {
                     $0?.revision != task.revision

@@ -40,15 +40,21 @@ extension WorkRoutes {
             try await newest().require(version: ClusterState.journalSince, for: "a claim with agents or protocol 2")
         }
         for queue in command.queues { try require(queue, call.caller) }
+        _ = try QueueAccess(call.caller, in: cluster.state).restricting(command)
         let deadline = ContinuousClock.now + .seconds(try call.wait(limits: limits) ?? 0)
         let worker = WorkerPresence.Worker(
             tenant: call.tenant, name: command.worker, queues: command.queues, agents: command.agents)
         workers.presence.claimBegins(worker)
         defer { workers.presence.claimEnds(worker) }
-        let request = ClaimWaiters.Request(command, tenant: call.tenant, limit: limit)
         repeat {
-            let share = await share(for: request, until: deadline, call)
-            guard !share.isEmpty else { break }
+            guard let caller = context.access.current(call.caller) else { throw Problem(AccessRefusal.invalid) }
+            let allowed = try QueueAccess(caller, in: cluster.state).restricting(command)
+            // The caller's team may get another agent while the claim waits.
+            let end = caller.scope == nil ? deadline : min(deadline, .now + .seconds(1))
+            let share = await share(
+                for: ClaimWaiters.Request(allowed, tenant: call.tenant, limit: limit), until: end, call)
+            if share.isEmpty, ContinuousClock.now < end { break }
+            guard !share.isEmpty else { continue }
             // Another node may have been faster.
             let jobs = try await lease(share, with: command, call)
             guard !jobs.isEmpty else { continue }
@@ -85,10 +91,11 @@ extension WorkRoutes {
             defer { waiters.release(share) }
             // The worker may have gone, or its key may have been revoked, while it waited.
             if Task.isCancelled { return [] }
-            guard context.access.current(call.caller)?.may(.workQueues) == true else {
+            guard let caller = context.access.current(call.caller), caller.may(.workQueues) else {
                 throw Problem(AccessRefusal.invalid)
             }
-            var command = claim
+            var command = try QueueAccess(caller, in: cluster.state).restricting(claim)
+            if cluster.state.supportsTeams { command.grant = caller.grant(in: cluster.state) }
             command.leaseSha256 = secrets.map { Data($0.id.bytes) }
             if case .rejected(let rejection) = try await propose(.jobsClaimed(command), call) {
                 throw Problem(rejection)

@@ -19,8 +19,15 @@ extension WorkRoutes {
         else {
             throw Problem(.notFound, "the upload has expired or was deleted")
         }
-        var answer = Answer.stream(type: "application/octet-stream") { [files] write in
+        // The first chunk is read before the status is sent, so that an outage of the object store gives 503.
+        let (first, rest) = try await Problem.offLoop { [files] in
             var reader = files.reader(of: file)
+            let first = try await reader.next()
+            return (first, reader)
+        }
+        var answer = Answer.stream(type: "application/octet-stream") { write in
+            var reader = rest
+            if let first { try await write(first) }
             while let chunk = try await reader.next() { try await write(chunk) }
         }
         answer.headers[.amasSHA256] = file.sha256

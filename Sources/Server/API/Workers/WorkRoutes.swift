@@ -180,6 +180,12 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
         }
         guard let job, job.task.key.tenant == call.tenant else { throw stale(token, call) }
         try require(job.record.queue, call.caller)
+        guard !cluster.state.isRevoked(job) else { throw stale(token, call) }
+        if call.caller.scope != nil, let agent = cluster.state.agent(tenant: call.tenant, id: job.plan.agent),
+            !call.caller.reaches(agent.record.ownership)
+        {
+            throw Problem(.staleLease, "the step's agent belongs to another team")
+        }
         return (token, job)
     }
 

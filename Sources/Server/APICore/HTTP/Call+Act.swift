@@ -43,6 +43,7 @@ extension Command.OneOf_Body {
         case .feedbackGiven(let command): "task/\(command.taskID)"
         case .secretChanged(let command): "secret/\(command.name)"
         case .documentsChanged(let command): command.changes.first.map { "\($0.collection)/\($0.id)" } ?? ""
+        case .queueLimited(let command): "queue/\(command.queue)"
         case .settingsChanged: "cluster/settings"
         case .memberAdded(let command): "member/\(command.nodeID)"
         case .membersRemoved(let command): "member/\(command.nodeIds.map { "\($0)" }.joined(separator: ","))"
@@ -55,7 +56,7 @@ extension Command.OneOf_Body {
             .projectionRewound, .probeEnded, .keyLimited, .keyDisabled, .spendingReported, .membersFounded, .userPut,
             .userRemoved, .credentialPut, .credentialsRemoved, .audited, .modelCheckpoint, .commitPinned,
             .retentionAdvanced, .tasksExpired, .jobsClaimed, .jobReported, .leasesExpired, .checkpointSaved,
-            .approvalRequested, .budgetReserved, .checkpointsRestored:
+            .approvalRequested, .budgetReserved, .checkpointsRestored, .heldTasksDecided:
             ""
         }
     }

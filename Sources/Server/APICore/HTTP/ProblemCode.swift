@@ -95,7 +95,7 @@ package enum ProblemCode: String, CaseIterable, Sendable {
         case .outcomeForgotten: "The outcome of the request is no longer known"
         case .readTimeout: "The read timed out"
         case .overloaded: "The cluster is overloaded"
-        case .storeUnavailable: "PostgreSQL is unavailable"
+        case .storeUnavailable: "PostgreSQL or the object store is unavailable"
         case .policyUnavailable: "The policy agent is unavailable"
         case .modelNotFound: "Model not found"
         case .contextLengthExceeded: "The conversation exceeds the models' context length"

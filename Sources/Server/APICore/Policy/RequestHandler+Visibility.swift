@@ -4,14 +4,15 @@ import Orchestration
 
 // A list shows nothing that the policy keeps its caller from. Of tasks that depends on who has made them.
 extension RequestHandler {
-    /// Nil: there is no policy, and everybody who may read tasks sees all.
+    /// Nil if the caller sees all tasks.
     package func visibility(for call: Call) -> TaskVisibility? {
-        policy.map { TaskVisibility($0, for: call.caller, at: call.origin.address) }
+        TaskVisibility(context.objects, for: call.caller, at: call.origin.address)
     }
 
     /// Those users whose tasks the policy hides from the caller. Of very many users some are not asked about: what they
     /// have made is hidden where it shows.
     package func hiddenCreators(_ visibility: TaskVisibility, _ call: Call) async throws(Problem) -> [String] {
+        guard policy != nil else { return [] }
         let names = cluster.state.userNames(tenant: call.caller.tenant).prefix(limits.policyUsers)
         return try await visibility.hidden(among: Array(names))
     }

@@ -1,36 +1,32 @@
 import Access
 package import ClusterState
 
-/// Applies task ownership and the operator's policy to the requests that the roles allow.
+/// Applies teams, task ownership and the operator's policy to the requests that the roles allow.
 package struct RouteAuthorizer: RequestHandler {
     package let context: APIContext
-    private let owner: @Sendable (TaskKey) async throws(Problem) -> String
+    private let owner: @Sendable (TaskKey) async throws(Problem) -> Ownership
 
-    /// - Parameter owner: returns the name of the user who created a task.
-    package init(_ context: APIContext, owner: @escaping @Sendable (TaskKey) async throws(Problem) -> String) {
+    /// - Parameter owner: returns the creator and the team of a task.
+    package init(_ context: APIContext, owner: @escaping @Sendable (TaskKey) async throws(Problem) -> Ownership) {
         self.context = context
         self.owner = owner
     }
 
-    /// Wraps the handler in both checks, so that no handler can omit them.
+    /// Wraps the handler in the checks, so that no handler can omit them. They run before the idempotency key is looked
+    /// up: a repeated request needs the same rights as the first.
     package func guarded(_ route: Route) -> Route {
-        let route = consented(route)
-        guard case .needsForTask(let permission) = route.access else { return route }
+        guard route.isAboutTask, let permission = route.access.permissions.first else { return consented(route) }
         var result = route
         result.handler = { call throws(Problem) in
-            try await requireReach(of: call, for: permission)
+            if context.objects.restricts(call.caller) || permission != .readTasks && !call.caller.reachesAllTasks {
+                let key = try key(call)
+                let request = ObjectAuthorizer.Request(
+                    permission, on: key.id, of: try await owner(key), in: call.policyContext)
+                try await require(request, call, missing: notFound)
+            }
             return try await route.handler(call)
         }
         return result
-    }
-
-    /// Runs before the idempotency key is looked up: a repeated request needs the same rights as the first.
-    private func requireReach(of call: Call, for permission: Permission) async throws(Problem) {
-        if call.caller.reachesAllTasks { return }
-        let creator = try await self.owner(try key(call))
-        guard call.caller.may(permission, toTaskOf: creator) else {
-            throw Problem(.forbidden, "the task belongs to another user")
-        }
     }
 
     /// Probes, and administration with the operator key, bypass the policy: both must work while it is unavailable.
@@ -39,9 +35,8 @@ package struct RouteAuthorizer: RequestHandler {
         var result = route
         result.handler = { call throws(Problem) in
             if !route.isAdministrative || call.caller.credential != .operatorKey {
-                let owner = try await route.isAboutTask ? self.owner(key(call)) : nil
                 let left = try await policy.permissions(
-                    route.access.permissions, leftTo: call.caller, on: call.parameters.first, of: owner,
+                    route.access.permissions, leftTo: call.caller, on: call.parameters.first,
                     in: call.policyContext)
                 if left.isEmpty { throw Problem(.forbidden, "denied by the cluster's policy") }
             }

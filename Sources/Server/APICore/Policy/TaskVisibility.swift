@@ -1,42 +1,39 @@
 package import Access
+package import ClusterState
 
-/// Whose tasks the policy lets somebody read, for what shows many: lists, channels, notifications. It is asked once for
-/// each who has made some, and its answer holds for all of them.
+/// The tasks that one reader may see, for what shows many of them: lists, channels and notifications.
 package struct TaskVisibility: Sendable {
-    private let policy: PolicyGate
-    /// About everybody's.
-    private let general: PolicyQuestion
+    private let objects: ObjectAuthorizer
+    private let reader: Principal
+    private let address: String
 
-    /// - Parameter address: the reader's.
-    package init(_ policy: PolicyGate, for reader: Principal, at address: String) {
-        self.policy = policy
-        general = PolicyQuestion(
-            whether: reader, may: .readTasks, in: .init(address: address, method: "GET", path: "/api/v1/tasks"))
+    /// Nil if the reader sees all tasks.
+    package init?(_ objects: ObjectAuthorizer, for reader: Principal, at address: String) {
+        guard objects.restricts(reader) else { return nil }
+        self.objects = objects
+        self.reader = reader
+        self.address = address
     }
 
-    /// Nil if the policy must be asked first. Does not wait.
-    /// - Parameter grace: for how much longer than usual its last word counts.
-    package func shows(tasksOf creator: String, grace: Duration = .zero) -> Bool? {
-        policy.agent.known(question(about: creator), grace: grace)
+    /// Nil if the policy must be queried first. Does not wait.
+    /// - Parameter grace: how much longer than usual its last decision counts.
+    package func shows(tasksOf object: Ownership, grace: Duration = .zero) -> Bool? {
+        objects.allows(.readingTask(of: object, from: address), for: reader, grace: grace)
     }
 
-    /// Those elements that are, or tell, of tasks that the reader may read.
+    /// The elements about tasks that the reader may see.
     package func shown<Element>(
-        _ elements: [Element], madeBy creator: (Element) -> String
+        _ elements: [Element], of object: (Element) -> Ownership
     ) async throws(Problem) -> [Element] {
-        let answers = try await policy.answers(to: elements.map { question(about: creator($0)) })
-        return zip(elements, answers).compactMap { $1 ? $0 : nil }
+        let requests = elements.map { ObjectAuthorizer.Request.readingTask(of: object($0), from: address) }
+        return zip(elements, try await objects.decisions(on: requests, for: reader)).compactMap { $1 == .allowed ? $0 : nil }
     }
 
-    /// Those whose tasks the reader may not read.
+    /// The creators whose tasks the policy hides in every team. A query also needs the reader's scope.
     package func hidden(among creators: [String]) async throws(Problem) -> [String] {
-        let answers = try await policy.answers(to: creators.map { question(about: $0) })
-        return zip(creators, answers).compactMap { $1 ? nil : $0 }
-    }
-
-    private func question(about creator: String) -> PolicyQuestion {
-        var question = general
-        question.resource.owner = creator
-        return question
+        var unscoped = reader
+        unscoped.scope = nil
+        let requests = creators.map { ObjectAuthorizer.Request.readingTask(of: Ownership(owner: $0), from: address) }
+        return zip(creators, try await objects.decisions(on: requests, for: unscoped)).compactMap { $1 == .allowed ? nil : $0 }
     }
 }

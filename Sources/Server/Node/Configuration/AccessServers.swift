@@ -1,4 +1,5 @@
 import Access
+import ClusterState
 import Egress
 import TextEncoding
 
@@ -50,6 +51,8 @@ extension SettingReader {
         )
         let (scopes, claim) = (list("access.oidc.scopes"), text("access.oidc.roles_claim"))
         let (map, standard) = (roleMap("access.oidc.role_map"), roles("access.oidc.default_roles"))
+        let teams = teamMap("access.oidc.team_map")
+        if !teams.isEmpty, claim.isEmpty { report("access.oidc.team_map", "needs access.oidc.roles_claim") }
         let audience = text("access.oidc.audience")
         if issuer.isEmpty { return nil }
         if client.isEmpty {
@@ -66,6 +69,7 @@ extension SettingReader {
         settings.scopes = scopes
         settings.rolesClaim = claim.isEmpty ? nil : claim
         settings.roleMap = map
+        settings.teamMap = teams
         settings.defaultRoles = standard
         return settings
     }
@@ -89,14 +93,24 @@ extension SettingReader {
 
     /// Pairs such as `operators=cluster_admin`.
     private mutating func roleMap(_ key: String) -> [(group: String, role: Role)] {
+        groupPairs(key, of: "role").compactMap { group, name in role(name, of: key).map { (group: group, role: $0) } }
+    }
+
+    private mutating func teamMap(_ key: String) -> [(group: String, team: String)] {
+        groupPairs(key, of: "team").map { group, team in
+            if !TeamName.isValid(team) { report(key, "a team must be \(TeamName.expectation), not \(team)") }
+            return (group: group, team: team)
+        }
+    }
+
+    private mutating func groupPairs(_ key: String, of kind: String) -> [(String, String)] {
         list(key).compactMap { text in
-            // A group may have the character, a role has none.
+            // Only a group's name can contain an equals sign.
             guard let equals = text.lastIndex(of: "=") else {
-                report(key, "must be group=role, not \(text)")
+                report(key, "must be group=\(kind), not \(text)")
                 return nil
             }
-            let name = String(text[text.index(after: equals)...]).trimmed
-            return role(name, of: key).map { (group: String(text[..<equals]).trimmed, role: $0) }
+            return (String(text[..<equals]).trimmed, String(text[text.index(after: equals)...]).trimmed)
         }
     }
 
@@ -119,6 +133,7 @@ extension AccessServers {
             "    redirect_url: \"\(provider?.redirectURL ?? "")\"",
             "    roles_claim: \"\(provider?.rolesClaim ?? "")\"",
             "    role_map: [\(quoted((provider?.roleMap ?? []).map { "\($0.group)=\($0.role.rawValue)" }))]",
+            "    team_map: [\(quoted((provider?.teamMap ?? []).map { "\($0.group)=\($0.team)" }))]",
             "    default_roles: [\(quoted((provider?.defaultRoles ?? []).map(\.rawValue)))]",
             "  opa:", "    url: \"\(policyServer)\"", "    path: \"\(policyPath)\"",
             "    timeout_ms: \(policyMilliseconds)", "    token_file: \"\(policyTokenFile)\"",

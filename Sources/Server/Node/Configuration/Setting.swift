@@ -253,6 +253,9 @@ public struct Setting: Sendable {
             key: "access.oidc.role_map", kind: .list, standard: "",
             meaning: "Mapping from groups to roles, such as operators=cluster_admin."),
         Setting(
+            key: "access.oidc.team_map", kind: .list, standard: "",
+            meaning: "Mapping from the groups in roles_claim to teams, such as finance-dev=billing."),
+        Setting(
             key: "access.oidc.default_roles", kind: .list, standard: "",
             meaning: "Roles of every user that the identity provider authenticates, such as viewer. Empty: none."),
         Setting(

@@ -11,7 +11,8 @@ struct AutomationFeature: NodeFeature {
 
     init(_ settings: IntegrationSettings, on node: NodeParts, api: BaseAPI) {
         routeGroups = [AutomationRoutes(api.context, automation: node.automation, intake: api.submission)]
-        duties = node.stores.map { [IntegrationProjector(tables: $0.integrations).duty(on: node.cluster)] } ?? []
+        let mirrors = node.stores.map { [IntegrationProjector(tables: $0.integrations).duty(on: node.cluster)] } ?? []
+        duties = mirrors + [node.automation.revocationDuty]
         // Deliveries in flight get as much time to finish as running tasks.
         let dispatcher = Dispatcher(node.automation, intake: api.submission)
         services = [BackgroundService(until: .finishTasks) { await dispatcher.run(on: node.cluster) }]

@@ -1,3 +1,4 @@
+import Access
 import AgentRuntime
 import AnalysisKit
 import Inputs
@@ -5,6 +6,7 @@ import Storage
 
 /// The settings under `inputs`, `agents` and `secrets`.
 struct InputSettings: SettingGroup {
+    private static let microUSDPerCent: Int64 = 10_000
     private static let numbers: [(key: String, range: ClosedRange<Int>, standard: Int, meaning: String)] = [
         (
             "inputs.upload_megabytes", 1...1 << 20, FileLimits().uploadBytes >> 20,
@@ -49,11 +51,22 @@ struct InputSettings: SettingGroup {
             "agents.tool_megabytes", 256...1 << 20, Int(WorkerLimits().memoryBytes >> 20),
             "Memory limit for one tool process."
         ),
+        (
+            "agents.turns", 2...500, SourcePolicy().turns,
+            "Maximum number of model calls of a step whose model reads files."
+        ),
+        (
+            "agents.budget_cents", 1...1_000_000, Int(SourcePolicy().budgetMicroUSD / microUSDPerCent),
+            "Budget of such a step in US cents, if its task has no budget_usd."
+        ),
     ]
 
     static let all: [Setting] =
         numbers.map { Setting(key: $0.key, kind: .integer($0.range), standard: "\($0.standard)", meaning: $0.meaning) }
         + [
+            Setting(
+                key: "agents.send_source", kind: .flag, standard: "false",
+                meaning: "Let models read the files of a task's input, with secrets masked, and write patches."),
             Setting(
                 key: "inputs.scratch_directory", kind: .text, standard: "",
                 meaning: "Where fetched input is kept while a step runs. Empty: $TMPDIR or /tmp."),
@@ -64,6 +77,7 @@ struct InputSettings: SettingGroup {
         ]
 
     private let values: [String: Int]
+    private let sendsSource: Bool
     let scratchDirectory: String
     private let keyring: String
 
@@ -74,6 +88,7 @@ struct InputSettings: SettingGroup {
         where !path.isEmpty && !files.canRead(path) {
             reader.report(key, "cannot be read: \(path)")
         }
+        sendsSource = reader.flag("agents.send_source")
         scratchDirectory = scratch
         self.keyring = keyring
     }
@@ -107,6 +122,20 @@ struct InputSettings: SettingGroup {
             totalBytes: self["agents.total_megabytes"] << 20, dataBytes: self["agents.data_megabytes"] << 20)
     }
 
+    func sourcePolicy(under privacy: PrivacyPolicy) -> SourcePolicy {
+        var policy = SourcePolicy()
+        policy.sendsSource = sendsSource
+        policy.turns = self["agents.turns"]
+        policy.budgetMicroUSD = Int64(self["agents.budget_cents"]) * Self.microUSDPerCent
+        let hidden = PIIKind.allCases.filter { kind in
+            [TextDestination.providerEgress, .storedOutput].contains { privacy.redaction(of: kind, in: $0) != .keep }
+        }
+        let redactor = Redactor { hidden.contains($0) ? .replace : .keep }
+        policy.redact = { redactor.redact($0) }
+        policy.placeholders = hidden.map { $0.rawValue.uppercased() }.flatMap { ["<\($0)>", "<\($0):"] }
+        return policy
+    }
+
     var workers: WorkerLimits {
         var limits = WorkerLimits()
         limits.toolTime = .seconds(self["agents.tool_seconds"])
@@ -124,7 +153,7 @@ struct InputSettings: SettingGroup {
                 }
         }
         return lines("inputs") + ["  scratch_directory: \"\(scratchDirectory)\""] + lines("agents")
-            + ["secrets:", "  keyring_file: \"\(keyring)\""]
+            + ["  send_source: \(sendsSource)", "secrets:", "  keyring_file: \"\(keyring)\""]
     }
 }
 

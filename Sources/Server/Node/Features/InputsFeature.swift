@@ -1,5 +1,6 @@
 import API
 import APICore
+import Automation
 import Orchestration
 
 /// Uploads and named secrets.
@@ -9,6 +10,7 @@ struct InputsFeature: NodeFeature {
 
     init(_ settings: InputSettings, on node: NodeParts, api: BaseAPI) {
         routeGroups = [UploadRoutes(api.context, files: node.files), SecretRoutes(api.context, vault: node.vault)]
-        duties = [FileExpiry(node.files, cluster: node.cluster).duty]
+        let cluster = node.cluster
+        duties = [FileExpiry(node.files, cluster: cluster, keeping: { cluster.state.uploadsOfAutomation }).duty]
     }
 }

@@ -10,10 +10,15 @@ public struct IntegrationSettings: SettingGroup, Sendable {
         Setting(
             key: "integrations.allow_secret_files", kind: .flag, standard: "true",
             meaning: "Lets any task of the integration agent sign with a workspace file (parameters.secret_file)."),
+        Setting(
+            key: "integrations.use_proxy", kind: .flag, standard: "false",
+            meaning:
+                "Sends the requests of integrations through egress.proxy, which must then block internal addresses."),
     ]
 
     let publicURL: String
     public let allowsSecretFiles: Bool
+    let usesProxy: Bool
 
     init(_ reader: inout SettingReader, files: SettingFiles) {
         let url = reader.text("integrations.public_url")
@@ -22,11 +27,18 @@ public struct IntegrationSettings: SettingGroup, Sendable {
         }
         publicURL = url.hasSuffix("/") ? String(url.dropLast()) : url
         allowsSecretFiles = reader.flag("integrations.allow_secret_files")
+        usesProxy = reader.flag("integrations.use_proxy")
+        if usesProxy, reader.text("egress.proxy").isEmpty {
+            reader.report("integrations.use_proxy", "needs egress.proxy")
+        }
     }
 
     /// As lines of YAML.
     var description: [String] {
-        ["integrations:", "  public_url: \"\(publicURL)\"", "  allow_secret_files: \(allowsSecretFiles)"]
+        [
+            "integrations:", "  public_url: \"\(publicURL)\"", "  allow_secret_files: \(allowsSecretFiles)",
+            "  use_proxy: \(usesProxy)",
+        ]
     }
 }
 

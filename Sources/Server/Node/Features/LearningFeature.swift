@@ -12,7 +12,9 @@ struct LearningFeature: NodeFeature {
         let history = node.stores?.history
         routeGroups = [
             FeedbackRoutes(api.context, submission: api.submission, history: history),
-            ModelRoutes(api.context, learner: node.learner, store: history?.learning, sizes: api.sizes),
+            ModelRoutes(
+                api.context, learner: node.learner, store: history?.learning, sizes: api.sizes,
+                catalog: node.agents.catalog),
         ]
         let service = LearningService(
             node.learner, cluster: node.cluster, store: history?.learning, logger: node.logger)

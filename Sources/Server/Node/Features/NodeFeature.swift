@@ -33,6 +33,7 @@ enum NodeFeatures {
     /// Settings and health components are listed in this order.
     static let all: [any NodeFeature.Type] = [
         InputsFeature.self,
+        ObjectStoreFeature.self,
         AutomationFeature.self,
         CacheFeature.self,
         GraphFeature.self,
@@ -40,6 +41,7 @@ enum NodeFeatures {
         LearningFeature.self,
         WorkersFeature.self,
         JournalFeature.self,
+        SandboxFeature.self,
         DatabaseFeature.self,
     ]
 }

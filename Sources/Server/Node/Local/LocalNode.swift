@@ -82,6 +82,13 @@ public struct LocalNode: Sendable {
         }
     }
 
+    /// The ID of the built-in agent for a task type, if it writes patches.
+    public static func writingAgent(for taskType: String) -> String? {
+        let catalog = AgentCatalog.builtIn()
+        let agents = catalog.agents(for: TaskType(rawValue: taskType))
+        return agents.first { catalog.agent($0)?.declares(AgentDeclaration.fixParameter) == true }?.rawValue
+    }
+
     private static func isFixed(_ setting: String) -> Bool { fixedSettings.contains(where: setting.hasPrefix) }
 
     private var settings: JSONValue {
@@ -96,6 +103,7 @@ public struct LocalNode: Sendable {
                 "trusted_proxies": [],
             ],
             "journal": ["record_prompts": .bool(!isTemporary)],
+            "agents": ["send_source": true],
             "inputs": ["scratch_directory": .string(directory)],
             "admin": ["password_file": .string(passwordFile)],
             "postgres": ["url": .string(postgresURL ?? "")],

@@ -197,5 +197,11 @@ struct NodeMetrics: Sendable {
         registry.gauge(
             "amas_outbox_bytes", help: "Bytes not yet written to PostgreSQL.", unit: .bytes,
             sampledBy: { Double(cluster.state.outboxBytes) })
+        registry.gauge(
+            "amas_admission_used_ratio", help: "Share of admission_limit_bytes that is used.", unit: .ratio,
+            sampledBy: { Double(cluster.state.admittedBytes) / Double(cluster.state.settings.admissionLimitBytes) })
+        registry.gauge(
+            "amas_revoked_tasks", help: "Tasks that are held because their user or API key was revoked.",
+            sampledBy: { Double(cluster.state.revokedTaskCount) })
     }
 }

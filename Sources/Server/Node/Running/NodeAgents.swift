@@ -4,6 +4,7 @@ import Inputs
 public import MCP
 public import Orchestration
 import Providers
+import Telemetry
 
 /// The agents of this build, and what they work with.
 struct NodeAgents {
@@ -11,13 +12,16 @@ struct NodeAgents {
     let workspace: Workspace
     /// The processes in which tools run.
     let tools: ToolWorkers
+    let sandbox: Sandbox?
 
-    init(_ configuration: NodeConfiguration) throws(CommandFailure) {
+    init(_ configuration: NodeConfiguration, registry: MetricsRegistry) throws(CommandFailure) {
         // First: only a directory that exists can be closed to agents.
         configuration.scratch.clear()
         workspace = try CommandFailure.reporting {
             try Workspace(roots: configuration.workspaceRoots, closed: configuration.closedPaths)
         }
+        sandbox = try configuration[SandboxSettings.self].sandbox(
+            hiding: configuration.closedPaths + workspace.roots, registry: registry)
         catalog = AgentCatalog.builtIn(sources: configuration.domainSources)
         var limits = configuration.inputs.workers
         limits.processes = configuration.toolThreads

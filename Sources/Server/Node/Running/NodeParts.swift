@@ -37,6 +37,8 @@ final class NodeParts: Sendable {
     let redis: RedisClient?
     let cache: TieredCache
     let files: FileStore
+    /// Nil without `files.s3.endpoint`.
+    let objects: ObjectStore?
     let vault: SecretVault
     let automation: Automation
     let mcp: MCPServers
@@ -51,7 +53,7 @@ final class NodeParts: Sendable {
         self.cluster = cluster
         self.registry = registry
         self.logger = logger
-        agents = try NodeAgents(configuration)
+        agents = try NodeAgents(configuration, registry: registry)
         egress = EgressClient(
             configuration: configuration.egress, policy: configuration.egressPolicy, logger: logger,
             lookup: configuration.domainSources.hostLookup)
@@ -61,8 +63,9 @@ final class NodeParts: Sendable {
         var policy = configuration[JournalSettings.self].policy
         policy.redact = configuration.privacy.redactor(for: .storedOutput).redactDocument
         policy.vault = vault
+        objects = configuration.makeObjectStore(client: egress, registry: registry)
         let stores = try NodeStores(
-            configuration, cluster: cluster, journal: policy, registry: registry, logger: logger)
+            configuration, cluster: cluster, journal: policy, objects: objects, registry: registry, logger: logger)
         self.stores = stores
         journal = JournalRecorder(
             policy: policy, store: stores?.history.journal, state: { cluster.state }, registry: registry, logger: logger
@@ -81,7 +84,8 @@ final class NodeParts: Sendable {
         automation = Automation(
             log: ClusterAutomationLog(cluster), vault: vault, client: egress,
             owners: Owners(accounts: accounts.access, policy: accounts.policy),
-            publicURL: configuration.integrations.publicURL, registry: registry, logger: logger)
+            publicURL: configuration.integrations.publicURL, usesProxy: configuration.integrations.usesProxy,
+            registry: registry, logger: logger)
         mcp = MCPServers(
             configured: configuration[MCPSettings.self].servers, client: egress, vault: vault,
             tenant: Cluster.defaultTenant, version: Version.number, registry: registry)
@@ -96,6 +100,8 @@ final class NodeParts: Sendable {
             asking: providers.router, inputs: InputServices(fetcher: fetcher, files: files, vault: vault),
             redact: journal.policy.redact)
         runner.journal = journal
+        runner.source = configuration.inputs.sourcePolicy(under: configuration.privacy)
+        runner.sandbox = agents.sandbox
         runner.actions = automation.perform
         runner.remoteTools = MCPTools(
             mcp, state: { [cluster] in cluster.state },

@@ -18,8 +18,8 @@ struct NodeStores {
 
     /// Nil for a node without PostgreSQL.
     init?(
-        _ configuration: NodeConfiguration, cluster: Cluster, journal: JournalPolicy, registry: MetricsRegistry,
-        logger: Logger
+        _ configuration: NodeConfiguration, cluster: Cluster, journal: JournalPolicy, objects: ObjectStore?,
+        registry: MetricsRegistry, logger: Logger
     ) throws(CommandFailure) {
         guard let url = configuration.postgres else { return nil }
         let settings = try Self.settings(url)
@@ -50,6 +50,7 @@ struct NodeStores {
         directory = DirectoryTables(pool: reading)
         maintenance = Maintenance(pool: reading)
         files = PostgresFiles(pool: reading) { ClusterIdentity(cluster.state) }
+            .using(objects) { cluster.state.machineVersion >= ClusterState.journalSince }
     }
 
     private static func settings(_ url: String) throws(CommandFailure) -> PostgresConfiguration {

@@ -104,7 +104,7 @@ final class TestNode: Sendable {
                 MCPServerRoutes(context, mcp: nil),
                 MCPEndpoint(routes: api.routes, authorizer: api.authorizer, workers: workers.presence),
                 FeedbackRoutes(context, submission: api.submission, history: history),
-                ModelRoutes(context, learner: services.learner, store: history?.learning, sizes: api.sizes),
+                ModelRoutes(context, learner: services.learner, store: history?.learning, sizes: api.sizes, catalog: services.catalog),
                 WorkRoutes(context, workers: workers, tasks: api.tasks, files: files, journal: journal),
                 QueueRoutes(context, presence: workers.presence),
             ], health: { [] })

@@ -18,7 +18,8 @@ struct GraphSettingsTests {
         arguments: [
             ("bolt://db", "bolt://db:7687"), ("bolt://db:80/", "bolt://db:80"),
             ("bolt+s://[::1]", "bolt+s://[::1]:7687"),
-            ("neo4j://db", nil), ("bolt://user:password@db", nil), ("bolt://db/amas", nil), ("db:7687", nil),
+            ("neo4j://db", "neo4j://db:7687"), ("neo4j+s://db", "neo4j+s://db:7687"),
+            ("neo4j+ssc://db", nil), ("bolt://user:password@db", nil), ("bolt://db/amas", nil), ("db:7687", nil),
         ] as [(String, String?)])
     func urls(url: String, expected: String?) {
         let (settings, problems) = read("neo4j.url=\(url)")

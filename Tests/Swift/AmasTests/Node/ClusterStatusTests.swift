@@ -87,7 +87,8 @@ struct ClusterStatusTests {
             return
         }
         #expect(await wiped.wait() == 1)
-        let critical = try #require(wiped.error.split(separator: "\n").last { $0.contains("\"level\":\"critical\"") })
+        let critical = try #require(
+            wiped.error.split(separator: "\n").last { $0.contains("\"level\":\"critical\"") }, "\(wiped.error)")
         #expect(critical.contains("a different data directory on record for member 3"))
         #expect(critical.contains("amas cluster replace 3"))
         processes[3] = nil

@@ -83,17 +83,16 @@ struct LifeTests {
         let old = try nodes.serve(1, "http.balancer_milliseconds=3000")
         try await nodes.waitUntilReady([1: old])
         let newcomer = try nodes.serve(2)
+        let leaving = "this node is leaving the cluster: stopping tasks and closing clients"
+        // The new node must be killed while the old one waits for load balancers, or the replacement succeeds.
+        newcomer.signal(SIGKILL, once: old, logs: leaving)
         let replace = try BinaryProcess(
             [
                 "cluster", "replace", "1", "--with", "2", "--peer", "127.0.0.1:\(nodes.ports[1].peer)", "--url",
                 nodes.url(1),
             ], environment: nodes.environment(nodes.url(1)))
         defer { replace.signal(SIGKILL) }
-        #expect(
-            await TestNodes.eventually {
-                self.message(old.error, "this node is leaving the cluster: stopping tasks and closing clients")
-            })
-        newcomer.signal(SIGKILL)
+        #expect(await TestNodes.eventually { self.message(old.error, leaving) })
         #expect(
             await TestNodes.eventually {
                 self.message(old.error, "this node stays in the cluster after all: restarting")

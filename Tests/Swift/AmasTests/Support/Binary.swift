@@ -102,6 +102,20 @@ final class BinaryProcess: Sendable {
 
     func signal(_ number: Int32) { kill(pid, number) }
 
+    /// Sends a signal as soon as another process logs a text. A dedicated thread watches the log, because other tests
+    /// can occupy the concurrency pool for seconds.
+    func signal(_ number: Int32, once other: BinaryProcess, logs text: String) {
+        Thread.detachNewThread { [weak self, weak other] in
+            while let log = other?.error {
+                if log.contains(text) {
+                    self?.signal(number)
+                    return
+                }
+                Thread.sleep(forTimeInterval: 0.02)
+            }
+        }
+    }
+
     var output: String { Self.text(files + ".out") }
     var error: String { Self.text(files + ".err") }
 

@@ -57,6 +57,14 @@ extension ClusterProcesses {
         return ClusterView(reply)
     }
 
+    /// The view of the node that has applied the most, which includes every acknowledged write. `GET /api/v1/cluster`
+    /// reads local state, so an arbitrary node behind the load balancer may not have the last write yet.
+    func newestView() async -> ClusterView? {
+        var views: [ClusterView] = []
+        for port in ports { if let view = await view(port) { views.append(view) } }
+        return views.max { $0.applied < $1.applied }
+    }
+
     /// What a node says of a member; nil if it knows none of that name.
     func member(_ name: String, asSeenBy port: Int) async throws -> JSONValue? {
         let members = try await request(port, "GET", "/api/v1/cluster").json["members"]?.arrayValue ?? []
@@ -91,7 +99,7 @@ extension ClusterProcesses {
     /// Waits until nothing is left to do: every task has ended and PostgreSQL has all of them.
     func waitUntilQuiet(seconds: Int = 240) async throws {
         try await until("everything is done and written", seconds: seconds) {
-            guard let view = await view(balancerPort) else { return false }
+            guard let view = await newestView() else { return false }
             return view.unfinished == 0 && view.unpersisted == 0
         }
     }

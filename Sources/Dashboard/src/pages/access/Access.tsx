@@ -8,6 +8,8 @@ import { Field } from "../../components/Form";
 import { Card, Facts, Page, type Tab, Tabs } from "../../components/Layout";
 import { Audit } from "./Audit";
 import { Keys } from "./Keys";
+import { HeldWork } from "./StartedWork";
+import { Teams } from "./Teams";
 import { Users } from "./Users";
 
 export function Access(): ReactElement {
@@ -15,6 +17,8 @@ export function Access(): ReactElement {
   const tabs: Array<Tab | false> = [
     may("user:read") && { id: "users", label: "Users", content: <Users /> },
     { id: "keys", label: "API keys", content: <Keys /> },
+    { id: "teams", label: "Teams", content: <Teams /> },
+    may("user:admin") && { id: "held", label: "Held work", content: <HeldWork /> },
     { id: "roles", label: "Roles", content: <Roles /> },
     may("audit:read") && { id: "audit", label: "Audit log", content: <Audit /> },
   ];

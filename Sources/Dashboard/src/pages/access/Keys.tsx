@@ -9,6 +9,7 @@ import { Card } from "../../components/Layout";
 import { Table } from "../../components/Table";
 import { CodeBlock, Time } from "../../components/Values";
 import { Link, useLocation } from "../../router";
+import { StartedWork } from "./StartedWork";
 
 /** The caller's API keys, or with `?user=NAME` those of another user. */
 export function Keys(): ReactElement {
@@ -27,9 +28,10 @@ export function Keys(): ReactElement {
           (page) => page.api_keys,
         ),
   );
-  async function revoke(key_id: string): Promise<string> {
-    if (isOwn) await api("DELETE /api/v1/auth/api-keys/{key_id}", { path: { key_id } });
-    else await api("DELETE /api/v1/users/{name}/api-keys/{key_id}", { path: { name, key_id } });
+  async function revoke(key_id: string, successor: string): Promise<string> {
+    const query = { successor: successor || undefined };
+    if (isOwn) await api("DELETE /api/v1/auth/api-keys/{key_id}", { path: { key_id }, query });
+    else await api("DELETE /api/v1/users/{name}/api-keys/{key_id}", { path: { name, key_id }, query });
     if (secret?.includes(key_id)) setSecret(undefined);
     return "Revoked the key.";
   }
@@ -81,9 +83,25 @@ export function Keys(): ReactElement {
                     subject={key.title}
                     title={`Revoke ${key.title}?`}
                     isDestructive
-                    onConfirm={() => revoke(key.key_id)}
+                    onConfirm={(values) => revoke(key.key_id, values("successor"))}
                   >
-                    <p>Programs that use this key lose access at once.</p>
+                    <p>Programs that use this key lose access at once. It has started:</p>
+                    <StartedWork name={name} keyId={key.key_id} />
+                    <Field
+                      label="Successor"
+                      hint="It keeps the tasks, secrets, schedules and rules. Without one, they stop."
+                    >
+                      <select name="successor">
+                        <option value="">None</option>
+                        {all
+                          .filter((other) => other !== key)
+                          .map((other) => (
+                            <option key={other.key_id} value={other.key_id}>
+                              {other.title} ({other.key_id})
+                            </option>
+                          ))}
+                      </select>
+                    </Field>
                   </DialogButton>
                 ),
               },

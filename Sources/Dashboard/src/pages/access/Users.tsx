@@ -12,6 +12,7 @@ import { Table } from "../../components/Table";
 import { Badge } from "../../components/Values";
 import { none } from "../../format";
 import { Link } from "../../router";
+import { StartedWork } from "./StartedWork";
 
 type User = Schemas["User"];
 type Role = Schemas["NewUser"]["roles"][number];
@@ -69,8 +70,9 @@ export function Users(): ReactElement {
           >
             <p>
               {user.name === account.name ? "This is your own account. Your" : "Their"} logins and keys stop working,
-              and the name cannot be used again.
+              and the name cannot be used again. This stops:
             </p>
+            <StartedWork name={user.name} />
           </DialogButton>
         </>
       )}
@@ -100,6 +102,10 @@ export function Users(): ReactElement {
               },
               { header: "Roles", cell: (user) => user.roles.join(", ") || none },
               {
+                header: "Teams",
+                cell: (user) => [...new Set([...(user.teams ?? []), ...(user.group_teams ?? [])])].join(", ") || none,
+              },
+              {
                 header: "Login",
                 cell: (user) => (user.identity_provider ? "single sign-on" : user.has_password ? "password" : none),
               },
@@ -121,6 +127,9 @@ function UserDialog({ user, onClose }: { user?: User; onClose: () => void }): Re
       roles,
       display_name: values("display_name"),
       email: values("email"),
+      teams: values("teams")
+        .split(/[\s,]+/)
+        .filter(Boolean),
       password: values("password") || undefined,
       disabled: !!values("disabled"),
     };
@@ -146,6 +155,9 @@ function UserDialog({ user, onClose }: { user?: User; onClose: () => void }): Re
       </div>
       <Field label="Password" hint={`At least 12 characters. Empty: ${user ? "unchanged" : "single sign-on only"}.`}>
         <input name="password" type="password" autoComplete="new-password" minLength={12} />
+      </Field>
+      <Field label="Teams" hint="Separated by commas. Those of single sign-on groups are added.">
+        <input name="teams" autoCapitalize="none" defaultValue={user?.teams?.join(", ")} />
       </Field>
       <Choices
         legend="Roles"

@@ -10,6 +10,7 @@ import { Card, Page } from "../../components/Layout";
 import { Table } from "../../components/Table";
 import { Badge, CodeBlock, Time } from "../../components/Values";
 import { Events } from "./IntegrationPage";
+import { Owner } from "./Owner";
 import { Firing, PauseNotice, parseJSON, pretty, useIntegrations, usePlatforms } from "./shared";
 
 type Rule = Schemas["Rule"];
@@ -61,7 +62,7 @@ export function Rules(): ReactElement {
                     </>
                   ),
                 },
-                { header: "Owner", cell: (rule) => rule.owner },
+                { header: "Owner", cell: (rule) => <Owner of={rule} /> },
                 {
                   header: "Last fired",
                   cell: ({ last_firing: firing }) => (

@@ -12,6 +12,7 @@ import { Table } from "../../components/Table";
 import { Badge, Time } from "../../components/Values";
 import { count, dateTime, duration, none } from "../../format";
 import { Link, taskPath } from "../../router";
+import { Owner } from "./Owner";
 import { PauseNotice, parseJSON, pretty } from "./shared";
 
 type Schedule = Schemas["Schedule"];
@@ -53,7 +54,7 @@ export function Schedules(): ReactElement {
               empty="No schedules."
               columns={[
                 { header: "Schedule", kind: "main", cell: (one) => <Summary schedule={one} /> },
-                { header: "Owner", cell: (one) => one.owner },
+                { header: "Owner", cell: (one) => <Owner of={one} /> },
                 {
                   header: "Next",
                   cell: (one) => (one.enabled ? <Time value={one.next_times[0]} /> : <Badge status="paused" />),

@@ -2,6 +2,7 @@ import { type ReactElement, useState } from "react";
 import { api } from "../../api/client";
 import { type Progress, type Task, useAgents, useTaskPermission } from "../../api/resources";
 import { ActionButton, DialogButton } from "../../components/Dialog";
+import { Diff } from "../../components/Diff";
 import { Field } from "../../components/Form";
 import { Facts } from "../../components/Layout";
 import { TaskLink, Time } from "../../components/Values";
@@ -43,7 +44,9 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
   const agent = useAgents().data?.find((one) => one.agent_id === step.agent);
   // A running step has asked to take one action. The decision names the request, so it cannot apply to a later one.
   const request = step.approval?.request ?? undefined;
-  const parameters = { ...(request ? {} : task.parameters), ...step.approval?.parameters };
+  const parameters: Record<string, unknown> = { ...(request ? {} : task.parameters), ...step.approval?.parameters };
+  const patch = step.agent === "integration_agent" && request === "propose_patch" ? parameters.patch : undefined;
+  if (typeof patch === "string") parameters.patch = undefined;
   const path = { task_id: task.task_id };
   const subject = `step ${step.id} of ${task.title}`;
   return (
@@ -67,6 +70,7 @@ function Approval({ task, step, showsTask }: Props): ReactElement {
           ),
         }}
       />
+      {typeof patch === "string" && <Diff patch={patch} />}
       {showsTask && <Background task={task} />}
       {mayDecide ? (
         <div className="row">

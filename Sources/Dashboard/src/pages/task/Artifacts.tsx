@@ -1,6 +1,7 @@
 import type { ReactElement } from "react";
 import type { AgentResult } from "../../api/resources";
 import { Chart } from "../../components/Chart";
+import { Diff } from "../../components/Diff";
 import { Empty, ErrorBoundary } from "../../components/Feedback";
 import { Graph, type GraphNode } from "../../components/Graph";
 import { Card } from "../../components/Layout";
@@ -14,7 +15,7 @@ export function Artifacts({ results }: { results: Array<[step: string, result: A
   const all = results.flatMap(([step, result]) => (result.artifacts ?? []).map((artifact) => ({ step, artifact })));
   if (all.length === 0) return <Empty>This task has no charts or artifacts.</Empty>;
   return (
-    <div className="columns">
+    <div className={all.some(({ artifact }) => artifact.media_type === "text/x-diff") ? "stack" : "columns"}>
       {all.map(({ step, artifact }) => (
         <Card
           key={`${step} ${artifact.name}`}
@@ -41,6 +42,7 @@ export function Artifacts({ results }: { results: Array<[step: string, result: A
 }
 
 function Preview({ artifact: { name, media_type: type, content } }: { artifact: Artifact }): ReactElement {
+  if (type === "text/x-diff") return <Diff patch={content} />;
   const chart = type.startsWith("application/vnd.vegalite") && barChart(content);
   if (chart) return chart;
   const nodes = type === "text/vnd.mermaid" ? flowchart(content) : [];

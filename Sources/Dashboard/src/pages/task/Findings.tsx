@@ -18,6 +18,7 @@ function place({ path, line, pointer }: Finding["location"]): string {
 }
 
 const pageSize = 500;
+const modelRule = "model.review";
 
 export function Findings({ task }: { task: Task }): ReactElement {
   const results = Object.entries(task.agent_results);
@@ -70,7 +71,11 @@ export function Findings({ task }: { task: Task }): ReactElement {
         const counted =
           carried.filter(({ finding }) => finding.severity === severity).length +
           sum(results, ([, { finding_counts, findings }]) =>
-            Math.max(0, (finding_counts[severity] ?? 0) - findings.filter((one) => one.severity === severity).length),
+            Math.max(
+              0,
+              (finding_counts[severity] ?? 0) -
+                findings.filter((one) => one.severity === severity && one.rule !== modelRule).length,
+            ),
           );
         const total = last?.complete && !hasMore ? group.length : counted;
         if (total === 0) return null;
@@ -84,11 +89,14 @@ export function Findings({ task }: { task: Task }): ReactElement {
               <details key={finding.id} className="finding" open={finding === group[0]?.finding}>
                 <summary>
                   <span className="strong">{finding.title}</span> <code>{place(finding.location)}</code>
+                  {finding.rule === modelRule && <span className="muted"> · from the model</span>}
+                  {finding.doubt && <span className="muted"> · doubtful</span>}
                 </summary>
                 <Facts
                   items={{
                     Problem: finding.description,
                     Evidence: finding.evidence && <pre>{finding.evidence}</pre>,
+                    "The model's doubt": finding.doubt,
                     Remedy: finding.remediation,
                     Rule: [finding.rule, finding.cwe, `certainty: ${finding.certainty}`].filter(Boolean).join(" · "),
                     "Kind of file": finding.role !== "product" && finding.role,

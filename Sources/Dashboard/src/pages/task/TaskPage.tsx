@@ -66,7 +66,8 @@ export function TaskPage({ id }: { id: string }): ReactElement {
     <>
       <Badge status={task.status} />
       <span>
-        {task.task_type} · created by {task.created_by} <Time value={task.created_at} />
+        {task.task_type} · created by {task.created_by}
+        {task.team && ` for ${task.team}`} <Time value={task.created_at} />
       </span>
       <code>{task.task_id}</code>
       {may("analytics:read") && (

@@ -1,0 +1,91 @@
+/// Decides which due documents of one queue start.
+///
+/// Documents whose last attempt has failed take turns in slots of their own, so they hold up no other.
+struct DispatchSlots {
+    typealias Instant = ContinuousClock.Instant
+
+    struct Policy: Sendable {
+        var concurrency: Int
+        /// The shortest time between two starts.
+        var interval = Duration.zero
+        /// Whether a slow document gives up its slot. False if the concurrency protects a platform or an order.
+        var passesSlowWork = false
+    }
+
+    private struct Failures {
+        var count: Int
+        var last: Instant
+    }
+
+    static let tick = Duration.milliseconds(50)
+    static let slowAfter = Duration.milliseconds(250)
+    /// Bounds the documents in flight, including the slow ones.
+    static let maximumRunning = 512
+    /// A document with fewer failures than this is retried before the others.
+    private static let persistentFailures = 3
+
+    private var running: [String: Instant] = [:]
+    private var retrying: Set<String> = []
+    private var waiting: Set<String> = []
+    private var failures: [String: Failures] = [:]
+    private var nextStart: Instant
+
+    init(at now: Instant) { nextStart = now }
+
+    func isIdle(at now: Instant) -> Bool { running.isEmpty && retrying.isEmpty && waiting.isEmpty && nextStart <= now }
+
+    /// Returns the documents to start now, and gives each a slot.
+    /// - Parameter due: the IDs of all due documents, the earliest first.
+    mutating func start(among due: [String], _ policy: Policy, at now: Instant) -> Set<String> {
+        var started: Set<String> = []
+        var occupied = running.values.count { !policy.passesSlowWork || now - $0 < Self.slowAfter }
+        for id in due {
+            guard nextStart <= now, occupied < policy.concurrency, running.count < Self.maximumRunning else { break }
+            guard failures[id] == nil, !isBusy(id) else { continue }
+            running[id] = now
+            occupied += 1
+            started.insert(id)
+            pace(policy, at: now)
+        }
+        guard !failures.isEmpty, retrying.count < policy.concurrency else { return started }
+        let stillDue = Set(due)
+        failures = failures.filter { stillDue.contains($0.key) }
+        let turns = failures.filter { !isBusy($0.key) }.sorted {
+            ($0.value.count, $0.value.last) < ($1.value.count, $1.value.last)
+        }
+        for (id, _) in turns where nextStart <= now && retrying.count < policy.concurrency {
+            retrying.insert(id)
+            started.insert(id)
+            pace(policy, at: now)
+        }
+        return started
+    }
+
+    /// Records how an attempt has ended. The document does not start again before `release`.
+    mutating func record(_ progress: Dispatcher.Progress, of id: String, at now: Instant) {
+        switch progress {
+        case .blocked: return
+        case .now, .later:
+            failures[id] = nil
+            retrying.remove(id)
+        case .failed:
+            // A failed retry keeps its slot while it waits, which bounds the rate of retries.
+            failures[id] = Failures(count: min((failures[id]?.count ?? 0) + 1, Self.persistentFailures), last: now)
+        }
+        running[id] = nil
+        waiting.insert(id)
+    }
+
+    mutating func release(_ id: String) {
+        running[id] = nil
+        retrying.remove(id)
+        waiting.remove(id)
+    }
+
+    private func isBusy(_ id: String) -> Bool { running[id] != nil || retrying.contains(id) || waiting.contains(id) }
+
+    /// Within one tick, starts may catch up, so that the tick does not bound the rate.
+    private mutating func pace(_ policy: Policy, at now: Instant) {
+        nextStart = max(nextStart, now - (policy.interval < Self.tick ? Self.tick : .zero)) + policy.interval
+    }
+}

@@ -1,0 +1,234 @@
+"""Walks the route table with two managers. No route may show one's data to the other, or let the other change it."""
+
+import itertools
+import json
+import re
+from urllib.parse import urlencode
+
+import pytest
+from harness import eventually, unique
+from members import CODE, Member, catch_up, settings
+from websockets.sync.client import connect
+
+MARKER = "confidential_marker"
+# These would end the walk's login or stop the owner's rules. They return no object.
+NOT_CALLED = {"log_out", "pause_automation"}
+# A policy decides about tasks and their templates. Teams also own agents, queues, integrations and MCP servers.
+TASK_PARAMETERS = {
+    "task_id",
+    "schedule_id",
+    "rule_id",
+    "delivery_id",
+    "upload_id",
+    "secret_name",
+    "key_id",
+    "name",
+    "notification_id",
+}
+TEAM_PARAMETERS = TASK_PARAMETERS | {"agent_id", "queue", "integration_id", "server_name"}
+BODIES = {
+    "change_queue": {"max_per_minute": 1},
+    "give_feedback": {"score": 1},
+    "replace_secret": {"value": "v", "host": "example.org"},
+}
+
+
+class World:
+    """One of each object of the owner, with the marker in it."""
+
+    def __init__(self, cluster, outside, has_teams):
+        self.cluster = cluster
+        self.has_teams = has_teams
+        self.owner = owner = Member(cluster, unique("team"))
+        self.other = Member(cluster, unique("team"))
+        self.action = self.add_rule(self.other, unique("name"), outside)
+        self.name = name = unique(MARKER if has_teams else "name")
+        owner.api("POST", "/agents", {"name": name, "queue": name})
+        owner.api("POST", "/mcp/servers", {"name": name, "url": outside.url})
+        owner.api("POST", "/secrets", {"name": MARKER, "value": "made-up", "host": "example.org"})
+        owner.api("POST", "/schedules", {"name": MARKER, "cron": "@yearly", "task": {"title": MARKER, **CODE}})
+        self.add_rule(owner, name, outside, dedupe_key=MARKER + "{{task.id}}")
+        self.tasks = self.add_tasks(outside)
+        eventually(lambda: owner.api("GET", "/deliveries?status=delivered")["total"] == 3, "the deliveries")
+        eventually(lambda: owner.api("GET", "/notifications")["total"] == 4, "PostgreSQL")
+        eventually(lambda: owner.api("GET", "/analytics/tasks")["totals"]["count"] == len(self.tasks), "PostgreSQL")
+        self.values = {
+            **{parameter: [name] for parameter in ("agent_id", "queue", "integration_id", "rule_id", "server_name")},
+            "task_id": self.tasks,
+            "schedule_id": [MARKER],
+            "secret_name": [MARKER],
+            "name": [owner.name],
+            "key_id": [owner.with_key().key_id],
+            "upload_id": [owner.api("POST", f"/uploads?name={MARKER}.py", b"x = 1")["upload_id"]],
+            "delivery_id": [one["delivery_id"] for one in owner.api("GET", "/deliveries")["deliveries"]],
+            "notification_id": [owner.api("GET", "/notifications")["notifications"][0]["notification_id"]],
+            "query": [query["name"] for query in owner.api("GET", "/analytics/graph")["queries"]],
+            "tool_name": ["lookup"],
+            **{
+                parameter: ["1"]
+                for parameter in ("member_id", "provider_id", "model", "code", "platform", "trace_id", "path")
+            },
+        }
+        catch_up(cluster)
+
+    @staticmethod
+    def add_rule(member, name, outside, **fields):
+        member.api("POST", "/integrations", {"name": name, "platform": "n8n", "config": {"base_url": outside.url}})
+        action = {
+            "integration": name,
+            "action": "trigger_webhook",
+            "parameters": {"path": "p", "payload": {"title": "{{task.title}}"}},
+        }
+        member.api(
+            "POST",
+            "/rules",
+            {"name": name, "source": "tasks", "events": ["task.completed"], "action": action, **fields},
+        )
+        return action
+
+    def add_tasks(self, outside):
+        """An archived task, a completed one, a dead letter, one that awaits approval, and one with a worker."""
+        cluster, owner = self.cluster, self.owner
+        with settings(cluster, retained_limit_bytes=1):
+            archived = owner.submit(title=MARKER, callback_url=outside.url, **CODE)
+            cluster.wait_for(archived)
+            eventually(lambda: owner.api("GET", "/notifications")["total"], "PostgreSQL")
+            eventually(lambda: cluster.api("GET", "/cluster")["tasks"]["completed"] == 0, "the eviction")
+        completed = owner.submit(self.name, title=MARKER, depends_on=[archived])
+        owner.complete(owner.claim(self.name, 30)[0], MARKER).require_success("complete")
+        late = owner.submit(self.name, title=MARKER, deadline_seconds=0.1)
+        cluster.wait_for(late)
+        plan = {"steps": [{"id": MARKER, "agent": self.name, "requires_approval": True}]}
+        tasks = [
+            archived,
+            completed,
+            late,
+            owner.submit(self.name, title=MARKER, plan=plan),
+            owner.submit(self.name, title=MARKER),
+        ]
+        owner.claim(self.name, 30, worker=self.name)
+        return tasks
+
+    def requests(self):
+        """Yields (operation, method, path, the names of the path's parameters)."""
+        filters = {
+            "task_id": self.tasks[1],
+            "created_by": self.owner.name,
+            "team": self.owner.team,
+            "q": MARKER,
+            "integration": self.name,
+        }
+        for template, methods in self.cluster.send("GET", "/openapi.json").json["paths"].items():
+            names = re.findall(r"{(\w+)\*?}", template)
+            assert set(names) <= set(self.values), f"give the owner an object for {template}"
+            for values, (method, operation) in itertools.product(
+                itertools.product(*map(self.values.get, names)), methods.items()
+            ):
+                path = template.replace("*", "").format(**dict(zip(names, values, strict=True)))
+                known = {one.get("name") for one in operation.get("parameters", []) if one.get("in") == "query"}
+                for query in ["", *("?" + urlencode({name: filters[name]}) for name in sorted(known & set(filters)))]:
+                    yield operation["operationId"], method.upper(), path + query, set(names)
+        yield "list_integration_events", "GET", "/api/v1/integrations/tasks/events", set()
+        yield "list_integration_deliveries", "GET", "/api/v1/integrations/callback/deliveries", set()
+
+    def shown_in(self, response, request=""):
+        """An error may repeat what the request has named."""
+        return [text for text in [MARKER, *self.tasks] if text in response and text not in request]
+
+
+@pytest.fixture(scope="module", params=["teams", "policy"])
+def world(request, start, outside):
+    if request.param == "teams":
+        yield World(request.getfixturevalue("cluster"), outside, True)
+        return
+    with start("--nodes", "1", AMAS_ACCESS_OPA_URL=outside.url, AMAS_ACCESS_OPA_TIMEOUT_MS="10000") as cluster:
+        yield World(cluster, outside, False)
+
+
+def test_no_route_shows_or_changes_the_objects_of_another_user(world):
+    owned = TEAM_PARAMETERS if world.has_teams else TASK_PARAMETERS
+    faults = []
+    showing = set()
+    for operation, method, path, parameters in world.requests():
+        if operation in NOT_CALLED or (method == "DELETE" and parameters & (TEAM_PARAMETERS - owned)):
+            continue
+        # The owner reads first, which fills the caches.
+        if method == "GET" and world.shown_in(world.cluster.send(method, path, None, world.owner.token).text):
+            showing.add(operation)
+        body = None if method in ("GET", "DELETE") else BODIES.get(operation, {})
+        reply = world.cluster.send(method, path, body, world.other.token)
+        is_refused = reply.status in (403, 404)
+        if world.shown_in(reply.text, path if reply.status >= 400 else "") or (parameters & owned and not is_refused):
+            faults.append(f"{method} {path}: {reply.status} {reply.text[:200]}")
+    assert not faults, "\n".join(faults)
+    lists = {
+        "tasks",
+        "schedules",
+        "rules",
+        "deliveries",
+        "workers",
+        "dead_letters",
+        "error_groups",
+        "notifications",
+        "integration_events",
+    }
+    assert {f"list_{name}" for name in lists} | {"read_graph", "read_task"} <= showing
+
+
+def test_counts_leave_out_hidden_tasks(world):
+    for member, count in (world.owner, len(world.tasks)), (world.other, 0):
+        assert member.api("GET", "/tasks?counts=true")["total"] == count
+        assert member.api("GET", "/analytics/tasks")["totals"]["count"] == count
+        assert bool(member.api("GET", "/analytics/agents")["agents"]) == bool(count)
+        assert bool(member.api("GET", "/agents/code_analysis")["figures"]["count"]) == bool(count)
+
+
+def test_requests_cannot_refer_to_hidden_tasks(world):
+    for task in world.tasks[:2]:
+        dry_run = f"/rules/{world.action['integration']}/dry-run"
+        for path, body in [
+            ("/tasks", {"title": "t", "depends_on": [task], **CODE}),
+            ("/tasks", {"title": "t", "baseline_task_id": task, **CODE}),
+            ("/schedules", {"name": "s", "cron": "@daily", "task": {"title": "t", "baseline_task_id": task, **CODE}}),
+            (dry_run, {"task_id": task}),
+            (dry_run, {"event_id": world.owner.api("GET", "/integrations/tasks/events")["events"][0]["event_id"]}),
+        ]:
+            reply = world.other.send("POST", path, body)
+            assert reply.status in (403, 404, 422) and MARKER not in reply.text, (body, reply)
+        assert world.owner.api("POST", f"/rules/{world.name}/dry-run", {"task_id": task})["matches"]
+
+
+def test_mcp_tools(world):
+    def call(member, tool, **arguments):
+        message = {"jsonrpc": "2.0", "id": 1, "method": "tools/call", "params": {"name": tool, "arguments": arguments}}
+        headers = {"Accept": "application/json, text/event-stream"}
+        return world.cluster.send("POST", "/mcp", message, member.token, headers).json["result"]
+
+    assert MARKER in json.dumps(call(world.owner, "get_task", task_id=world.tasks[1]))
+    assert MARKER not in json.dumps(call(world.other, "list_agents"))
+    for tool, task in itertools.product(["get_task", "cancel_task"], world.tasks):
+        assert call(world.other, tool, task_id=task)["isError"]
+
+
+def test_websockets_show_no_snapshot_replay_or_live_event(world):
+    def received(member):
+        url = world.cluster.url.replace("http", "ws") + "/api/v1/ws"
+        with connect(url, additional_headers={"Authorization": f"Bearer {member.token}"}, proxy=None) as socket:
+            texts = []
+
+            def read_until(text):
+                texts.append(socket.recv(60))
+                while text not in texts[-1]:
+                    texts.append(socket.recv(60))
+
+            for channel in [f"task:{world.tasks[1]}", "agents", "tasks"]:
+                socket.send(json.dumps({"type": "subscribe", "channel": channel, "id": "request"}))
+                read_until('"request"')
+            since = {"epoch": json.loads(texts[-1])["epoch"], "offset": "0.0"}
+            socket.send(json.dumps({"type": "subscribe", "channel": "tasks", "since": since}))
+            world.owner.submit(title=MARKER, auto_execute=False, **CODE)
+            read_until(member.submit(auto_execute=False, **CODE))
+            return "".join(texts)
+
+    assert world.shown_in(received(world.owner)) == [MARKER, *world.tasks]
+    assert world.shown_in(received(world.other)) == []
