@@ -114,7 +114,7 @@ def populate(cluster: Cluster) -> dict[str, str]:
         "mcp": "mcp",
         "providers": "providers",
         "models": "models",
-        **{f"access-{tab}": f"access?tab={tab}" for tab in ("users", "keys", "roles", "audit")},
+        **{f"access-{tab}": f"access?tab={tab}" for tab in ("users", "keys", "teams", "held", "roles", "audit")},
     }
 
 

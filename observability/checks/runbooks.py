@@ -20,6 +20,8 @@ def exists(command):
             return (PROJECT / f"chaos/drills/{name}.yaml").is_file()
         case ["./cluster/rehearse", name]:
             return (PROJECT / f"cluster/rehearsals/{name}.sh").is_file()
+        case ["Tests/EndToEnd/run", name]:
+            return (PROJECT / f"Tests/EndToEnd/{name}").is_dir()
         case ["./cluster/swift", "test", "--filter", name]:
             return is_test(name)
     return False

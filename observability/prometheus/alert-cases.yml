@@ -56,6 +56,8 @@ AmasVersionSkew:
 AmasFileDescriptorsLow:
   process_open_fds: ["700+0", "900+0"]
   process_max_fds: "1000+0"
+AmasAdmissionFilling:
+  amas_admission_used_ratio: ["0.5+0", "0.75+0"]
 AmasAdmissionRejecting:
   amas_admission_rejections_total{reason="budget"}: ["0+0", "0+60"]
   amas_admission_rejections_total{reason="rate"}: "0+600"
@@ -121,6 +123,8 @@ AmasPostgresSlow:
   db_client_operation_duration_seconds_bucket{le="0.1"}: ["0+100", "0+50"]
   db_client_operation_duration_seconds_bucket{le="0.5"}: "0+100"
   db_client_operation_duration_seconds_bucket{le="+Inf"}: "0+100"
+AmasObjectStoreDown:
+  amas_object_store_failing: ["0 0 0 0 0 1 1 0+0", "1+0"]
 AmasRedisDown:
   amas_cache_redis_breaker_open: ["0 0 0 0 0 1 1 0+0", "1+0"]
 AmasEventLagHigh:

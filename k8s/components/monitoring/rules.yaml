@@ -263,6 +263,15 @@ spec:
         summary: 'Admission control is rejecting requests (reason: {{ $labels.reason }}).'
         runbook: observability/runbooks.md#amasadmissionrejecting
         dashboard: /d/amas-api
+    - alert: AmasAdmissionFilling
+      expr: max by (job) (amas_admission_used_ratio) > 0.7
+      for: 5m
+      labels:
+        severity: ticket
+      annotations:
+        summary: More than 70 % of the admission budget is used.
+        runbook: observability/runbooks.md#amasadmissionfilling
+        dashboard: /d/amas-api
     - alert: AmasTelemetryDropping
       expr: 'sum by (job, instance) (rate(amas_trace_spans_dropped_total[5m]))
 
@@ -497,6 +506,15 @@ spec:
       annotations:
         summary: PostgreSQL query p95 is above 200 ms.
         runbook: observability/runbooks.md#amaspostgresslow
+        dashboard: /d/amas-data
+    - alert: AmasObjectStoreDown
+      expr: max by (job) (avg_over_time(amas_object_store_failing[5m])) > 0.5
+      for: 5m
+      labels:
+        severity: page
+      annotations:
+        summary: At least one node cannot use the object store most of the time.
+        runbook: observability/runbooks.md#amasobjectstoredown
         dashboard: /d/amas-data
     - alert: AmasRedisDown
       expr: max by (job) (avg_over_time(amas_cache_redis_breaker_open[5m])) > 0.5
