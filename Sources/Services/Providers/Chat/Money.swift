@@ -38,14 +38,23 @@ public struct TokenUsage: Sendable, Hashable {
     public var cachedInput: Int?
     /// Of the output, those spent on reasoning, where it says.
     public var reasoning: Int?
+    /// The input tokens that were written to the provider's prompt cache.
+    public var cacheWrite: Int?
+    /// The part of `cacheWrite` that the provider keeps for an hour.
+    public var longCacheWrite: Int?
 
     /// Counts that no provider should send become the nearest that one could: sums of them stay far from overflowing.
-    public init(input: Int, output: Int, cachedInput: Int? = nil, reasoning: Int? = nil) {
+    public init(
+        input: Int, output: Int, cachedInput: Int? = nil, reasoning: Int? = nil, cacheWrite: Int? = nil,
+        longCacheWrite: Int? = nil
+    ) {
         func bounded(_ count: Int) -> Int { min(max(0, count), Self.greatestCount) }
         self.input = bounded(input)
         self.output = bounded(output)
         self.cachedInput = cachedInput.map(bounded)
         self.reasoning = reasoning.map(bounded)
+        self.cacheWrite = cacheWrite.map(bounded)
+        self.longCacheWrite = longCacheWrite.map(bounded)
     }
 
     private static let greatestCount = 1_000_000_000
@@ -54,14 +63,16 @@ public struct TokenUsage: Sendable, Hashable {
     func raised(to estimate: TokenUsage) -> TokenUsage {
         TokenUsage(
             input: max(input, estimate.input), output: max(output, estimate.output), cachedInput: cachedInput,
-            reasoning: reasoning)
+            reasoning: reasoning, cacheWrite: cacheWrite, longCacheWrite: longCacheWrite)
     }
 
     /// Saturates.
     public static func + (left: TokenUsage, right: TokenUsage) -> TokenUsage {
         TokenUsage(
             input: add(left.input, right.input), output: add(left.output, right.output),
-            cachedInput: add(left.cachedInput, right.cachedInput), reasoning: add(left.reasoning, right.reasoning))
+            cachedInput: add(left.cachedInput, right.cachedInput), reasoning: add(left.reasoning, right.reasoning),
+            cacheWrite: add(left.cacheWrite, right.cacheWrite),
+            longCacheWrite: add(left.longCacheWrite, right.longCacheWrite))
     }
 
     private static func add(_ left: Int, _ right: Int) -> Int {
@@ -80,6 +91,10 @@ public struct ProviderPrice: Sendable, Hashable {
     public var outputPerMillionTokens: MicroUSD
     /// Nil: the same as other input.
     public var cachedInputPerMillionTokens: MicroUSD?
+    /// The default is 1.25 times the input price.
+    public var cacheWritePerMillionTokens: MicroUSD?
+    /// The price of a write that is kept for an hour. The default is twice the input price.
+    public var longCacheWritePerMillionTokens: MicroUSD?
     public var longPrompt: LongPrompt?
 
     /// The prices of a whole call whose input has more than `tokens`. Cached input keeps its discount.
@@ -102,9 +117,15 @@ public struct ProviderPrice: Sendable, Hashable {
         let usual = Int128(inputPerMillionTokens.amount)
         let input = long.map { Int128($0.inputPerMillionTokens.amount) } ?? usual
         let output = Int128((long?.outputPerMillionTokens ?? outputPerMillionTokens).amount)
-        let cached = cachedInputPerMillionTokens.map { Int128($0.amount) * max(1, input) / max(1, usual) } ?? input
-        let cachedTokens = Int128(min(usage.cachedInput ?? 0, usage.input))
-        let total = (Int128(usage.input) - cachedTokens) * input + cachedTokens * cached + Int128(usage.output) * output
+        func scaled(_ price: MicroUSD?) -> Int128? { price.map { Int128($0.amount) * max(1, input) / max(1, usual) } }
+        let read = min(usage.cachedInput ?? 0, usage.input)
+        let written = min(usage.cacheWrite ?? 0, usage.input - read)
+        let writtenForLong = min(usage.longCacheWrite ?? 0, written)
+        var total = Int128(usage.input - read - written) * input
+        total += Int128(read) * (scaled(cachedInputPerMillionTokens) ?? input)
+        total += Int128(written - writtenForLong) * (scaled(cacheWritePerMillionTokens) ?? input * 5 / 4)
+        total += Int128(writtenForLong) * (scaled(longCacheWritePerMillionTokens) ?? input * 2)
+        total += Int128(usage.output) * output
         return MicroUSD(Int64(clamping: (total + 500_000) / 1_000_000))
     }
 }

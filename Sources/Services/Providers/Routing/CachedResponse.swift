@@ -14,7 +14,7 @@ extension CachedResponse {
         struct Call: Codable { var id, name, arguments: String }
         struct Usage: Codable {
             var input, output: Int
-            var cachedInput, reasoning: Int?
+            var cachedInput, reasoning, cacheWrite, longCacheWrite: Int?
         }
         enum Finish: Codable {
             case stop, length, contentFilter, toolCalls
@@ -47,7 +47,9 @@ extension CachedResponse {
             toolCalls: stored.toolCalls.map { ToolCall(id: $0.id, name: $0.name, arguments: $0.arguments) },
             model: stored.model, finish: finish,
             usage: stored.usage.map {
-                TokenUsage(input: $0.input, output: $0.output, cachedInput: $0.cachedInput, reasoning: $0.reasoning)
+                TokenUsage(
+                    input: $0.input, output: $0.output, cachedInput: $0.cachedInput, reasoning: $0.reasoning,
+                    cacheWrite: $0.cacheWrite, longCacheWrite: $0.longCacheWrite)
             })
         completion.refusal = stored.refusal
         provider = stored.provider
@@ -70,7 +72,9 @@ extension CachedResponse {
             toolCalls: completion.toolCalls.map { Stored.Call(id: $0.id, name: $0.name, arguments: $0.arguments) },
             finish: finish,
             usage: completion.usage.map {
-                Stored.Usage(input: $0.input, output: $0.output, cachedInput: $0.cachedInput, reasoning: $0.reasoning)
+                Stored.Usage(
+                    input: $0.input, output: $0.output, cachedInput: $0.cachedInput, reasoning: $0.reasoning,
+                    cacheWrite: $0.cacheWrite, longCacheWrite: $0.longCacheWrite)
             }, provider: provider, dropped: changes.dropped, isRedacted: changes.isRedacted,
             createdMicroseconds: created.microsecondsSince1970)
         return (try? JSONEncoder().encode(stored)).map(Array.init)

@@ -19,33 +19,3 @@ public struct RouterSettings: Sendable, Hashable {
 
     public init() {}
 }
-
-/// What one request asks of the router.
-public struct RoutingOptions: Sendable {
-    public var account: SpendingAccount
-    /// For all attempts together.
-    public var budget: Duration
-    /// Nil: as configured.
-    public var strategy: RoutingStrategy?
-    /// Only these, in the strategy's order; nil: all.
-    public var providers: [ProviderID]?
-    /// Whether `providers` also gives the order.
-    public var keepsOrder: Bool = false
-    /// After this time no provider is retried or waited for, though a running call may use the whole budget. Nil: the budget.
-    public var retryTime: Duration?
-    /// The caller's executor. Small chat calls stay on it, which saves two thread switches each.
-    public var executor: (any TaskExecutor)?
-    /// Asked before all others, if it can be.
-    public var preferred: ProviderID?
-    /// Providers that would cost more by an estimate are passed over; nil: no limit.
-    public var maximumCost: MicroUSD?
-    /// A request without an output limit gets one if its longest response would cost more than this.
-    public var hardCostLimit: MicroUSD?
-    /// How old an answer to the same request may be; nil: it is asked anew, and not kept.
-    public var cacheLifetime: Duration?
-
-    public init(account: SpendingAccount, budget: Duration = .seconds(60)) {
-        self.account = account
-        self.budget = budget
-    }
-}

@@ -64,7 +64,7 @@ struct ResponseCacheTests {
         slot(600).write(response)
         #expect(await slot(3).read(at: WallTime(microsecondsSince1970: 3_000_000)) == response)
         #expect(await slot(3).read(at: WallTime(microsecondsSince1970: 3_000_001)) == nil)
-        #expect([completion, completion.usage!, response.changes].map(fieldCount) == [7, 4, 2], "store new fields")
+        #expect([completion, completion.usage!, response.changes].map(fieldCount) == [7, 6, 2], "store new fields")
     }
 
     @Test("every field of a request is part of the key")
