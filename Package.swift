@@ -19,7 +19,9 @@ let settings: [SwiftSetting] = [
 let optimizedForSize: [SwiftSetting] = [.unsafeFlags(["-Osize"], .when(configuration: .release))]
 
 // For code that only waits for users and servers.
-let unoptimized: [SwiftSetting] = [.unsafeFlags(["-Onone", "-assert-config", "Release"], .when(configuration: .release))]
+let unoptimized: [SwiftSetting] = [
+    .unsafeFlags(["-Onone", "-assert-config", "Release"], .when(configuration: .release))
+]
 
 // For modules whose loops dominate the tests: optimizing them takes less time than it saves. Assertions stay on.
 let alwaysOptimized: [SwiftSetting] = [.unsafeFlags(["-O", "-assert-config", "Debug"], .when(configuration: .debug))]
@@ -126,7 +128,8 @@ let consensus: [Target] = [
 let services: [Target] = [
     room("AnalysisKit", imports: ["CExpat", "SecretFormats", "TextEncoding", yams], also: alwaysOptimized),
     room(
-        "Integrations", imports: ["AnalysisKit", "CCmark", "COpenSSL", "Digests", "Egress", "JSON", "Patches", "TextEncoding"],
+        "Integrations",
+        imports: ["AnalysisKit", "CCmark", "COpenSSL", "Digests", "Egress", "JSON", "Patches", "TextEncoding"],
         also: optimizedForSize),
     room(
         "AgentRuntime",
@@ -218,7 +221,8 @@ let server: [Target] = [
         "API",
         imports: [
             "APICore", "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON",
-            "Access", "Automation", "Cache", "Egress", "Graph", "Inputs", "Integrations", "Learning", "MCP", "Providers",
+            "Access", "Automation", "Cache", "Egress", "Graph", "Inputs", "Integrations", "Learning", "MCP",
+            "Providers",
             "Secrets", "Storage", "Telemetry", "TextEncoding", "Digests", "Workers", logging, protobuf, tracing,
             .product(name: "HummingbirdCore", package: "hummingbird"),
             .product(name: "HTTPTypes", package: "swift-http-types"),
@@ -230,9 +234,10 @@ let server: [Target] = [
     room(
         "Node",
         imports: [
-            "API", "APICore", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState", "Egress",
+            "API", "APICore", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState",
+            "Egress",
             "Automation", "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
-            "Bolt", "Cache", "Graph", "MCP", "RaftServer", "Redis", "Secrets", "SecurityAgents", "Workers",
+            "Bolt", "Cache", "Digests", "Graph", "MCP", "RaftServer", "Redis", "Secrets", "SecurityAgents", "Workers",
             "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
         ] + nio, also: optimizedForSize),
 ]
@@ -241,7 +246,8 @@ let command: [Target] = [
     room(
         "CLI",
         imports: [
-            "API", "APICore", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON", "Node",
+            "API", "APICore", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON",
+            "Node",
             "Orchestration", "Postgres", "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TextEncoding",
             "Graph", "Patches", "WriteAheadLog", logging, protobuf, yams,
             .product(name: "NIOHTTP1", package: "swift-nio"),
@@ -350,7 +356,8 @@ let testTargets: [Target] = [
         name: "DrillTests",
         dependencies: ["amas-drill", "LoopbackClient", "Programs", "RaftSimulation", "TestSupport"] + nio,
         swiftSettings: settings),
-    tests(of: "Integrations", with: ["AnalysisKit", "CCmark", "COpenSSL", "Digests", "Egress", "JSON", "TextEncoding"]),
+    tests(
+        of: "Integrations", with: ["AnalysisKit", "CCmark", "COpenSSL", "Digests", "Egress", "JSON", "TextEncoding"]),
     tests(of: "Automation", with: ["Integrations", "JSON"]),
     tests(of: "Learning"),
     tests(of: "Bolt", with: ["LoopbackServer", "TestSupport"] + nio),
@@ -359,18 +366,23 @@ let testTargets: [Target] = [
     .testTarget(name: "BenchTests", dependencies: ["amas-bench", "TestSupport"], swiftSettings: settings),
     tests(
         of: "Storage",
-        with: ["TestSupport", "LoopbackServer", "Postgres", "ClusterState", "Raft", "Secrets", "Telemetry", logging, protobuf]),
+        with: [
+            "TestSupport", "LoopbackServer", "Postgres", "ClusterState", "Raft", "Secrets", "Telemetry", logging,
+            protobuf,
+        ]),
     .testTarget(
         name: "AgentsTests",
         dependencies: agentBase + agentModules + [
-            "CArchive", "CCmark", "Digests", "Integrations", "LoopbackServer", "PlantedFaults", "TestSupport", "faulty-worker",
+            "CArchive", "CCmark", "Digests", "Integrations", "LoopbackServer", "PlantedFaults", "TestSupport",
+            "faulty-worker",
             "Patches", logging,
         ],
         swiftSettings: settings),
     tests(
         of: "Access",
         with: [
-            "ClusterState", "Digests", "Egress", "LoopbackServer", "Raft", "RaftServer", "TestSupport", logging, protobuf,
+            "ClusterState", "Digests", "Egress", "LoopbackServer", "Raft", "RaftServer", "TestSupport", logging,
+            protobuf,
         ]),
     tests(
         of: "Orchestration",
@@ -402,7 +414,8 @@ let testTargets: [Target] = [
     tests(
         of: "amas",
         with: [
-            "Bolt", "BuiltinAgents", "CLI", "Node", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform", "LoopbackClient",
+            "Bolt", "BuiltinAgents", "CLI", "Node", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform",
+            "LoopbackClient",
             "API", "APICore", "Automation", "ClusterState", "Orchestration", "Postgres", "Storage", protobuf,
             "LoopbackServer", "PlantedFaults", "Raft", "RaftServer",
             "TestSupport", "TextEncoding", "provider-sim", logging,

@@ -79,6 +79,12 @@ public struct JSONWriter: Sendable {
         bytes.append(contentsOf: digits.utf8)
     }
 
+    /// Copies a value that the parser has already checked.
+    mutating func verbatim(_ text: ArraySlice<UInt8>) {
+        separate()
+        bytes.append(contentsOf: text)
+    }
+
     /// The shortest digits that read back as the same number; null for what JSON has no number for.
     public mutating func number(_ value: Double) {
         guard value.isFinite else { return null() }

@@ -37,7 +37,10 @@ public struct APILimits: Sendable {
     public var requestsInFlight = 4_096
     public var bodyBytes = 1 << 20
     /// Of a question to a model: a million tokens and more.
-    public var promptBytes = 4 << 20
+    public var promptBytes = 32 << 20
+    /// The bodies of all model requests in progress on this node.
+    public var promptBytesInFlight = 512 << 20
+    public var promptValues = 4 << 20
     /// `parameters` of a task or a step, as JSON text.
     public var parametersBytes = 1 << 20
     public var jsonDepth = 64
@@ -216,7 +219,7 @@ extension APILimits {
         var limits = json
         limits.stringBytes = promptBytes
         // A token array has a value for every few bytes.
-        limits.values = promptBytes
+        limits.values = promptValues
         limits.takesNUL = true
         return limits
     }

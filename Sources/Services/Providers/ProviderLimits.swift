@@ -5,13 +5,13 @@ import JSON
 /// | Limit | Default | Beyond it |
 /// |---|---|---|
 /// | `providers`, `keysPerProvider` | 64, 16 | the configuration is refused |
-/// | `messages`, `promptBytes` | 4,096, 4 MiB | the request is refused |
-/// | `stopSequences`, `toolDefinitions` | 4, 128 | the request is refused |
+/// | `messages`, `promptBytes` | 100,000, 256 MiB | the request is refused |
+/// | `stopSequences`, `toolDefinitions` | 4, 2,048 | the request is refused |
 /// | `embeddingInputs` | 2,048 | the request is refused |
 /// | `responseBytes`, `embeddingResponseBytes` | 4 MiB, 32 MiB | the attempt fails with `tooLarge` |
 /// | `streamBytes` | 64 MiB of a streamed answer, with what wraps it | the attempt fails with `tooLarge` |
-/// | `longestStream` | 1 h | a streamed answer ends with a time-out, however lively it is |
-/// | `streamLineBytes` | 1 MiB for a line and for a message of a stream | the attempt fails with `tooLarge` |
+/// | `longestStream` | 24 h | a streamed answer ends with a time-out, however lively it is |
+/// | `streamLineBytes` | 4 MiB for a line and for a message of a stream | the attempt fails with `tooLarge` |
 /// | `toolCalls` | 128 in a streamed answer | the attempt fails with `tooLarge` |
 /// | `jsonDepth` | 64 containers in each other | what a provider sent is not JSON |
 /// | `errorBodyBytes` | 64 KiB of a refused stream's body | the rest is not read |
@@ -26,10 +26,10 @@ import JSON
 public struct ProviderLimits: Sendable, Equatable {
     public var providers = 64
     public var keysPerProvider = 16
-    public var messages = 4_096
-    public var promptBytes = 4 << 20
+    public var messages = 100_000
+    public var promptBytes = 256 << 20
     public var stopSequences = 4
-    public var toolDefinitions = 128
+    public var toolDefinitions = 2_048
     public var embeddingInputs = 2_048
     /// Inputs per call to a provider: their vectors fit in `embeddingResponseBytes` even as decimal numbers.
     public var embeddingBatch = 256
@@ -42,8 +42,8 @@ public struct ProviderLimits: Sendable, Equatable {
     public var responseBytes = 4 << 20
     public var embeddingResponseBytes = 32 << 20
     public var streamBytes = 64 << 20
-    public var longestStream: Duration = .seconds(3_600)
-    public var streamLineBytes = 1 << 20
+    public var longestStream: Duration = .seconds(86_400)
+    public var streamLineBytes = 4 << 20
     public var toolCalls = 128
     /// A property of the type, because JSON is read where no limits are at hand.
     public static let jsonDepth = JSONLimits.lenient.depth

@@ -44,7 +44,7 @@ extension ChatCompletionsFormat {
             return try parts.map { part throws(Problem) in
                 if let text = part["text"]?.stringValue ?? part["refusal"]?.stringValue { return .text(text) }
                 guard let image = part["image_url"], message["role"]?.stringValue == "user" else {
-                    throw .badRequest(field(), "supports only text parts, and image_url parts in a user's message")
+                    return try .other(part, fileData: part["file"]?["file_data"], field())
                 }
                 return try .image(url: image["url"]?.stringValue, detail: image["detail"]?.stringValue, field())
             }

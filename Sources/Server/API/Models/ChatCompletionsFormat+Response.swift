@@ -59,8 +59,13 @@ extension ChatCompletionsFormat {
                 json.field("prompt_tokens", usage.input)
                 json.field("completion_tokens", usage.output)
                 json.field("total_tokens", (usage + TokenUsage(input: usage.output, output: 0)).input)
-                if let cached = usage.cachedInput {
-                    json.field("prompt_tokens_details", object: { $0.field("cached_tokens", cached) })
+                if usage.cachedInput != nil || usage.cacheWrite != nil {
+                    json.field(
+                        "prompt_tokens_details",
+                        object: { json in
+                            json.field("cached_tokens", usage.cachedInput ?? 0)
+                            if let written = usage.cacheWrite { json.field("cache_write_tokens", written) }
+                        })
                 }
                 if let reasoning = usage.reasoning {
                     json.field("completion_tokens_details", object: { $0.field("reasoning_tokens", reasoning) })

@@ -7,6 +7,28 @@ extension ChatCompletionsFormat {
         Stream(identity, model: model, includesUsage: includesUsage)
     }
 
+    static func streamEnd(_ usage: TokenUsage?, model: String, _ identity: ResponseIdentity) -> [UInt8] {
+        var text: [UInt8] = []
+        if let usage {
+            let chunk = JSONWriter.document { json in
+                json.object { json in
+                    head("chat.completion.chunk", model, identity, &json)
+                    json.field("choices", array: { _ in })
+                    Self.usage(usage, &json)
+                }
+            }
+            text.appendEvent(nil, data: chunk)
+        }
+        text.appendEvent(nil, data: Array("[DONE]".utf8))
+        return text
+    }
+
+    static func errorEvent(_ problem: Problem) -> [UInt8] {
+        var text: [UInt8] = []
+        text.appendEvent(nil, data: JSONWriter.document { $0.object { problem.openAIError(&$0) } })
+        return text
+    }
+
     /// The events of a stream, each with the bytes that are the same in all.
     struct Stream: StreamEncoder {
         private let identity: ResponseIdentity
@@ -41,7 +63,7 @@ extension ChatCompletionsFormat {
                         }
                     }
                 case .model(let name): model = name
-                case .usage: break
+                case .usage, .original: break
                 case .finish(let reason): finish = reason
                 }
             }
@@ -52,16 +74,7 @@ extension ChatCompletionsFormat {
         mutating func end(usage: TokenUsage) -> [UInt8] {
             var text: [UInt8] = []
             delta(&text, finish: finish) { _ in }
-            if includesUsage {
-                Self.event(&text) { json in
-                    json.object { json in
-                        ChatCompletionsFormat.head("chat.completion.chunk", model, identity, &json)
-                        json.field("choices", array: { _ in })
-                        ChatCompletionsFormat.usage(usage, &json)
-                    }
-                }
-            }
-            return text + Array("data: [DONE]\n\n".utf8)
+            return text + streamEnd(includesUsage ? usage : nil, model: model, identity)
         }
 
         private mutating func delta(
@@ -89,17 +102,6 @@ extension ChatCompletionsFormat {
             text += Array(",\"finish_reason\":\(reason)}]}\n\n".utf8)
         }
 
-        private static func event(_ text: inout [UInt8], _ body: (inout JSONWriter) -> Void) {
-            text += Array("data: ".utf8)
-            text += JSONWriter.document(body)
-            text += Array("\n\n".utf8)
-        }
-
-        /// What has ended the answer before its end.
-        func fail(_ problem: Problem) -> [UInt8] {
-            var text: [UInt8] = []
-            Self.event(&text) { $0.object { problem.openAIError(&$0) } }
-            return text
-        }
+        func fail(_ problem: Problem) -> [UInt8] { errorEvent(problem) }
     }
 }

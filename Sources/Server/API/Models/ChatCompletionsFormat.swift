@@ -6,7 +6,9 @@ import Providers
 ///
 /// What would change the kind of response, and no provider of ours can be asked for, is refused.
 struct ChatCompletionsFormat: ClientFormat {
-    /// Parameters that only tune the model. Others could change the model, the price or the vendor's retention of data.
+    static let dialect = Dialect.openAIChat
+
+    /// The parameters that a translation keeps for OpenAI's dialects. They only tune the model.
     static let forwarded: Set<String> = [
         "chat_template_kwargs", "enable_thinking", "frequency_penalty", "logit_bias", "min_p", "parallel_tool_calls",
         "prediction", "presence_penalty", "prompt_cache_key", "reasoning", "reasoning_effort", "repetition_penalty",
@@ -50,10 +52,15 @@ struct ChatCompletionsFormat: ClientFormat {
         case "response_format": request.chat.format = try Self.format(value, schema: value["json_schema"], name)
         case "n":
             guard try value.whole(name) == 1 else { throw .badRequest(name, "more than one choice is not supported") }
-        case "logprobs": if try value.flag(name) { throw .badRequest(name, "is not supported") }
+        case "logprobs":
+            if try value.flag(name) {
+                request.require(name, orFail: .badRequest(name, "needs a provider of the openai dialect"))
+            }
         case "modalities":
             guard try value.texts(name) == ["text"] else { throw .badRequest(name, "only text output is supported") }
-        case "audio", "web_search_options": throw .badRequest(name, "is not supported")
+        case "web_search_options":
+            request.require(name, orFail: .badRequest(name, "is not in allow_parameters of any provider of this model"))
+        case "audio": throw .badRequest(name, "is not supported")
         case "functions", "function_call": throw .badRequest(name, "is deprecated: use tools and tool_choice")
         default: request.forward(name, JSONValue(value), to: .openAIChat, ifAmong: Self.forwarded)
         }

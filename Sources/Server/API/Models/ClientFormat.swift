@@ -9,8 +9,25 @@ struct ModelRequest: Sendable {
     var isStream: Bool = false
     /// The client wants only the first of the model's tool calls.
     var takesOneToolCall: Bool = false
-    /// The parameters that no provider receives.
+    /// The parameters that a translation leaves out.
     var dropped: [String] = []
+    /// The parameters that only a forwarded request can have, each with the error if no provider accepts it.
+    private(set) var essential: [(name: String, problem: Problem)] = []
+    private var toolPositions: [String: Int] = [:]
+
+    mutating func require(_ name: String, orFail problem: Problem) {
+        if !essential.contains(where: { $0.name == name }) { essential.append((name, problem)) }
+    }
+
+    /// A conversation can define a tool again, and providers reject duplicate names.
+    mutating func offer(_ tool: ToolDefinition) {
+        if let position = toolPositions[tool.name] {
+            chat.tools[position] = tool
+        } else {
+            toolPositions[tool.name] = chat.tools.count
+            chat.tools.append(tool)
+        }
+    }
 
     /// Keeps a parameter for providers of the client's dialect if it is one of `allowed`, and drops it otherwise.
     mutating func forward(_ name: String, _ value: JSONValue, to dialect: Dialect, ifAmong allowed: Set<String>) {
@@ -33,11 +50,18 @@ struct ResponseIdentity: Sendable {
 /// One vendor's chat API as its clients speak it: a translation to `ModelRequest`, and back from the router's results.
 protocol ClientFormat: Sendable {
     associatedtype Stream: StreamEncoder
+    associatedtype Relay: StreamEncoder
+
+    static var dialect: Dialect { get }
 
     init(_ members: [JSONMember]) throws(Problem)
     var request: ModelRequest { get }
     func response(_ completion: ChatCompletion, _ identity: ResponseIdentity) -> [UInt8]
     func stream(model: String, _ identity: ResponseIdentity) -> Stream
+    /// Adds what a provider's own response lacks.
+    func repair(_ response: inout JSONNode, _ completion: ChatCompletion, _ identity: ResponseIdentity)
+    /// Returns the encoder for a provider's own stream.
+    func relay(model: String, _ identity: ResponseIdentity, restorer: PlaceholderRestorer?) -> Relay
 }
 
 /// Encodes a streamed response as server-sent events.
@@ -45,12 +69,21 @@ protocol StreamEncoder {
     /// May be empty.
     mutating func encode(_ events: [ChatEvent]) -> [UInt8]
     /// After the last event.
-    mutating func end(usage: TokenUsage) -> [UInt8]
+    mutating func end(usage: TokenUsage) throws(Problem) -> [UInt8]
     /// Instead of `end`.
     mutating func fail(_ problem: Problem) -> [UInt8]
 }
 
 extension [UInt8] {
+    /// A line break in JSON text is white space, but would end the event's field.
+    mutating func appendEvent(_ type: String?, data: [UInt8]) {
+        let lineFeed = UInt8(ascii: "\n")
+        if let type, !type.isEmpty, !type.contains(where: \.isNewline) { self += "event: \(type)\n".utf8 }
+        self += "data: ".utf8
+        self += data.contains(lineFeed) ? data.filter { $0 != lineFeed } : data
+        self += "\n\n".utf8
+    }
+
     /// Appends an event whose data is a JSON object with the member `type`.
     mutating func appendEvent(_ type: String, _ body: (inout JSONWriter) -> Void) {
         self += "event: \(type)\ndata: ".utf8
@@ -81,6 +114,15 @@ extension JSONNode {
 }
 
 extension ContentPart {
+    /// A part of OpenAI's formats that is neither text nor an image.
+    static func other(_ part: JSONNode, fileData: JSONNode?, _ field: String) throws(Problem) -> ContentPart {
+        let kind = try part.required("type", in: field)
+        guard !kind.hasSuffix("text") else { throw .badRequest("\(field).text", "must be a string") }
+        let data = fileData?.stringValue ?? ""
+        let pdf = data.hasPrefix(FileSource.pdfPrefix) ? String(data.dropFirst(FileSource.pdfPrefix.count)) : nil
+        return .file(FileSource(kind: kind, pdf: pdf))
+    }
+
     static func image(url: String?, detail: String? = nil, _ field: String) throws(Problem) -> ContentPart {
         guard let image = url.flatMap({ ImageSource(url: $0, detail: detail) }) else {
             throw .badRequest(field, "has an image that is neither an http(s) URL nor base64 data")
@@ -98,6 +140,9 @@ extension ChatMessage {
     /// A tool's result. Most providers take no image there, so its images follow as a user's message.
     static func toolResult(_ parts: [ContentPart], for id: String) -> (result: ChatMessage, images: [ContentPart]) {
         var result = ChatMessage(.tool, parts: parts.filter { $0.text != nil })
+        if result.text.isEmpty, parts.contains(where: { $0.text == nil }) {
+            result.text = "The result is attached to the next message."
+        }
         result.toolCallID = id
         return (result, parts.filter { $0.text == nil })
     }

@@ -8,12 +8,12 @@ import Telemetry
 extension GatewayRoutes {
     /// `POST /v1/chat/completions`, `/v1/responses` and `/v1/messages`
     func chat<Format: ClientFormat>(_ call: Call, as type: Format.Type) async throws(Problem) -> Answer {
-        let format = try Format(try promptBody(call))
-        let request = format.request
+        let (format, request) = try await read(call, as: type)
         let choice = try ModelChoice(request.model, among: router.providers, aliases: router.settings.aliases) {
             $0.chatModels
         }
         var options = try RoutingOptions(call, choice, limits)
+        try requireEssentialParameters(of: request, options)
         let meter = try await TaskMeter(call, on: cluster, journal: journal, prompt: request.chat.messages, &options) {
             router.estimatedCosts(of: request.chat, $0)
         }
@@ -23,15 +23,16 @@ extension GatewayRoutes {
                 let opened = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
                     try await router.stream(request.chat, options)
                 }
-                return stream(opened, format, identity, meter)
+                return stream(opened, format, identity, redacting(meter, request, opened.provider, opened.changes))
             }
             var completion = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
                 try await router.complete(request.chat, options)
             }
-            await meter?.book(completion, model: completion.value.model, response: completion.value)
+            await redacting(meter, request, completion.provider, completion.changes)?.book(
+                completion, model: completion.value.model, response: completion.value)
             if request.takesOneToolCall { completion.value.toolCalls = Array(completion.value.toolCalls.prefix(1)) }
-            completion.changes.dropped += request.dropped
-            return described(.json(format.response(completion.value, identity)), completion)
+            if !completion.changes.isForwarded { completion.changes.dropped += request.dropped }
+            return described(.json(format.body(of: completion, identity)), completion)
         } catch {
             throw await meter?.book(error) ?? Problem(error, of: router)
         }
@@ -39,47 +40,48 @@ extension GatewayRoutes {
 
     /// `POST /v1/messages/count_tokens`
     func countTokens(_ call: Call) async throws(Problem) -> Answer {
-        let tokens = try MessagesFormat(try promptBody(call)).request.chat.estimatedTokens
+        let tokens = try await read(call, as: MessagesFormat.self).request.chat.estimatedTokens
         return .json { $0.field("input_tokens", max(1, tokens)) }
     }
 
-    private func stream(_ stream: RoutedStream, _ format: some ClientFormat, _ identity: ResponseIdentity, _ meter: TaskMeter?) -> Answer {
-        var head = Answer.stream(type: "text/event-stream") { write in
-            var encoder = format.stream(model: stream.model, identity)
-            var response = meter?.recordsResponse == true ? ChatCompletion() : nil
-            var interruption: String? = "the client closed the stream"
-            defer {
-                if let meter, let interruption {
-                    Task { [response] in await meter.book(stream, response: response, interruption: interruption) }
-                }
-            }
-            while true {
-                var events: [ChatEvent]?
-                do throws(ProviderFailure) {
-                    events = try await meter.whileLeased { () async throws(ProviderFailure) in try await stream.events() }
-                } catch {
-                    let problem =
-                        meter?.endOfLease
-                        ?? Problem(.providersFailed, "the stream from \(stream.provider) was interrupted: \(error.detail)")
-                    interruption = problem.detail ?? ""
-                    return try await write(encoder.fail(problem))
-                }
-                for event in events ?? [] { response?.append(event) }
-                if format.request.takesOneToolCall { events?.removeAll { $0.isLaterToolCall } }
-                guard let events else { break }
-                let text = encoder.encode(events)
-                if !text.isEmpty { try await write(text) }
-            }
-            interruption = nil
-            await meter?.book(stream, response: response, interruption: nil)
-            try await write(encoder.end(usage: stream.usage))
+    /// A longer body takes too long to parse on an event loop.
+    private static let inlineBodyBytes = 256 << 10
+
+    private func read<Format: ClientFormat>(_ call: Call, as type: Format.Type) async throws(Problem) -> (
+        format: Format, request: ModelRequest
+    ) {
+        guard call.body.count > Self.inlineBodyBytes else { return try parse(call) }
+        return try await Problem.offLoop { try parse(call) }
+    }
+
+    private func parse<Format: ClientFormat>(_ call: Call) throws(Problem) -> (format: Format, request: ModelRequest) {
+        let members = try promptBody(call)
+        let format = try Format(members)
+        var request = format.request
+        let body = JSONNode(value: .object(members), range: call.body.indices)
+        var original = OriginalRequest(Format.dialect, body: body, source: call.body) {
+            HTTPField.Name($0).flatMap(call.header)
         }
-        head.headers[.amasProvider] = stream.provider.text
-        head.headers[.amasAttempts] = String(stream.attempts.count(where: \.wasMade))
-        var changes = stream.changes
-        changes.dropped += format.request.dropped
-        head.report(changes)
-        return head
+        original.essentialParameters = request.essential.map(\.name)
+        request.chat.original = original
+        request.chat.placeholderOwner = "\(call.tenant)/\(call.caller.name)"
+        return (format, request)
+    }
+
+    private func requireEssentialParameters(of request: ModelRequest, _ options: RoutingOptions) throws(Problem) {
+        guard let first = request.essential.first, let original = request.chat.original else { return }
+        let missing = router.providers(allowedBy: options).map(original.unsupportedParameter)
+        guard !missing.contains(nil) else { return }
+        throw (request.essential.first { missing.contains($0.name) } ?? first).problem
+    }
+
+    /// The journal gets the prompt with placeholders, because a restored value may no longer be detectable.
+    private func redacting(
+        _ meter: TaskMeter?, _ request: ModelRequest, _ provider: ProviderID, _ changes: RequestChanges
+    ) -> TaskMeter? {
+        guard var meter, meter.recordsResponse, changes.isRedacted else { return meter }
+        meter.prompt = router.redacted(request.chat, for: provider, asForwarded: false)?.messages ?? []
+        return meter
     }
 
     /// What the providers' answers have in common.
@@ -108,7 +110,7 @@ extension GatewayRoutes {
 }
 
 extension Answer {
-    fileprivate mutating func report(_ changes: RequestChanges) {
+    mutating func report(_ changes: RequestChanges) {
         if changes.isRedacted { headers[.amasRedacted] = "true" }
         guard !changes.dropped.isEmpty else { return }
         // The client chose these names, so only their harmless characters go into the header.
@@ -119,8 +121,18 @@ extension Answer {
     }
 }
 
-extension ChatEvent {
-    fileprivate var isLaterToolCall: Bool { if case .toolCall(1..., _, _, _) = self { true } else { false } }
+extension ClientFormat {
+    fileprivate func body(of routed: RoutedAnswer<ChatCompletion>, _ identity: ResponseIdentity) -> [UInt8] {
+        let restorer = PlaceholderRestorer(routed.changes, of: request.chat)
+        var completion = routed.value
+        guard let source = completion.original, var node = try? JSONReader.read(source, limits: .lenient) else {
+            restorer?.restore(&completion)
+            return response(completion, identity)
+        }
+        repair(&node, completion, identity)
+        restorer?.restore(&node, source: source)
+        return node.written(from: source)
+    }
 }
 
 extension ProviderAttempt {

@@ -3,10 +3,6 @@ import JSON
 
 /// Reading the fields of bodies that others have designed: each names itself where it is wrong.
 extension JSONNode {
-    var isNull: Bool { if case .null = value { true } else { false } }
-
-    /// The member, if it is there and not null: clients send null for what they leave open.
-    func given(_ name: String) -> JSONNode? { self[name].flatMap { $0.isNull ? nil : $0 } }
 
     func text(_ field: String) throws(Problem) -> String {
         guard case .string(let text) = value else { throw wrong(field, "a string") }

@@ -18,6 +18,30 @@ extension MessagesFormat {
         Stream(showsReasoning: showsReasoning, model: model, identity)
     }
 
+    func repair(_ response: inout JSONNode, _ completion: ChatCompletion, _ identity: ResponseIdentity) {
+        response.fill("id", with: .string("msg_\(identity.id)"))
+        response.fill("type", with: "message")
+        response.fill("role", with: "assistant")
+        response.fill("model", with: .string(completion.model))
+        response.fill("content", with: [])
+        response.fill("usage", with: Self.counts(completion.usage))
+    }
+
+    func relay(model: String, _ identity: ResponseIdentity, restorer: PlaceholderRestorer?) -> EventRelay<
+        MessagesFormat
+    > {
+        EventRelay(self, model: model, identity, restorer: restorer)
+    }
+
+    static func errorEvent(_ problem: Problem) -> [UInt8] {
+        var output: [UInt8] = []
+        output.appendEvent("error") { json in
+            json.name("error")
+            json.value(["type": "api_error", "message": .string(problem.detail ?? problem.code.title)])
+        }
+        return output
+    }
+
     private static func message(
         _ blocks: [JSONValue], model: String, stopReason: JSONValue, _ usage: TokenUsage?, _ identity: ResponseIdentity
     ) -> JSONValue {
@@ -31,8 +55,10 @@ extension MessagesFormat {
     private static func counts(_ usage: TokenUsage?) -> JSONValue {
         let input = Int64(usage?.input ?? 0)
         let cached = min(Int64(usage?.cachedInput ?? 0), input)
+        let written = min(Int64(usage?.cacheWrite ?? 0), input - cached)
         return [
-            "input_tokens": .integer(input - cached), "cache_read_input_tokens": .integer(cached),
+            "input_tokens": .integer(input - cached - written), "cache_creation_input_tokens": .integer(written),
+            "cache_read_input_tokens": .integer(cached),
             "output_tokens": .integer(Int64(usage?.output ?? 0)),
         ]
     }
@@ -61,12 +87,14 @@ extension MessagesFormat {
         return value
     }
 
-    /// Text is sent as it arrives. Tool calls are sent at the end: providers interleave them, and blocks cannot overlap.
     struct Stream: StreamEncoder {
         private let showsReasoning: Bool
         /// All but the text.
         private var completion = ChatCompletion()
         private var blockCount: Int = 0
+        private var sequencer = ToolCallSequencer()
+        /// Whether the arguments of the open call start as an object. Others are wrapped when they are complete.
+        private var streamsArguments: Bool?
         /// The type of the block that has been started and not stopped.
         private var openBlock: JSONValue?
         private var output: [UInt8] = []
@@ -77,27 +105,15 @@ extension MessagesFormat {
         }
 
         mutating func encode(_ events: [ChatEvent]) -> [UInt8] {
-            for event in events {
-                switch event {
-                case .text(let more), .refusal(let more):
-                    if case .refusal = event { completion.append(event) }
-                    append(["type": "text_delta", "text": .string(more)], to: text(""))
-                case .reasoning(let more):
-                    if showsReasoning {
-                        append(["type": "thinking_delta", "thinking": .string(more)], to: thinking(""))
-                    }
-                case .toolCall, .model, .usage, .finish: completion.append(event)
-                }
-            }
+            for step in sequencer.order(events) { take(step) }
             return takeOutput()
         }
 
-        mutating func end(usage: TokenUsage) -> [UInt8] {
-            for call in completion.toolCalls {
-                stopBlock()
-                let json = String(decoding: input(of: call).written(), as: UTF8.self)
-                append(["type": "input_json_delta", "partial_json": .string(json)], to: toolUse(call, input: [:]))
+        mutating func end(usage: TokenUsage) throws(Problem) -> [UInt8] {
+            guard completion.finish == .length || !sequencer.hasBrokenArguments else {
+                throw Problem(.providersFailed, "the model wrote tool arguments that are not valid JSON")
             }
+            for step in sequencer.end() { take(step) }
             stopBlock()
             let delta: JSONValue = ["stop_reason": .string(stopReason(completion)), "stop_sequence": .null]
             send("message_delta", ["delta": delta, "usage": counts(usage)])
@@ -106,17 +122,46 @@ extension MessagesFormat {
         }
 
         mutating func fail(_ problem: Problem) -> [UInt8] {
-            send("error", ["error": ["type": "api_error", "message": .string(problem.detail ?? problem.code.title)]])
-            return takeOutput()
+            takeOutput() + errorEvent(problem)
+        }
+
+        private mutating func take(_ step: ToolCallSequencer.Step) {
+            switch step {
+            case .begin(let call):
+                startBlock(toolUse(call, input: [:]))
+                streamsArguments = nil
+            case .arguments(let piece):
+                if streamsArguments == nil, !piece.allSatisfy(\.isWhitespace) { streamsArguments = piece.opensObject }
+                if streamsArguments == true { send(arguments: piece) }
+            case .end(let call):
+                if streamsArguments != true {
+                    send(arguments: String(decoding: input(of: call).written(), as: UTF8.self))
+                }
+                completion.toolCalls.append(call)
+                stopBlock()
+            case .other(.text(let more)): append(["type": "text_delta", "text": .string(more)], to: text(""))
+            case .other(.refusal(let more)):
+                completion.append(.refusal(more))
+                take(.other(.text(more)))
+            case .other(.reasoning(let more)):
+                if showsReasoning { append(["type": "thinking_delta", "thinking": .string(more)], to: thinking("")) }
+            case .other(let event): completion.append(event)
+            }
+        }
+
+        private mutating func send(arguments: String) {
+            append(["type": "input_json_delta", "partial_json": .string(arguments)], to: ["type": "tool_use"])
         }
 
         private mutating func append(_ delta: JSONValue, to emptyBlock: JSONValue) {
-            if openBlock != emptyBlock["type"] {
-                stopBlock()
-                openBlock = emptyBlock["type"]
-                send("content_block_start", ["index": .integer(Int64(blockCount)), "content_block": emptyBlock])
-            }
+            if openBlock != emptyBlock["type"] { startBlock(emptyBlock) }
             send("content_block_delta", ["index": .integer(Int64(blockCount)), "delta": delta])
+        }
+
+        private mutating func startBlock(_ emptyBlock: JSONValue) {
+            stopBlock()
+            openBlock = emptyBlock["type"]
+            send("content_block_start", ["index": .integer(Int64(blockCount)), "content_block": emptyBlock])
         }
 
         private mutating func stopBlock() {

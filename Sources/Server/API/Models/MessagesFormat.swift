@@ -4,7 +4,9 @@ import Providers
 
 /// Anthropic's `POST /v1/messages`.
 struct MessagesFormat: ClientFormat {
-    /// `thinking` is not among them: it needs signed thinking blocks, which the router does not keep.
+    static let dialect = Dialect.anthropicMessages
+
+    /// The parameters that a translation keeps for Anthropic's dialect.
     private static let forwarded: Set<String> = ["metadata", "top_k"]
 
     private(set) var request = ModelRequest()
@@ -31,7 +33,10 @@ struct MessagesFormat: ClientFormat {
             for (index, message) in try value.elements(name).enumerated() {
                 try takeMessage(message, "messages[\(index)]")
             }
-        case "system": request.chat.messages.insert(ChatMessage(.system, parts: try Self.parts(value, name)), at: 0)
+        case "system":
+            // Claude Code adds this block for Anthropic only. It varies, so other providers would cache nothing after it.
+            let parts = try parts(value, name).filter { $0.text?.hasPrefix("x-anthropic-billing-header:") != true }
+            request.chat.messages.insert(ChatMessage(.system, parts: parts), at: 0)
         case "model": request.model = try value.text(name)
         case "stream": request.isStream = try value.flag(name)
         case "max_tokens": request.chat.maximumOutputTokens = try value.count(name)
@@ -40,12 +45,7 @@ struct MessagesFormat: ClientFormat {
         case "stop_sequences": request.chat.stop = try value.texts(name)
         case "tools":
             for (index, tool) in try value.elements(name).enumerated() {
-                // Tools with a versioned type run at Anthropic, or have a schema that only its models know.
-                if let type = tool["type"]?.stringValue, type != "custom" {
-                    request.dropped.append("tools.\(type)")
-                } else {
-                    request.chat.tools.append(try tool.toolDefinition("tools[\(index)]", schemaName: "input_schema"))
-                }
+                try takeTool(tool, "tools[\(index)]")
             }
         case "tool_choice": try takeToolChoice(value)
         case "output_config", "output_format":
@@ -59,6 +59,12 @@ struct MessagesFormat: ClientFormat {
             if showsReasoning { request.dropped.append(name) }
         default: request.forward(name, JSONValue(value), to: .anthropicMessages, ifAmong: Self.forwarded)
         }
+    }
+
+    private mutating func takeTool(_ tool: JSONNode, _ field: String) throws(Problem) {
+        // Tools with a versioned type run at Anthropic, or have a schema that only its models know.
+        if let type = tool["type"]?.stringValue, type != "custom" { return request.dropped.append("tools.\(type)") }
+        request.offer(try tool.toolDefinition(field, schemaName: "input_schema"))
     }
 
     private mutating func takeToolChoice(_ value: JSONNode) throws(Problem) {
@@ -92,7 +98,7 @@ struct MessagesFormat: ClientFormat {
                         arguments: String(decoding: arguments, as: UTF8.self)))
             case "tool_result":
                 var content =
-                    try block.given("content").map { node throws(Problem) in try Self.parts(node, field) } ?? []
+                    try block.given("content").map { node throws(Problem) in try self.parts(node, field) } ?? []
                 if block["is_error"].map({ JSONValue($0) }) == true { content.insert(.text("The tool failed."), at: 0) }
                 let (result, images) = ChatMessage.toolResult(
                     content, for: try block.required("tool_use_id", in: field))
@@ -100,7 +106,7 @@ struct MessagesFormat: ClientFormat {
                 parts += images
             case "thinking": reasoning += block["thinking"]?.stringValue ?? ""
             case "redacted_thinking": break
-            default: parts.append(try Self.part(block, field))
+            default: parts += try self.parts(ofBlock: block, field)
             }
         }
         guard !parts.isEmpty || !calls.isEmpty else { return }
@@ -109,21 +115,39 @@ struct MessagesFormat: ClientFormat {
         request.chat.messages.append(message)
     }
 
-    private static func parts(_ content: JSONNode, _ field: String) throws(Problem) -> [ContentPart] {
+    private mutating func parts(_ content: JSONNode, _ field: String) throws(Problem) -> [ContentPart] {
         if let text = content.stringValue { return [.text(text)] }
-        return try content.elements(field).map { block throws(Problem) in try part(block, field) }
+        var all: [ContentPart] = []
+        for block in try content.elements(field) { all += try parts(ofBlock: block, field) }
+        return all
     }
 
-    private static func part(_ block: JSONNode, _ field: String) throws(Problem) -> ContentPart {
-        switch block["type"]?.stringValue {
-        case "text": return .text(try block.required("text", in: field))
-        case "image":
-            let source = block["source"]
-            let inline = source?["data"]?.stringValue.map {
-                "data:\(source?["media_type"]?.stringValue ?? "image/png");base64,\($0)"
-            }
-            return try .image(url: inline ?? source?["url"]?.stringValue, field)
-        default: throw .badRequest(field, "supports only text, image, tool_use, tool_result and thinking blocks")
+    private mutating func parts(ofBlock block: JSONNode, _ field: String) throws(Problem) -> [ContentPart] {
+        let type = try block.required("type", in: field)
+        let source = block["source"]
+        let data = source?["data"]?.stringValue
+        let mediaType = source?["media_type"]?.stringValue
+        switch type {
+        case "text": return [.text(try block.required("text", in: field))]
+        case "image" where source?.blockType != "file":
+            let inline = data.map { "data:\(mediaType ?? "image/png");base64,\($0)" }
+            return [try .image(url: inline ?? source?["url"]?.stringValue, field)]
+        case "image", "document":
+            if source?.blockType == "text", let data { return [.text(data)] }
+            if let content = source?["content"] { return try parts(content, field) }
+            return [.file(FileSource(kind: type, pdf: mediaType == "application/pdf" ? data : nil))]
+        case "search_result", "compaction":
+            guard let content = block.given("content") else { return [] }
+            return try parts(content, field)
+        case "tool_reference": return [.text("The tool \(try block.required("tool_name", in: field)) is available.")]
+        case "tool_addition", "tool_removal":
+            let definition = block["tool"]?["definition"]
+            if let definition { try takeTool(definition, field) }
+            let name = (definition ?? block["tool"])?["name"]?.stringValue ?? ""
+            return [.text("The tool \(name) is \(type == "tool_addition" ? "now" : "no longer") available.")]
+        default:
+            request.dropped.append("content.\(type)")
+            return [.note(omitting: type)]
         }
     }
 }

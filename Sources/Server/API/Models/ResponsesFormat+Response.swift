@@ -21,6 +21,28 @@ extension ResponsesFormat {
         }
     }
 
+    func repair(_ response: inout JSONNode, _ completion: ChatCompletion, _ identity: ResponseIdentity) {
+        response.fill("id", with: .string("resp_\(identity.id)"))
+        response.fill("object", with: "response")
+        response.fill("created_at", with: .integer(identity.created))
+        response.fill("model", with: .string(completion.model))
+    }
+
+    func relay(model: String, _ identity: ResponseIdentity, restorer: PlaceholderRestorer?) -> EventRelay<
+        ResponsesFormat
+    > {
+        EventRelay(self, model: model, identity, restorer: restorer)
+    }
+
+    static func error(_ problem: Problem) -> JSONValue {
+        ["code": "server_error", "message": .string(problem.detail ?? problem.code.title)]
+    }
+
+    /// The free text of a call to a custom tool.
+    static func input(of call: ToolCall) -> String {
+        JSONValue.read(Array(call.arguments.utf8))?["input"]?.stringValue ?? call.arguments
+    }
+
     static func status(_ finish: FinishReason) -> String {
         finish == .length || finish == .contentFilter ? "incomplete" : "completed"
     }
@@ -46,7 +68,7 @@ extension ResponsesFormat {
         json.field("model", completion.model)
         json.field("status", status)
         json.name("error")
-        json.value(failure.map { ["code": "server_error", "message": .string($0.detail ?? $0.code.title)] } ?? .null)
+        json.value(failure.map(Self.error) ?? .null)
         json.name("incomplete_details")
         let reason = completion.finish == .length ? "max_output_tokens" : "content_filter"
         json.value(status == "incomplete" ? ["reason": .string(reason)] : .null)
@@ -66,7 +88,12 @@ extension ResponsesFormat {
                 json.field("input_tokens", usage.input)
                 json.field("output_tokens", usage.output)
                 json.field("total_tokens", usage.input + usage.output)
-                json.field("input_tokens_details", object: { $0.field("cached_tokens", usage.cachedInput ?? 0) })
+                json.field(
+                    "input_tokens_details",
+                    object: { json in
+                        json.field("cached_tokens", usage.cachedInput ?? 0)
+                        json.field("cache_write_tokens", usage.cacheWrite ?? 0)
+                    })
                 json.field("output_tokens_details", object: { $0.field("reasoning_tokens", usage.reasoning ?? 0) })
             })
     }
@@ -91,9 +118,8 @@ extension ResponsesFormat {
             json.field("name", wrapped?.name ?? call.name)
             if let namespace = wrapped?.namespace { json.field("namespace", namespace) }
             if wrapped?.isCustom == true {
-                let input = JSONValue.read(Array(call.arguments.utf8))?["input"]?.stringValue ?? call.arguments
                 json.field("type", "custom_tool_call")
-                json.field("input", isDone ? input : "")
+                json.field("input", isDone ? Self.input(of: call) : "")
             } else {
                 json.field("type", "function_call")
                 json.field("arguments", isDone ? call.arguments : "")

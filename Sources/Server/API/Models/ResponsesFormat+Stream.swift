@@ -7,7 +7,17 @@ extension ResponsesFormat {
         Stream(format: self, identity: identity, model: model)
     }
 
-    /// Text is sent as it arrives. Tool calls are sent at the end: providers interleave them, and items cannot overlap.
+    static func errorEvent(_ problem: Problem, sequence: Int) -> [UInt8] {
+        var output: [UInt8] = []
+        output.appendEvent("error") { json in
+            json.field("sequence_number", sequence)
+            json.field("code", problem.code.rawValue)
+            json.field("message", problem.detail)
+            problem.openAIError(&json)
+        }
+        return output
+    }
+
     struct Stream: StreamEncoder {
         private let format: ResponsesFormat
         private let identity: ResponseIdentity
@@ -17,6 +27,10 @@ extension ResponsesFormat {
         /// The item that receives text, with how to make it from its text.
         private var open: (kind: TextKind, text: String)?
         private var sequence: Int = 0
+        private var sequencer = ToolCallSequencer()
+        private var openCall: Item?
+        /// Set while a call to a custom tool is open.
+        private var customInput: CustomToolInput?
         private var output: [UInt8] = []
 
         private enum TextKind: String {
@@ -43,33 +57,17 @@ extension ResponsesFormat {
         }
 
         mutating func encode(_ events: [ChatEvent]) -> [UInt8] {
-            for event in events {
-                switch event {
-                case .text(let more): append(more, .text)
-                case .reasoning(let more): append(more, .reasoning)
-                case .refusal(let more): append(more, .refusal)
-                case .toolCall, .model, .usage, .finish: completion.append(event)
-                }
-            }
+            for step in sequencer.order(events) { take(step) }
             return takeOutput()
         }
 
         mutating func end(usage: TokenUsage) -> [UInt8] {
-            if finished.isEmpty, open?.kind ?? .reasoning == .reasoning, completion.toolCalls.isEmpty {
+            for step in sequencer.end() { take(step) }
+            if finished.isEmpty, open?.kind ?? .reasoning == .reasoning {
                 append("", .text)
             }
             closeText()
-            for call in completion.toolCalls {
-                sendItem(.call(call), isDone: false)
-                if format.wrappedTools[call.name]?.isCustom != true {
-                    send("function_call_arguments.delta", about: .call(call)) { $0.field("delta", call.arguments) }
-                    send("function_call_arguments.done", about: .call(call)) { json in
-                        json.field("name", call.name)
-                        json.field("arguments", call.arguments)
-                    }
-                }
-                sendItem(.call(call), isDone: true)
-            }
+
             completion.usage = usage
             let status = ResponsesFormat.status(completion.finish)
             sendResponse(status, status: status)
@@ -79,13 +77,44 @@ extension ResponsesFormat {
         /// Some clients raise only on `error`, and others read only `response.failed`.
         mutating func fail(_ problem: Problem) -> [UInt8] {
             sendResponse("failed", status: "failed", failure: problem)
-            output.appendEvent("error") { [sequence] json in
-                json.field("sequence_number", sequence)
-                json.field("code", problem.code.rawValue)
-                json.field("message", problem.detail)
-                problem.openAIError(&json)
+            return takeOutput() + errorEvent(problem, sequence: sequence)
+        }
+
+        private mutating func take(_ step: ToolCallSequencer.Step) {
+            switch step {
+            case .begin(let call):
+                closeText()
+                openCall = .call(call)
+                customInput = format.wrappedTools[call.name]?.isCustom == true ? CustomToolInput() : nil
+                sendItem(.call(call), isDone: false)
+            case .arguments(let piece): sendCallDelta(customInput?.append(piece) ?? piece)
+            case .end(let call): close(call)
+            case .other(.text(let more)): append(more, .text)
+            case .other(.reasoning(let more)): append(more, .reasoning)
+            case .other(.refusal(let more)): append(more, .refusal)
+            case .other(let event): completion.append(event)
             }
-            return takeOutput()
+        }
+
+        private mutating func sendCallDelta(_ delta: String) {
+            guard !delta.isEmpty else { return }
+            send(customInput == nil ? "function_call_arguments.delta" : "custom_tool_call_input.delta", about: openCall)
+            { $0.field("delta", delta) }
+        }
+
+        private mutating func close(_ call: ToolCall) {
+            if let customInput {
+                let input = ResponsesFormat.input(of: call)
+                sendCallDelta(customInput.rest(of: input))
+                send("custom_tool_call_input.done", about: openCall) { $0.field("input", input) }
+            } else {
+                let name = format.wrappedTools[call.name]?.name ?? call.name
+                send("function_call_arguments.done", about: openCall) { json in
+                    json.field("name", name)
+                    json.field("arguments", call.arguments)
+                }
+            }
+            sendItem(.call(call), isDone: true)
         }
 
         private mutating func append(_ more: String, _ kind: TextKind) {

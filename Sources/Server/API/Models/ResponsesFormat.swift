@@ -12,6 +12,8 @@ struct ResponsesFormat: ClientFormat {
         var isCustom: Bool
     }
 
+    static let dialect = Dialect.openAIResponses
+
     private(set) var request = ModelRequest()
     /// By the name that providers see.
     private(set) var wrappedTools: [String: WrappedTool] = [:]
@@ -48,8 +50,11 @@ struct ResponsesFormat: ClientFormat {
             if let verbosity = value.given("verbosity") { forward("verbosity", verbosity) }
         case "reasoning": if let effort = try value.object(name).given("effort") { forward("reasoning_effort", effort) }
         case "previous_response_id", "conversation", "prompt":
-            throw .badRequest(
-                name, "is not supported: AMAS stores no responses, so send the whole conversation as input")
+            request.require(
+                name,
+                orFail: .badRequest(
+                    name, "is not supported: AMAS stores no responses, so send the whole conversation as input"))
+
         case "background": if try value.flag(name) { throw .badRequest(name, "is not supported") }
         case "include", "store", "stream_options": if !Self.isOff(JSONValue(value)) { request.dropped.append(name) }
         default: forward(name, value)
@@ -84,7 +89,7 @@ struct ResponsesFormat: ClientFormat {
                 }
             }
             if wrapped.isCustom || namespace != nil { wrappedTools[definition.name] = wrapped }
-            request.chat.tools.append(definition)
+            request.offer(definition)
         case "namespace":
             let name = try tool.required("name", in: field)
             for (index, inner) in try (tool["tools"]?.elements("\(field).tools") ?? []).enumerated() {
@@ -96,6 +101,11 @@ struct ResponsesFormat: ClientFormat {
     }
 
     private mutating func takeToolChoice(_ value: JSONNode) throws(Problem) {
+        if !["", "allowed_tools", "custom", "function"].contains(value.blockType) {
+            return request.require(
+                "tool_choice",
+                orFail: .badRequest("tool_choice", "names a tool that needs a provider of the Responses API"))
+        }
         try ChatCompletionsFormat.takeToolChoice(value, allowed: value, into: &request.chat) { tool in
             tool["name"]?.stringValue.map { Self.functionName($0, in: tool["namespace"]?.stringValue) }
         }
@@ -131,8 +141,14 @@ struct ResponsesFormat: ClientFormat {
                 guard case .array(let parts)? = item["summary"]?.value, !parts.isEmpty else { break }
                 reasoning = parts.compactMap { $0["text"]?.stringValue }.joined()
             case "item_reference":
-                throw .badRequest(
-                    field, "refers to a stored item, and AMAS stores none; set store to false in the client")
+                request.require(
+                    type,
+                    orFail: .badRequest(
+                        field, "refers to a stored item, and AMAS stores none; set store to false in the client"))
+            case "additional_tools", "tool_search_output":
+                for (position, tool) in try (item["tools"]?.elements("\(field).tools") ?? []).enumerated() {
+                    try takeTool(tool, "\(field).tools[\(position)]")
+                }
             default: request.dropped.append("input.\(type)")
             }
         }
@@ -165,8 +181,8 @@ struct ResponsesFormat: ClientFormat {
         if let text = content.stringValue { return [.text(text)] }
         return try content.elements(field).map { part throws(Problem) in
             if let text = part["text"]?.stringValue ?? part["refusal"]?.stringValue { return .text(text) }
-            guard part["type"]?.stringValue == "input_image" else {
-                throw .badRequest(field, "supports only text and image parts")
+            guard part["type"]?.stringValue == "input_image", part.given("file_id") == nil else {
+                return try .other(part, fileData: part["file_data"], field)
             }
             return try .image(url: part["image_url"]?.stringValue, detail: part["detail"]?.stringValue, field)
         }

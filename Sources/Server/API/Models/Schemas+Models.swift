@@ -19,9 +19,8 @@ extension Schemas {
     private static let chatRequest: JSONValue = [
         "type": "object", "required": ["messages"],
         "description": """
-        Compatible with OpenAI chat completions. Parameters that tune the model are passed to providers of the openai \
-        dialect; X-Amas-Dropped-Parameters names those that had no effect. Rejected: n above 1, logprobs, audio, \
-        web_search_options, functions, and content other than text and images.
+        Compatible with OpenAI chat completions. A provider of the openai dialect receives the request as it is; \
+        X-Amas-Dropped-Parameters names the parameters that had no effect. Rejected: n above 1, audio and functions.
         """,
         "properties": JSONValue(
             members: chatOptions.mapValues(nullable).merging([
@@ -62,7 +61,8 @@ extension Schemas {
 
     private static let content: JSONValue = [
         "anyOf": [
-            string, list(of: ["anyOf": [record(["text": string]), record(["image_url": record(["url": string])])]]),
+            string,
+            list(of: ["anyOf": [record(["text": string]), record(["image_url": record(["url": string])]), typed]]),
         ]
     ]
 
@@ -75,9 +75,9 @@ extension Schemas {
         "stream_options": object(["include_usage": nullable(boolean)]), "max_tokens": outputTokens,
         "max_completion_tokens": outputTokens, "temperature": ["type": "number", "minimum": 0, "maximum": 2],
         "top_p": ["type": "number", "minimum": 0, "maximum": 1], "stop": texts(4), "seed": integer,
-        "tools": ["type": "array", "items": tool, "maxItems": 128], "tool_choice": toolChoice,
+        "tools": ["type": "array", "items": tool, "maxItems": 2_048], "tool_choice": toolChoice,
         "parallel_tool_calls": boolean, "response_format": responseFormat, "n": ["const": 1],
-        "logprobs": ["const": false], "modalities": ["const": ["text"]], "audio": false, "web_search_options": false,
+        "logprobs": boolean, "modalities": ["const": ["text"]], "audio": false, "web_search_options": anything,
         "functions": false, "function_call": false,
     ]
 

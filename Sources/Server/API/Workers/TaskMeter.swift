@@ -22,7 +22,7 @@ struct TaskMeter: Sendable {
     private let key: TaskKey
     private let holder: StepHolder
     private let journal: StepJournal?
-    private let prompt: [ChatMessage]
+    var prompt: [ChatMessage]
     private var start = ContinuousClock.now
     /// 0 without one.
     private var reservation: UInt64 = 0

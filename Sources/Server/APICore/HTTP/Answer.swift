@@ -11,6 +11,8 @@ package struct Answer: Sendable {
     /// The stream mostly waits for something to happen: the request is no work, and takes no place among those that
     /// are.
     package var isForListener = false
+    /// Sent while the stream is silent. Each write must then end with a whole event, and the stream needs its own timeouts.
+    package var keepAlive: [UInt8]?
     /// The connection cannot be used for another request.
     var closesConnection = false
     /// What was wrong, for logs.

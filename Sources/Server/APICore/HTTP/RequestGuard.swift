@@ -16,6 +16,11 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
     package typealias OutboundIn = HTTPResponsePart
     package typealias OutboundOut = HTTPResponsePart
 
+    /// The event with which a response asks for `Answer.keepAlive`.
+    struct KeepAlive: Sendable {
+        let bytes: [UInt8]
+    }
+
     private let limits: APILimits
     private let isSecure: Bool
     private let isStream: Bool
@@ -35,6 +40,7 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
     /// What is done for this client alone.
     private var watch: ClientWatch?
     private var isClientGone = false
+    private var keepAlive: KeepAlive?
     /// One timer a connection, set again only when it fires: requests come and go without touching it. Streams have
     /// none: they are told when to look at the time.
     private var timer: Scheduled<Void>?
@@ -59,11 +65,17 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
 
     // MARK: The client
 
-    package func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?) {
+    package func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?)
+    {
         if let refusal = event as? Problem { return finish(context, refusal) }
         if let event = event as? StreamedBody.Event {
             isBodyStreamed = event == .began && isReading
             if event == .ended, isReading || hasEnded { promise?.fail(ChannelError.eof) } else { promise?.succeed() }
+            return
+        }
+        if let event = event as? KeepAlive {
+            keepAlive = event
+            promise?.succeed()
             return
         }
         guard let watch = event as? ClientWatch else {
@@ -132,6 +144,7 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
         case .end:
             hasBegunAnswer = false
             watch = nil
+            keepAlive = nil
             outstanding -= 1
             since = .now()
             if isLastAnswer { return writeLast(context, data, promise) }
@@ -162,6 +175,13 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
     private func timeUp(_ context: ChannelHandlerContext) {
         timer = nil
         guard outstanding > 0, !hasEnded else { return }
+        // A client that has stopped reading gets none, and reaches the limit on silence.
+        if let keepAlive, hasBegunAnswer, context.channel.isWritable,
+            since + .milliseconds(limits.streamHeartbeatSeconds * 500) <= .now()
+        {
+            since = .now()
+            context.writeAndFlush(wrapOutboundOut(.body(ByteBuffer(bytes: keepAlive.bytes))), promise: nil)
+        }
         guard end <= .now() else {
             if !isStream { setTimer(context, in: min(end - .now(), shortestLimit)) }
             return
@@ -176,14 +196,17 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
     /// When the request has taken too long.
     private var end: NIODeadline {
         guard !hasBegunAnswer else {
-            return min(since + .seconds(limits.streamSilenceSeconds), answerBegan + .seconds(limits.streamSeconds))
+            let silence = since + .seconds(limits.streamSilenceSeconds)
+            return keepAlive == nil ? min(silence, answerBegan + .seconds(limits.streamSeconds)) : silence
         }
         return since + .seconds(limits.requestSeconds + (watch == nil ? 0 : limits.modelSeconds))
     }
 
     /// The timer must not sleep past a limit that begins to hold meanwhile.
     private var shortestLimit: TimeAmount {
-        .seconds(min(limits.requestSeconds, limits.streamSilenceSeconds, limits.streamSeconds))
+        .seconds(
+            min(limits.requestSeconds, limits.streamSilenceSeconds, limits.streamSeconds, limits.streamHeartbeatSeconds)
+        )
     }
 
     // MARK: Errors

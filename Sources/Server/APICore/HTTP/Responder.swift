@@ -30,12 +30,14 @@ struct Responder: RequestHandler {
         defer { if isAtWork { endWork() } }
         var call = makeCall(request.head, channel)
         var answer: Answer
+        var heldBytes = 0
+        defer { if heldBytes > 0 { context.condition.holdBodyBytes(-heldBytes) } }
         do {
             switch try await admit(&call, busy: busy) {
             case .answered(let early): answer = early
             case .route(let route):
                 startSpan(&call, since: start)
-                try await readBody(route, request, &call, writer, channel)
+                try await readBody(route, request, &call, writer, channel, heldBytes: &heldBytes)
                 let complete = call
                 let handle = {
                     try await LogContext.with(requestID: complete.requestID, trace: complete.trace) {
@@ -152,7 +154,9 @@ struct Responder: RequestHandler {
     private func identify(_ route: Route, _ call: inout Call) async throws(Problem) {
         guard !route.access.permissions.isEmpty else { return }
         let credential =
-            if let dialect = route.traits.dialect { await dialect.authorization(call) } else { call.authorization(for: route) }
+            if let dialect = route.traits.dialect { await dialect.authorization(call) } else {
+                call.authorization(for: route)
+            }
         var caller = context.access.authenticate(credential, from: call.origin)
         // Another node may have issued the credential a moment ago.
         if case .failure(.invalid) = caller, (try? await cluster.read(.strong)) != nil {
@@ -191,7 +195,8 @@ struct Responder: RequestHandler {
     // MARK: The body
 
     private func readBody(
-        _ route: Route, _ request: Request, _ call: inout Call, _ writer: borrowing ResponseWriter, _ channel: any Channel
+        _ route: Route, _ request: Request, _ call: inout Call, _ writer: borrowing ResponseWriter,
+        _ channel: any Channel, heldBytes: inout Int
     ) async throws {
         if case .stream = route.body {
             (call.stream, call.requestClass) = (StreamedBody(request.body, on: channel), .waiting)
@@ -200,12 +205,13 @@ struct Responder: RequestHandler {
         guard case .json(_, let isOptional) = route.body else { return }
         let length = call.header(.contentLength).flatMap { Int($0) }
         let limit = route.traits.bodyBytes ?? limits.bodyBytes
-        guard length ?? 0 <= limit else { throw bodyTooLarge(limit) }
+        guard length ?? 0 <= limit else { throw bodyTooLarge(limit, route) }
         try await invite(bodyOf: call, writer)
         var body: [UInt8] = []
         body.reserveCapacity(length ?? 0)
         for try await buffer in request.body {
-            guard body.count + buffer.readableBytes <= limit else { throw bodyTooLarge(limit) }
+            guard body.count + buffer.readableBytes <= limit else { throw bodyTooLarge(limit, route) }
+            if route.traits.isProxied { try hold(buffer.readableBytes, in: &heldBytes) }
             body.append(contentsOf: buffer.readableBytesView)
         }
         call.body = body
@@ -226,8 +232,24 @@ struct Responder: RequestHandler {
         try await writer.writeInformationalHead(HTTPResponse(status: .continue))
     }
 
-    private func bodyTooLarge(_ limit: Int) -> Problem {
-        var problem = Problem(.tooLarge, "the limit is \(limit) bytes; send files to POST /api/v1/uploads")
+    /// A proxied body stays in memory until its response ends, which can take minutes.
+    private func hold(_ count: Int, in heldBytes: inout Int) throws(Problem) {
+        heldBytes += count
+        guard context.condition.holdBodyBytes(count) > limits.promptBytesInFlight else { return }
+        metrics.refusals.with("in_flight").increment()
+        var problem = Problem(
+            .overloaded,
+            "this node holds \(limits.promptBytesInFlight >> 20) MiB of model requests (http.model_in_flight_megabytes)"
+        )
+        problem.closesConnection = true
+        throw problem
+    }
+
+    private func bodyTooLarge(_ limit: Int, _ route: Route) -> Problem {
+        let remedy =
+            route.traits.isProxied && limit == limits.promptBytes
+            ? "raise http.model_body_megabytes" : "send files to POST /api/v1/uploads"
+        var problem = Problem(.tooLarge, "the limit is \(limit) bytes; \(remedy)")
         problem.closesConnection = true
         return problem
     }
@@ -263,6 +285,9 @@ struct Responder: RequestHandler {
         if call.head.method == .head { return ResponseBody() }
         guard let stream = answer.stream else {
             return answer.body.isEmpty ? ResponseBody() : ResponseBody(byteBuffer: ByteBuffer(bytes: answer.body))
+        }
+        if let bytes = answer.keepAlive {
+            channel.triggerUserOutboundEvent(RequestGuard.KeepAlive(bytes: bytes), promise: nil)
         }
         return ResponseBody { writer in
             try await ClientWatch.run(on: channel) {

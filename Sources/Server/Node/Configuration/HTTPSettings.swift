@@ -14,16 +14,23 @@ public struct HTTPSettings: Sendable {
     /// Of other servers whose web pages may call this one.
     var allowedOrigins: [String]
     var rates: RateLimits
+    var modelBodyBytes: Int
+    var modelBytesInFlight: Int
 }
 
 extension SettingReader {
     /// - Parameter canRead: whether a file is there and may be read.
     mutating func http(canRead: (String) -> Bool) -> HTTPSettings {
         let administration = address("http.admin_listen")
+        let body = integer("http.model_body_megabytes")
+        let inFlight = integer("http.model_in_flight_megabytes")
+        if inFlight < body {
+            report("http.model_in_flight_megabytes", "must be at least http.model_body_megabytes (\(body))")
+        }
         return HTTPSettings(
             administration: administration.host.isEmpty ? nil : administration, tls: httpTLS(canRead: canRead),
             trustedProxies: trustedProxies(), forwardingHeader: forwardingHeader(), allowedOrigins: allowedOrigins(),
-            rates: rates())
+            rates: rates(), modelBodyBytes: body << 20, modelBytesInFlight: inFlight << 20)
     }
 
     private mutating func rates() -> RateLimits {
@@ -100,7 +107,9 @@ extension HTTPSettings {
             "  trusted_header: \(forwardingHeader.rawValue)",
             "  allowed_origins: [\(allowedOrigins.map { "\"\($0)\"" }.joined(separator: ", "))]",
             "  reads_per_minute: \(rates.reads)", "  writes_per_minute: \(rates.writes)",
-            "  models_per_minute: \(rates.models)", "  logins_per_minute: \(rates.logins)",
+            "  models_per_minute: \(rates.models)", "  model_body_megabytes: \(modelBodyBytes >> 20)",
+            "  model_in_flight_megabytes: \(modelBytesInFlight >> 20)",
+            "  logins_per_minute: \(rates.logins)",
             "  route_limits: [\(routeLimits.map { "\"\($0)\"" }.joined(separator: ", "))]",
         ]
     }

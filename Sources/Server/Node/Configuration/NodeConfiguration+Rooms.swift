@@ -50,6 +50,8 @@ extension NodeConfiguration {
             EgressProxy(url: $0, bypass: proxyBypass.compactMap(HostPattern.init))
         }
         var limits = EgressLimits()
+        // Translation and redaction can make a model request longer.
+        limits.requestBodyBytes = max(limits.requestBodyBytes, 2 * http.modelBodyBytes)
         limits.concurrentTransfersPerEndpoint = callsPerHost
         limits.concurrentTransfers = max(limits.concurrentTransfers, 2 * callsPerHost)
         return EgressConfiguration(proxy: proxy, limits: limits)
@@ -83,6 +85,8 @@ extension NodeConfiguration {
         api.forwardingHeader = http.forwardingHeader
         api.allowedOrigins = http.allowedOrigins
         api.rates = http.rates
+        api.limits.promptBytes = http.modelBodyBytes
+        api.limits.promptBytesInFlight = http.modelBytesInFlight
         api.requiresLoopbackHost = isLocal
         return api
     }

@@ -167,6 +167,13 @@ public struct Setting: Sendable {
             standard: "\(RateLimits().models)",
             meaning: "Like http.reads_per_minute, for model requests."),
         Setting(
+            key: "http.model_body_megabytes", kind: .integer(1...256), standard: "\(APILimits().promptBytes >> 20)",
+            meaning: "Maximum size of a request to /v1, in MiB."),
+        Setting(
+            key: "http.model_in_flight_megabytes", kind: .integer(1...65_536),
+            standard: "\(APILimits().promptBytesInFlight >> 20)",
+            meaning: "Total size of the requests to /v1 that a node serves at once, in MiB. Further requests get 503."),
+        Setting(
             key: "http.logins_per_minute", kind: .integer(SettingReader.requestsPerMinute),
             standard: "\(RateLimits().logins)",
             meaning: "Rate limit for login attempts, per address or IPv6 network."),
@@ -296,7 +303,8 @@ public struct Setting: Sendable {
         ),
         Setting(
             key: "egress.proxy", kind: .text, standard: "",
-            meaning: "HTTP proxy for calls to providers and other configured services, except on loopback. Empty: none."),
+            meaning: "HTTP proxy for calls to providers and other configured services, except on loopback. Empty: none."
+        ),
         Setting(
             key: "egress.proxy_bypass", kind: .list, standard: "", meaning: "Hosts that bypass the proxy."
         ),

@@ -1,3 +1,4 @@
+import Digests
 import API
 import Access
 import Egress
@@ -18,10 +19,8 @@ struct NodeAccounts {
     init(
         _ configuration: NodeConfiguration, cluster: Cluster, client: EgressClient, logger: Logger
     ) throws(CommandFailure) {
-        let path = configuration.apiKeyFile
-        guard let key = try? String(contentsOfFile: path, encoding: .utf8).trimmed, !key.isEmpty else {
-            throw CommandFailure(code: .usage, message: "http.api_key_file: cannot read a key from \(path)")
-        }
+
+        let key = try configuration.readOperatorKey()
         let log = ClusterAccessLog(cluster)
         let trail = AuditTrail(log: log, logger: logger)
         let clock: @Sendable () -> UInt64 = { UInt64(max(0, WallTime.system().microsecondsSince1970)) }
@@ -42,12 +41,29 @@ struct NodeAccounts {
         let administrator = FirstAdministrator(
             cluster: cluster, access: access, passwordFile: configuration.adminPasswordFile,
             dataFolder: configuration.dataFolder, logger: logger)
-        let signing = LeaderDuty(name: "sign an audit checkpoint", wakesOn: LeaderDuty.timeOnly, progress: UInt64?.none) {
+        let signing = LeaderDuty(name: "sign an audit checkpoint", wakesOn: LeaderDuty.timeOnly, progress: UInt64?.none)
+        {
             _, period in .sleep(await checkpoints.signIfDue(lastPeriod: &period))
         }
         services = [signing, administrator.duty].map { duty in
             BackgroundService(until: .closeClients) { await duty.run(on: cluster, logger: logger) }
         }
         policy = configuration.accessServers.policy.map { PolicyAgent($0, client: client, logger: logger) }
+    }
+}
+
+extension NodeConfiguration {
+    func readOperatorKey() throws(CommandFailure) -> String {
+        let path = apiKeyFile
+        guard let key = try? String(contentsOfFile: path, encoding: .utf8).trimmed, !key.isEmpty else {
+            throw CommandFailure(code: .usage, message: "http.api_key_file: cannot read a key from \(path)")
+        }
+        return key
+    }
+
+    /// Derived from a secret that all nodes share.
+    func placeholderKey() throws(CommandFailure) -> [UInt8] {
+        let secret = privacySaltFile.isEmpty ? Array(try readOperatorKey().utf8) : privacy.salt
+        return KeyedHash.code(key: secret, Array("redaction placeholders".utf8))
     }
 }

@@ -58,7 +58,8 @@ final class NodeParts: Sendable {
             configuration: configuration.egress, policy: configuration.egressPolicy, logger: logger,
             lookup: configuration.domainSources.hostLookup)
         traces = NodeTraces(configuration, client: egress, registry: registry, logger: logger)
-        providers = Self.providers(configuration, cluster: cluster, client: egress, registry: registry, logger: logger)
+        providers = try Self.providers(
+            configuration, cluster: cluster, client: egress, registry: registry, logger: logger)
         vault = SecretVault(keyringFile: configuration.keyringFile)
         var policy = configuration[JournalSettings.self].policy
         policy.redact = configuration.privacy.redactor(for: .storedOutput).redactDocument
@@ -136,12 +137,13 @@ final class NodeParts: Sendable {
     private static func providers(
         _ configuration: NodeConfiguration, cluster: Cluster, client: EgressClient, registry: MetricsRegistry,
         logger: Logger
-    ) -> ProviderAgreement {
+    ) throws(CommandFailure) -> ProviderAgreement {
         let metrics = RouterMetrics(registry: registry)
         for provider in configuration.providers { metrics.declare(provider.id) }
         let providers = ProviderAgreement(
             configuration.providers, settings: configuration.router, cluster: cluster, client: client,
-            outgoing: configuration.privacy.outgoing, acceptsOpaqueContent: configuration.privacy.acceptsOpaqueContent,
+            outgoing: configuration.privacy.outgoing(placeholderKey: try configuration.placeholderKey()),
+            acceptsOpaqueContent: configuration.privacy.acceptsOpaqueContent,
             observe: metrics.observe, logger: logger)
         ModelDeprecation.warn(of: configuration.providers, logger: logger)
         ProviderMetrics.register(providers.router, cluster, in: registry)

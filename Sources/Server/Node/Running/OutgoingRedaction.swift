@@ -4,7 +4,9 @@ import Providers
 
 extension PrivacyPolicy {
     /// Makes of each request what its provider may see.
-    var outgoing: @Sendable (ChatRequest, ProviderID) throws(ProviderFailure) -> ChatRequest {
+    /// - Parameter placeholderKey: must be the same on all nodes, so that providers' prompt caches hit.
+    func outgoing(placeholderKey: [UInt8]) -> @Sendable (ChatRequest, ProviderID) throws(ProviderFailure) -> ChatRequest
+    {
         let redactor = redactor(for: .providerEgress)
         return { (request, provider) throws(ProviderFailure) in
             if trustedProviders.contains(provider.text) { return request }
@@ -12,12 +14,29 @@ extension PrivacyPolicy {
                 throw .refused(
                     .contentPolicy, "privacy.class is \(dataClass.rawValue), and the provider is not trusted")
             }
-            return request.redacted(by: redactor)
+            guard let owner = request.placeholderOwner else {
+                return request.redacted(text: redactor.redactText(orJSON:), arguments: redactor.redactJSON)
+            }
+            let reversible = ReversibleRedactor(redactor, key: placeholderKey, owner: owner)
+            var redacted = request.redacted(text: reversible.redact) {
+                reversible.redactJSON($0, unescape: Self.unescaped)
+            }
+            redacted.redactedValues = reversible.values
+            // A trusted provider has seen the values, and may have quoted them in its reasoning.
+            if !trustedProviders.isEmpty {
+                redacted.original?.removeSignedReasoning { !redactor.findings(in: $0).isEmpty }
+            }
+            return redacted
         }
     }
 }
 
 extension PrivacyPolicy {
+    private static func unescaped(_ part: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+        let quote = [UInt8(ascii: "\"")]
+        return JSONValue.read(quote + part + quote)?.stringValue.map { Array($0.utf8)[...] } ?? part
+    }
+
     /// Images and token arrays cannot be redacted, so confidential data goes only to trusted providers in those forms.
     var acceptsOpaqueContent: @Sendable (ProviderID) -> Bool {
         { dataClass < .confidential || trustedProviders.contains($0.text) }
@@ -35,43 +54,50 @@ extension Redactor {
 
 extension ChatRequest {
     /// Everything that people, tools and models have written, schemas too. Names and settings stay.
-    fileprivate func redacted(by redactor: Redactor) -> ChatRequest {
+    fileprivate func redacted(text redact: @escaping (String) -> String, arguments: @escaping (String) -> String)
+        -> ChatRequest
+    {
         var request = self
+        // The router leaves the client's body in a request only if that body is all that it sends.
+        guard original == nil else {
+            request.original?.rewrite(text: redact, arguments: arguments)
+            return request
+        }
         request.messages = messages.map { message in
             var message = message
-            message.parts = message.parts.map { part in part.text.map { .text(redactor.redactText(orJSON: $0)) } ?? part
+            message.parts = message.parts.map { part in part.text.map { .text(redact($0)) } ?? part
             }
-            message.reasoning = message.reasoning.map { redactor.redact($0) }
+            message.reasoning = message.reasoning.map { redact($0) }
             message.toolCalls = message.toolCalls.map { call in
-                ToolCall(id: call.id, name: call.name, arguments: redactor.redactJSON(call.arguments))
+                ToolCall(id: call.id, name: call.name, arguments: arguments(call.arguments))
             }
             return message
         }
         for place in request.tools.indices {
-            request.tools[place].description = redactor.redact(tools[place].description)
-            request.tools[place].parameters = tools[place].parameters.redacted(by: redactor)
+            request.tools[place].description = redact(tools[place].description)
+            request.tools[place].parameters = tools[place].parameters.redacted(by: redact)
         }
         if case .jsonSchema(let name, let schema, let isStrict) = format {
-            request.format = .jsonSchema(name: name, schema: schema.redacted(by: redactor), isStrict: isStrict)
+            request.format = .jsonSchema(name: name, schema: schema.redacted(by: redact), isStrict: isStrict)
         }
         request.extras?.members =
-            extras?.members.map { .init(name: $0.name, value: $0.value.redacted(by: redactor)) } ?? []
-        request.stop = stop.map { redactor.redact($0) }
+            extras?.members.map { .init(name: $0.name, value: $0.value.redacted(by: redact)) } ?? []
+        request.stop = stop.map { redact($0) }
         return request
     }
 }
 
 extension JSONValue {
     /// All strings but the names of members.
-    fileprivate func redacted(by redactor: Redactor) -> JSONValue {
+    fileprivate func redacted(by redact: (String) -> String) -> JSONValue {
         switch self {
-        case .string(let text): .string(redactor.redact(text))
-        case .array(let elements): .array(elements.map { $0.redacted(by: redactor) })
+        case .string(let text): .string(redact(text))
+        case .array(let elements): .array(elements.map { $0.redacted(by: redact) })
         case .object(let object):
             .object(
                 JSONObject(
                     object.members.map { member in
-                        JSONObject.Member(name: member.name, value: member.value.redacted(by: redactor))
+                        JSONObject.Member(name: member.name, value: member.value.redacted(by: redact))
                     }))
         case .null, .bool, .integer, .number: self
         }

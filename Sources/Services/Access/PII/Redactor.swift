@@ -38,15 +38,27 @@ public struct Redactor: Sendable {
         let findings = changing(PIIDetector.findings(in: text))
         guard !findings.isEmpty else { return text }
         let bytes = Array(text.utf8)
-        return String(decoding: redact(bytes[...], findings), as: UTF8.self)
+        return String(decoding: Self.replacing(findings, in: bytes[...], with: replacement), as: UTF8.self)
     }
 
     /// As ``redact(_:)``, of a text that comes in pieces.
-    public func redact(_ part: PIIStream.Part) -> [UInt8] { redact(part.bytes[...], changing(part.findings)) }
+    public func redact(_ part: PIIStream.Part) -> [UInt8] {
+        Self.replacing(changing(part.findings), in: part.bytes[...], with: replacement)
+    }
 
     /// As ``redact(_:)``, of JSON text that is JSON afterwards: what takes the place of a number is a string.
     public func redactJSON(_ text: String) -> String {
-        let findings = changing(PIIDetector.findings(in: text))
+        Self.replacing(findings(in: text), inJSON: text, with: replacement)
+    }
+
+    /// The findings that this redactor would replace.
+    public func findings(in text: String) -> [PIIFinding] { changing(PIIDetector.findings(in: text)) }
+
+    func redaction(of kind: PIIKind) -> Redaction { redactions[kind] ?? .replace }
+
+    static func replacing(
+        _ findings: [PIIFinding], inJSON text: String, with replace: (PIIKind, ArraySlice<UInt8>) -> String
+    ) -> String {
         guard !findings.isEmpty else { return text }
         let bytes = Array(text.utf8)
         var (result, place, isInString) = ([UInt8](), 0, false)
@@ -60,7 +72,7 @@ public struct Redactor: Sendable {
                 }
                 place += 1
             }
-            let replacement = replacement(of: finding.kind, bytes[finding.range])
+            let replacement = replace(finding.kind, bytes[finding.range])
             result += (isInString ? replacement : "\"\(replacement)\"").utf8
             place = finding.end
         }
@@ -80,19 +92,21 @@ public struct Redactor: Sendable {
     }
 
     /// - Parameter findings: within the bytes, by their indices.
-    private func redact(_ bytes: ArraySlice<UInt8>, _ findings: [PIIFinding]) -> [UInt8] {
+    static func replacing(
+        _ findings: [PIIFinding], in bytes: ArraySlice<UInt8>, with replace: (PIIKind, ArraySlice<UInt8>) -> String
+    ) -> [UInt8] {
         var result: [UInt8] = []
         result.reserveCapacity(bytes.count)
         var place = bytes.startIndex
         for finding in findings {
             result += bytes[place..<finding.start]
-            result += replacement(of: finding.kind, bytes[finding.range]).utf8
+            result += replace(finding.kind, bytes[finding.range]).utf8
             place = finding.end
         }
         return result + bytes[place...]
     }
 
-    private func replacement(of kind: PIIKind, _ found: ArraySlice<UInt8>) -> String {
+    func replacement(of kind: PIIKind, _ found: ArraySlice<UInt8>) -> String {
         observe(kind)
         switch redactions[kind] {
         case .replace?, nil: return inBrackets(kind.placeholder)

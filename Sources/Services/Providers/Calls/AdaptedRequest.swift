@@ -7,6 +7,8 @@ struct AdaptedRequest: Sendable {
     private(set) var dropped: [String] = []
     /// Stop sequences that the provider rejects; the router cuts the text itself.
     private(set) var ownStops: [String] = []
+    /// Whether the messages, the tools or the format had to change, so that the client's own body cannot be forwarded.
+    private var isEmulated = false
 
     /// Room for reasoning where the provider declares none. With an agent's response it stays below the 8,000 output
     /// tokens that some models allow at most.
@@ -18,36 +20,84 @@ struct AdaptedRequest: Sendable {
     init(_ original: ChatRequest, for provider: ProviderConfiguration, quirks: ProviderQuirks) throws(ProviderFailure) {
         request = original
         adaptParameters(provider)
-        try adaptTools(quirks)
+        adaptContent(provider.dialect, quirks)
+        try adaptTools(provider.dialect, quirks)
         adaptFormat(provider.dialect, quirks)
         adaptStops(provider.dialect, quirks)
         adaptSampling(provider.dialect, quirks)
         try adaptLength(provider, quirks)
     }
 
+    /// Prepares the client's own body. Returns false if the provider needs the translation instead.
+    mutating func forward(to provider: ProviderConfiguration, acceptsOpaqueContent: () -> Bool) throws(ProviderFailure)
+        -> Bool
+    {
+        guard !isEmulated, var original = request.original.take() else { return false }
+        var policy = ForwardingPolicy(provider)
+        try policy.apply(to: &original)
+        guard !policy.hasOpaqueContent || acceptsOpaqueContent() else {
+            throw .refused(
+                .contentPolicy, "files cannot be redacted, and the provider is not in privacy.trusted_providers")
+        }
+        original.address(to: provider, like: request)
+        dropped += policy.dropped
+        request.original = original
+        return true
+    }
+
+    func emptyEndings(of asked: ChatRequest) -> EmptyEndings {
+        isTranslated || request.original?.dialect == .openAIChat ? asked.emptyEndings : .any
+    }
+
+    var isTranslated: Bool { request.original == nil }
+
+    private mutating func adaptContent(_ dialect: Dialect, _ quirks: ProviderQuirks) {
+        if isTranslated, dialect != .openAIResponses { request.mergeSystemMessages() }
+        guard request.fileCount > 0 else { return }
+        let readsPDFs = dialect.readsPDFs && quirks.takesImages != false && !request.isMinimal
+        for position in request.messages.indices {
+            for (index, part) in request.messages[position].parts.enumerated() {
+                let omitted: String? =
+                    switch part {
+                    case .text: nil
+                    case .image(let image): image.isReadable(in: dialect, quirks) ? nil : "image"
+                    case .file(let file): !isTranslated || readsPDFs && file.pdf != nil ? nil : file.kind
+                    }
+                guard let omitted else { continue }
+                request.messages[position].parts[index] = .note(omitting: omitted)
+                dropped.append("content.\(omitted)")
+                isEmulated = true
+            }
+        }
+    }
+
     private mutating func adaptParameters(_ provider: ProviderConfiguration) {
-        guard let extras = request.extras, extras.dialect != provider.dialect else { return }
-        dropExtras()
+        guard isTranslated, let extras = request.extras else { return }
+        let isMapped = extras.dialect == .openAIChat && provider.dialect == .openAIResponses
+        let kept = extras.members.filter { member in
+            !request.isMinimal
+                && (extras.dialect == provider.dialect
+                    || isMapped && OpenAIResponses.chatParameters.contains(member.name))
+        }
+        dropped += extras.members.filter { !kept.contains($0) }.map(\.name)
+        request.extras?.members = kept
     }
 
-    mutating func dropExtras() {
-        dropped += request.extras?.members.map(\.name) ?? []
-        request.extras = nil
-    }
-
-    private mutating func adaptTools(_ quirks: ProviderQuirks) throws(ProviderFailure) {
+    private mutating func adaptTools(_ dialect: Dialect, _ quirks: ProviderQuirks) throws(ProviderFailure) {
         guard !request.tools.isEmpty else { return }
         guard quirks.takesTools else {
             guard request.toolsAreOptional || request.toolChoice == .none else {
                 throw .refused(.unsupported, "the model does not support tools")
             }
+            dropped.append("tools")
+            isEmulated = true
             return request.removeTools()
         }
         // An agent that needs no further tool needs its schema instead.
         if request.toolsAreOptional, request.toolChoice == .none, quirks.takesFormatWithTools != true {
             return request.removeTools()
         }
-        if let effort = quirks.reasoningEffortWithTools {
+        if dialect == .openAIChat, let effort = quirks.reasoningEffortWithTools {
             var extras = request.extras ?? ExtraParameters(dialect: .openAIChat, members: [])
             let name = "reasoning_effort"
             if extras.members.contains(where: { $0.name == name && $0.value != .string(effort) }) {
@@ -60,19 +110,22 @@ struct AdaptedRequest: Sendable {
         if case .function(let name) = request.toolChoice, quirks.toolChoice != .named {
             request.tools.removeAll { $0.name != name }
             request.toolChoice = .required
+            isEmulated = true
         }
         if request.toolChoice == .required, quirks.toolChoice == .automatic {
             let names = request.tools.map(\.name).joined(separator: ", ")
             request = request.instructed("You must respond with a call to one of these tools: \(names).")
             request.toolChoice = .automatic
             dropped.append("tool_choice")
+            isEmulated = true
         }
     }
 
     private mutating func adaptFormat(_ dialect: Dialect, _ quirks: ProviderQuirks) {
         // An agent does not risk a rejection by a provider that declares nothing; a client gets what it asked for.
         var isAccepted = request.tools.isEmpty || quirks.takesFormatWithTools ?? !request.toolsAreOptional
-        if isAccepted, dialect == .anthropicMessages,
+        if case .jsonSchema = request.format, !quirks.takesJSONSchema { isEmulated = true }
+        if isAccepted, isTranslated, dialect == .anthropicMessages,
             case .jsonSchema(let name, let schema, let strict) = request.format
         {
             let closed = schema.closedSchema
@@ -84,22 +137,26 @@ struct AdaptedRequest: Sendable {
         if !request.toolsAreOptional { request = request.instructed(takesJSONSchema: false, takesAnyJSON: false) }
         request.format = .text
         dropped.append("response_format")
+        isEmulated = true
     }
 
     private mutating func adaptStops(_ dialect: Dialect, _ quirks: ProviderQuirks) {
         request.stop.removeAll(where: \.isEmpty)
-        ownStops = request.stop.filter { !quirks.takesStop || dialect == .anthropicMessages && $0.isBlank }
+        ownStops = request.stop.filter {
+            !quirks.takesStop || dialect == .openAIResponses || dialect == .anthropicMessages && $0.isBlank
+        }
         request.stop.removeAll(where: ownStops.contains)
+        if !ownStops.isEmpty { isEmulated = true }
     }
 
     /// The dialects leave these out themselves.
     private mutating func adaptSampling(_ dialect: Dialect, _ quirks: ProviderQuirks) {
-        let isAnthropic = dialect == .anthropicMessages
+        let isAnthropic = dialect == .anthropicMessages && isTranslated
         if request.temperature != nil, !quirks.takesSampling { dropped.append("temperature") }
         if request.topP != nil, !quirks.takesSampling || isAnthropic && request.temperature != nil {
             dropped.append("top_p")
         }
-        if request.seed != nil, isAnthropic { dropped.append("seed") }
+        if request.seed != nil, isAnthropic || dialect == .openAIResponses { dropped.append("seed") }
     }
 
     private mutating func adaptLength(_ provider: ProviderConfiguration, _ quirks: ProviderQuirks)
@@ -110,16 +167,30 @@ struct AdaptedRequest: Sendable {
             throw .refused(
                 .contextLength, "the prompt has about \(request.estimatedTokens) tokens; context_tokens is \(context)")
         }
-        guard request.maximumOutputTokens == nil, request.answerTokens != nil || request.affordableTokens != nil else {
+        if let asked = request.maximumOutputTokens {
+            var limit = min(asked, provider.maximumOutputTokens ?? .max)
+            // Servers reject a limit that does not fit into the context beside the prompt.
+            if isTranslated, let context = provider.contextTokens, limit + request.estimatedTokens > context {
+                limit = min(limit, outputTokens(fitting: context))
+            }
+            if limit < asked { dropped.append("max_tokens") }
+            request.maximumOutputTokens = limit
+            return
+        }
+        guard request.answerTokens != nil || request.affordableTokens != nil else {
             return
         }
         let needed = request.answerTokens.map { $0 + (quirks.reasoningTokens ?? Self.defaultReasoningTokens) }
         var limit = needed ?? provider.maximumOutputTokens ?? Self.commonOutputTokens
         limit = min(limit, provider.maximumOutputTokens ?? .max, request.affordableTokens ?? .max)
         if let context = provider.contextTokens {
-            limit = min(limit, max(context / 4, context - request.promptBytes / ChatRequest.bytesPerDenseToken))
+            limit = min(limit, outputTokens(fitting: context))
         }
         request.maximumOutputTokens = max(1, limit)
+    }
+
+    private func outputTokens(fitting context: Int) -> Int {
+        max(1, context / 4, context - request.promptBytes / ChatRequest.bytesPerDenseToken)
     }
 }
 

@@ -8,6 +8,7 @@ public struct ChatStreamDecoder: Sendable {
     private let provider: ProviderConfiguration
     private let limits: ProviderLimits
     private let mayBeEmpty: EmptyEndings
+    private let isForwarded: Bool
     private var stops: StopFilter
     private var messages: StreamMessages
     private var stream: any WireStream
@@ -19,15 +20,18 @@ public struct ChatStreamDecoder: Sendable {
     /// The calls for which no argument text has arrived.
     private var callsWithoutArguments: [Int] = []
     private var hasContent = false
-    private var finish = FinishReason.stop
+    private var finish = FinishReason.missing
     /// The end mark has come, or the body was one whole answer.
     private var hasEnded = false
 
     /// - Parameter mayBeEmpty: see ``ProviderFailure/init(_:hasContent:mayBeEmpty:)``.
-    init(_ provider: ProviderConfiguration, mayBeEmpty: EmptyEndings = [], stops: [String] = [], limits: ProviderLimits)
-    {
+    init(
+        _ provider: ProviderConfiguration, mayBeEmpty: EmptyEndings = [], stops: [String] = [],
+        isForwarded: Bool = false, limits: ProviderLimits
+    ) {
         self.provider = provider
         self.mayBeEmpty = mayBeEmpty
+        self.isForwarded = isForwarded
         self.stops = StopFilter(stops)
         self.limits = limits
         messages = StreamMessages(provider.dialect.wire.framing, limitBytes: limits.streamLineBytes)
@@ -36,6 +40,8 @@ public struct ChatStreamDecoder: Sendable {
 
     /// Whether the dialect's own end has come: the rest of the body need not be waited for.
     public var isComplete: Bool { hasEnded || stream.isComplete }
+
+    var hasHiddenOutput: Bool { stream.hasHiddenOutput }
 
     /// The events that these bytes complete.
     /// - Throws: for an error inside the stream, for what is not in the dialect, and past a limit. The stream is over then.
@@ -81,6 +87,7 @@ public struct ChatStreamDecoder: Sendable {
         guard !message.isEmpty else { return }
         if let text = repeated.text(of: message) {
             events.append(.text(text))
+            if isForwarded { events.append(.original(message)) }
             return
         }
         if message == ChatStreamDecoder.endMark {
@@ -105,6 +112,7 @@ public struct ChatStreamDecoder: Sendable {
         }
         if messages.isDocument { hasEnded = true }
         if events.count == count + 1, case .text(let text)? = events.last { repeated.learn(message, text) }
+        if isForwarded, !messages.isDocument { events.append(.original(message)) }
     }
 
     private static let endMark = Array("[DONE]".utf8)
@@ -133,8 +141,8 @@ public struct ChatStreamDecoder: Sendable {
             return .toolCall(index: index, id: made, name: name, arguments: arguments)
         case .finish(let reason):
             finish = reason
-            if let failure = ProviderFailure(reason, hasContent: true, mayBeEmpty: []) { throw failure }
-        case .text, .reasoning, .refusal, .model, .usage: break
+            if let failure = ProviderFailure(reason, hasContent: true, mayBeEmpty: mayBeEmpty) { throw failure }
+        case .text, .reasoning, .refusal, .model, .usage, .original: break
         }
         return event
     }

@@ -10,9 +10,11 @@ enum ProviderCall {
         _ request: ChatRequest, to provider: ProviderConfiguration, key: ProviderKey?, isStream: Bool,
         deadlines: EgressDeadlines, limits: ProviderLimits
     ) throws(ProviderFailure) -> EgressRequest {
-        let body = provider.dialect.wire.body(request, for: provider, isStream: isStream)
+        let body =
+            request.original?.bytes ?? provider.dialect.wire.body(request, for: provider, isStream: isStream).written()
         var call = post(
             body, to: isStream ? provider.urls.chatStream : provider.urls.chat, of: provider, key: key,
+            forwarding: request.original?.headers ?? [],
             deadlines: deadlines)
         call.maximumResponseBytes = isStream ? limits.streamBytes : limits.responseBytes
         return call
@@ -27,21 +29,27 @@ enum ProviderCall {
             throw .refused(.invalid, "\(provider.id) has no embedding model")
         }
         var call = post(
-            provider.dialect.wire.body(request, model: model, quirks: provider.quirks), to: url, of: provider, key: key,
+            provider.dialect.wire.body(request, model: model, quirks: provider.quirks).written(), to: url, of: provider,
+            key: key,
             deadlines: deadlines)
         call.maximumResponseBytes = limits.embeddingResponseBytes
         return call
     }
 
     private static func post(
-        _ body: JSONValue, to url: EgressURL, of provider: ProviderConfiguration, key: ProviderKey?,
+        _ body: [UInt8], to url: EgressURL, of provider: ProviderConfiguration, key: ProviderKey?,
+        forwarding forwarded: [OriginalRequest.Header] = [],
         deadlines: EgressDeadlines
     ) -> EgressRequest {
         var headers = [HTTPHeader("Content-Type", "application/json")]
         headers += (TraceContext.current?.headers ?? []).map { HTTPHeader($0.name, $0.value) }
         headers += provider.dialect.wire.headers(key)
+        for header in forwarded {
+            headers.removeAll { $0.name == header.name }
+            headers.append(HTTPHeader(header.name, header.value))
+        }
         return EgressRequest(
-            .post, url, for: .operatorConfigured(provider.endpoint), headers: headers, body: body.written(),
+            .post, url, for: .operatorConfigured(provider.endpoint), headers: headers, body: body,
             deadlines: deadlines, redirects: .returned, trust: provider.trust)
     }
 }

@@ -5,8 +5,9 @@ extension ProviderFailure {
     /// The error that a vendor has put into an answer or into a message of a stream, nil where there is none.
     init?(inBand json: JSONValue, keys: [ProviderKey], limits: ProviderLimits) {
         // Inside the choice at OpenRouter, inside the last event at Cohere.
-        let places = [json, json["choices"]?[0], json["delta"]].lazy.compactMap { $0 }
-        guard let place = places.first(where: { ($0["error"] ?? .null) != .null }) else { return nil }
+        func failed(_ place: JSONValue?) -> JSONValue? { (place?["error"] ?? .null) == .null ? nil : place }
+        let nested = failed(json["choices"]?[0]) ?? failed(json["delta"]) ?? failed(json["response"])
+        guard let place = json["type"] == "error" ? json : failed(json) ?? nested else { return nil }
         let error = VendorError(place, raw: "an error without a message", keys: keys, limits: limits)
         self.init(inBand: error, limits: limits)
     }
@@ -23,6 +24,7 @@ extension ProviderFailure {
         case .other(let reason)
         where ["error", "timeout", "network_error", "insufficient_system_resource"].contains(reason.lowercased()):
             self = .retryable(.malformedResponse, "the provider aborted the response (\(reason))")
+        case _ where mayBeEmpty.contains(.any) && finish != .missing: return nil
         case .other(let reason):
             self = .retryable(.emptyAnswer, "the model did not finish the response (\(reason.prefix(64)))")
         case .contentFilter where !hasContent:
@@ -42,6 +44,8 @@ struct EmptyEndings: OptionSet, Sendable {
 
     static let stop = EmptyEndings(rawValue: 1)
     static let length = EmptyEndings(rawValue: 2)
+    /// The client reads the provider's own blocks and finish reason, which the router may not know.
+    static let any = EmptyEndings(rawValue: 4)
 }
 
 extension ChatRequest {

@@ -14,7 +14,7 @@ struct StopFilter: Sendable {
         var passed: [ChatEvent] = []
         for event in events {
             switch event {
-            case .model, .usage: passed.append(event)
+            case .model, .usage, .original: passed.append(event)
             case _ where hasStopped: break
             case .text(let text):
                 passed += release(upTo: scan(text))

@@ -233,6 +233,7 @@
   embedding_usd_per_million_tokens: 0.02
   embedding_tokens: true
   model_family: gpt-5.6
+  responses: true
   stop: false
   reasoning_effort_with_tools: none
   format_with_tools: true

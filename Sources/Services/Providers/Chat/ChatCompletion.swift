@@ -11,6 +11,8 @@ public struct ChatCompletion: Sendable, Hashable {
     public var finish: FinishReason
     /// Nil where the provider does not say.
     public var usage: TokenUsage?
+    /// The provider's own body, if the request was forwarded.
+    public var original: [UInt8]?
 
     public init(
         text: String, reasoning: String? = nil, toolCalls: [ToolCall] = [], model: String, finish: FinishReason,
@@ -37,6 +39,8 @@ public enum FinishReason: Sendable, Hashable {
     case toolCalls
     /// A reason that this version does not know, in the provider's word.
     case other(String)
+
+    static let missing = FinishReason.other("no finish reason")
 }
 
 /// A piece of an answer that is still being written.
@@ -51,13 +55,15 @@ public enum ChatEvent: Sendable, Hashable {
     /// Counts so far; a later one replaces it.
     case usage(TokenUsage)
     case finish(FinishReason)
+    /// The provider's own message in a forwarded stream. It follows the events that were read from it.
+    case original([UInt8])
 
     /// Of what the model wrote, thoughts included.
     var textBytes: Int {
         switch self {
         case .text(let text), .reasoning(let text), .refusal(let text): text.utf8.count
         case .toolCall(_, _, _, let arguments): arguments.utf8.count
-        case .model, .usage, .finish: 0
+        case .model, .usage, .finish, .original: 0
         }
     }
 
@@ -72,7 +78,7 @@ public enum ChatEvent: Sendable, Hashable {
         switch self {
         case .text(let text): !text.isEmpty
         case .toolCall, .refusal: true
-        case .reasoning, .model, .usage, .finish: false
+        case .reasoning, .model, .usage, .finish, .original: false
         }
     }
 }
@@ -97,6 +103,7 @@ extension ChatCompletion {
         case .model(let name): model = name
         case .usage(let counts): usage = counts
         case .finish(let reason): finish = reason
+        case .original: break
         }
     }
 }

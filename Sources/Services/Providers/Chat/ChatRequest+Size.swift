@@ -7,7 +7,10 @@ extension ChatRequest {
     private static let tokensPerImage: Int = 1_000
 
     /// An estimate of the input tokens, without any vendor's tokenizer.
-    public var estimatedTokens: Int { promptBytes / Self.bytesPerToken + images.count * Self.tokensPerImage }
+    public var estimatedTokens: Int { promptBytes / Self.bytesPerToken + fileCount * Self.tokensPerImage }
+
+    /// The number of images and other files.
+    var fileCount: Int { messages.reduce(0) { sum, message in sum + message.parts.count { $0.text == nil } } }
 
     var images: [ImageSource] { messages.flatMap { $0.parts.compactMap(\.image) } }
 

@@ -27,6 +27,13 @@ public struct ChatRequest: Sendable, Hashable {
     public var extras: ExtraParameters?
     /// Set for a provider that requires it.
     var reasoningEffort: String?
+    public var original: OriginalRequest?
+    /// Leaves out everything optional, for a provider that has rejected the request.
+    var isMinimal = false
+    /// Set for a caller who restores redacted values. Its placeholders then identify each value.
+    public var placeholderOwner: String?
+    /// The values that redaction has replaced, by placeholder.
+    public var redactedValues: [String: String] = [:]
 
     public init(
         _ messages: [ChatMessage], tools: [ToolDefinition] = [], toolChoice: ToolChoice = .automatic,

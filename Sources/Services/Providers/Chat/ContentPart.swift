@@ -2,9 +2,30 @@
 public enum ContentPart: Sendable, Hashable {
     case text(String)
     case image(ImageSource)
+    case file(FileSource)
 
     public var text: String? { if case .text(let text) = self { text } else { nil } }
     var image: ImageSource? { if case .image(let image) = self { image } else { nil } }
+
+    /// Takes the place of a block that a provider cannot read, so that the model knows of the omission.
+    public static func note(omitting kind: String) -> ContentPart {
+        .text("[Content of type \(kind.prefix(64)) was omitted here, because this model cannot read it.]")
+    }
+}
+
+/// A document, a recording or another file in a message. Only inline PDFs can be translated.
+public struct FileSource: Sendable, Hashable {
+    public static let pdfPrefix = "data:application/pdf;base64,"
+
+    /// The client's name for the type of block.
+    let kind: String
+    /// The content in base64.
+    let pdf: String?
+
+    public init(kind: String, pdf: String?) {
+        self.kind = kind
+        self.pdf = pdf
+    }
 }
 
 /// An image in a message. AMAS never fetches it; a provider may.
@@ -18,6 +39,10 @@ public struct ImageSource: Sendable, Hashable {
     public init?(url: String, detail: String? = nil) {
         (self.url, self.detail) = (url, detail)
         guard inline != nil || url.hasPrefix("https://") || url.hasPrefix("http://") else { return nil }
+    }
+
+    func isReadable(in dialect: Dialect, _ quirks: ProviderQuirks) -> Bool {
+        quirks.takesImages != false && (dialect.fetchesImages || url.hasPrefix("data:"))
     }
 
     /// Nil for an image that the provider must fetch.

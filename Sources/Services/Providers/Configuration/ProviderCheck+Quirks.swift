@@ -7,6 +7,8 @@ extension ProviderCheck {
         quirks.takesFormatWithTools = settings.formatWithTools ?? (dialect == .cohereChat ? false : nil)
         quirks.takesStop = settings.stop ?? quirks.takesStop
         quirks.takesImages = settings.images
+        quirks.allowedParameters = Set(settings.allowParameters ?? [])
+        quirks.cachesPrompts = settings.promptCaching ?? quirks.cachesPrompts
         quirks.reasoningTokens = settings.reasoningTokens
         if !(0...limits.outputTokens).contains(settings.reasoningTokens ?? 0) {
             report("reasoning_tokens", "must be 0 to \(limits.outputTokens)")
@@ -28,7 +30,7 @@ extension ProviderCheck {
         if let dialect, dialect != .openAIChat {
             let given: [(String, Bool)] = [
                 ("output_limit_field", settings.outputLimitField != nil), ("seed_field", settings.seedField != nil),
-                ("stream_usage", settings.streamUsage != nil),
+                ("stream_usage", settings.streamUsage != nil), ("responses", settings.responses != nil),
                 ("required_tool_choice", settings.requiredToolChoice != nil),
                 ("json_schema", settings.jsonSchema != nil), ("replay_reasoning", settings.replayReasoning != nil),
                 ("tool_call_ids", settings.toolCallIDs != nil),

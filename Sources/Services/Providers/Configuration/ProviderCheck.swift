@@ -100,7 +100,8 @@ struct ProviderCheck {
             return ProviderURLs(
                 chat: try base.appending(path: wire.chatPath(model: model, isStream: false)),
                 chatStream: try base.appending(path: wire.chatPath(model: model, isStream: true)),
-                embeddings: try embeddings.map { path throws(PolicyDenial) in try base.appending(path: path) })
+                embeddings: try embeddings.map { path throws(PolicyDenial) in try base.appending(path: path) },
+                responses: settings.responses == true ? try base.appending(path: OpenAIResponses.path) : nil)
         } catch {
             report("base_url", "\(error)")
             return nil

@@ -6,10 +6,10 @@ public import FoundationEssentials
 public struct ProviderConfiguration: Sendable, Hashable {
     public let id: ProviderID
     public let tier: ProviderTier
-    public let dialect: Dialect
+    public internal(set) var dialect: Dialect
     /// As it was configured: without the dialect's path.
     public let baseURL: String
-    let urls: ProviderURLs
+    var urls: ProviderURLs
     public let model: String
     /// Nil where the provider makes no vectors of texts.
     public let embeddingModel: String?
@@ -46,6 +46,8 @@ struct ProviderURLs: Sendable, Hashable {
     let chatStream: EgressURL
     /// Nil where there is no model for it.
     let embeddings: EgressURL?
+    /// Set if a provider of Chat Completions also has the Responses API.
+    var responses: EgressURL?
 }
 
 /// What a provider allows the whole cluster together, nil where there is no such limit.

@@ -14,6 +14,10 @@ public struct ProviderQuirks: Sendable, Hashable {
     public var reasoningTokens: Int?
     /// The most inputs in one embeddings call.
     public var embeddingBatch = Int.max
+    /// The restricted parameters that clients may send; see `ForwardingPolicy`.
+    public var allowedParameters: Set<String> = []
+    /// Whether translated requests in Anthropic's dialect get cache markers.
+    public var cachesPrompts = true
 
     // The other quirks are those of OpenAI's dialect.
 

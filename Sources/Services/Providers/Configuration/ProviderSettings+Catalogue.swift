@@ -69,6 +69,8 @@ extension ProviderSettings {
             fill(\.jsonSchema)
             fill(\.replayReasoning)
             fill(\.toolCallIDs)
+            // A proxy at another address may have Chat Completions only.
+            if filled.baseURL == known.baseURL { fill(\.responses) }
         }
         return filled
     }

@@ -13,6 +13,9 @@ extension ProviderSettings: Decodable {
         case formatWithTools = "format_with_tools"
         case stop
         case images
+        case allowParameters = "allow_parameters"
+        case promptCaching = "prompt_caching"
+        case responses
         case reasoningTokens = "reasoning_tokens"
         case embeddingBatch = "embedding_batch"
         case embeddingBase64 = "embedding_base64"
@@ -100,6 +103,9 @@ extension ProviderSettings: Decodable {
         formatWithTools = value(.formatWithTools)
         stop = value(.stop)
         images = value(.images)
+        allowParameters = list(.allowParameters)
+        promptCaching = value(.promptCaching)
+        responses = value(.responses)
         reasoningTokens = value(.reasoningTokens)
         embeddingBatch = value(.embeddingBatch)
         embeddingBase64 = value(.embeddingBase64)

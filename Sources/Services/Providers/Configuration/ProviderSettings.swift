@@ -45,6 +45,9 @@ public struct ProviderSettings: Sendable, Equatable {
     public var formatWithTools: Bool?
     public var stop: Bool?
     public var images: Bool?
+    public var allowParameters: [String]?
+    public var promptCaching: Bool?
+    public var responses: Bool?
     public var reasoningTokens: Int?
     public var embeddingBatch: Int?
     public var embeddingBase64: Bool?

@@ -12,7 +12,7 @@ extension AnthropicMessages {
         var completion = ChatCompletion(
             text: blocks.compactMap { $0["text"]?.stringValue }.joined(), reasoning: thoughts.isEmpty ? nil : thoughts,
             toolCalls: calls, model: answer["model"]?.stringValue ?? "",
-            finish: answer["stop_reason"]?.stringValue.map(finish) ?? .stop,
+            finish: answer["stop_reason"]?.stringValue.map(finish) ?? .missing,
             usage: answer["usage"].flatMap { usage($0) })
         if completion.finish == .contentFilter, !completion.hasContent { completion.refusal = refusal }
         return completion
@@ -38,15 +38,18 @@ extension AnthropicMessages {
     /// a stream leaves out are those that came before.
     fileprivate static func usage(_ counts: JSONValue, after earlier: TokenUsage? = nil) -> TokenUsage? {
         guard let output = counts["output_tokens"]?.integer else { return earlier }
-        guard let input = counts["input_tokens"]?.integer else {
-            return TokenUsage(input: earlier?.input ?? 0, output: output, cachedInput: earlier?.cachedInput)
-        }
-        let read = counts["cache_read_input_tokens"]?.integer
-        let written = counts["cache_creation_input_tokens"]?.integer ?? 0
-        let cached = TokenUsage(input: read ?? 0, output: 0) + TokenUsage(input: written, output: 0)
-        var usage = TokenUsage(input: input, output: output) + cached
-        usage.cachedInput = read.map { max(0, $0) }
-        return usage
+        let earlierCached: Int = (earlier?.cachedInput ?? 0) + (earlier?.cacheWrite ?? 0)
+        let earlierInput: Int = (earlier?.input ?? 0) - earlierCached
+        var usage = TokenUsage(
+            input: counts["input_tokens"]?.integer ?? earlierInput, output: output,
+            cachedInput: counts["cache_read_input_tokens"]?.integer ?? earlier?.cachedInput,
+            cacheWrite: counts["cache_creation_input_tokens"]?.positiveCount ?? earlier?.cacheWrite,
+            longCacheWrite: counts["cache_creation"]?["ephemeral_1h_input_tokens"]?.positiveCount
+                ?? earlier?.longCacheWrite)
+        usage.input += (usage.cachedInput ?? 0) + (usage.cacheWrite ?? 0)
+        // A compaction is billed, but is not part of the counts above.
+        let compactions = counts["iterations"]?.arrayValue?.filter { $0["type"] == "compaction" } ?? []
+        return compactions.compactMap { Self.usage($0) }.reduce(usage, +)
     }
 }
 
@@ -58,6 +61,9 @@ private struct AnthropicStream: WireStream {
     private(set) var hasFinished = false
     private(set) var isComplete = false
     private var hasContent = false
+    private(set) var hasHiddenOutput = false
+    /// Whether the open block calls a tool that the vendor runs itself.
+    private var isVendorCall = false
 
     mutating func receive(_ message: JSONValue) -> [ChatEvent] {
         let events = events(in: message)
@@ -93,6 +99,8 @@ private struct AnthropicStream: WireStream {
 
     private mutating func started(_ block: JSONValue?, at index: Int?) -> [ChatEvent] {
         guard let block else { return [] }
+        if block["type"] != "text" { hasHiddenOutput = true }
+        isVendorCall = block["type"]?.stringValue?.hasSuffix("_tool_use") == true
         if block["type"] == "tool_use" {
             let id = block["id"]?.stringValue
             return [
@@ -106,7 +114,7 @@ private struct AnthropicStream: WireStream {
     private mutating func added(_ delta: JSONValue?, at index: Int?) -> [ChatEvent] {
         if let text = delta?["text"]?.stringValue { return [.text(text)] }
         if let thought = delta?["thinking"]?.stringValue { return [.reasoning(thought)] }
-        if let json = delta?["partial_json"]?.stringValue, !json.isEmpty {
+        if let json = delta?["partial_json"]?.stringValue, !json.isEmpty, !isVendorCall {
             return [.toolCall(index: calls.number(index: index, id: nil), id: nil, name: nil, arguments: json)]
         }
         return []

@@ -7,8 +7,8 @@ import JSON
 /// there is none, so it is asked for in words. Temperatures end at 1.
 enum AnthropicMessages: WireDialect {
     static let framing = StreamFraming.events
-    /// The field is mandatory.
-    private static let outputTokensWhereNoneAreSet = 4_096
+    /// The vendor caches no shorter prefix.
+    private static let cacheableBytes = 2_048
 
     static func chatPath(model: String, isStream: Bool) -> String { "/messages" }
     static func embeddingsPath(model: String) -> String? { nil }
@@ -20,7 +20,18 @@ enum AnthropicMessages: WireDialect {
 
     static func body(_ chat: ChatRequest, for provider: ProviderConfiguration, isStream: Bool) -> JSONValue {
         let conversation = Turns(chat.instructed(takesAnyJSON: false).messages, parts: parts)
-        let messages = conversation.turns.map { turn in
+        let caches = provider.quirks.cachesPrompts && !chat.isMinimal
+        var turns = conversation.turns
+        // A write costs more than plain input, so it pays only if the conversation is likely to continue.
+        if caches, !chat.tools.isEmpty || turns.count > 1, let last = turns.last?.parts.last {
+            turns[turns.count - 1].parts.removeLast()
+            turns[turns.count - 1].parts.append(cached(last))
+        }
+        let system = conversation.system.map { text -> JSONValue in
+            caches && text.utf8.count >= cacheableBytes
+                ? [cached(["type": "text", "text": .string(text)])] : .string(text)
+        }
+        let messages = turns.map { turn in
             JSONValue.object([
                 "role": turn.role == .model ? "assistant" : "user", "content": .array(turn.parts),
             ])
@@ -28,9 +39,8 @@ enum AnthropicMessages: WireDialect {
         let takesSampling = provider.quirks.takesSampling
         return JSONValue.fields([
             "model": .string(provider.model),
-            "max_tokens": .whole(
-                chat.maximumOutputTokens ?? provider.maximumOutputTokens ?? outputTokensWhereNoneAreSet),
-            "system": conversation.system.map(JSONValue.string),
+            "max_tokens": (chat.maximumOutputTokens ?? provider.defaultOutputTokens).map(JSONValue.whole),
+            "system": system,
             "messages": .array(messages),
             "stream": .bool(isStream),
             "temperature": takesSampling ? chat.temperature.map { .number(min($0, 1)) } : nil,
@@ -45,6 +55,12 @@ enum AnthropicMessages: WireDialect {
 
     static func body(_ embeddings: EmbeddingRequest, model: String, quirks: ProviderQuirks) -> JSONValue {
         preconditionFailure("no settings with an embedding model are valid for this dialect")
+    }
+
+    private static func cached(_ block: JSONValue) -> JSONValue {
+        guard case .object(let object) = block else { return block }
+        return .object(
+            JSONObject(object.members + [JSONObject.Member(name: "cache_control", value: ["type": "ephemeral"])]))
     }
 
     private static func parts(_ message: ChatMessage) -> [JSONValue] {
@@ -65,6 +81,13 @@ enum AnthropicMessages: WireDialect {
     private static func block(_ part: ContentPart) -> JSONValue? {
         switch part {
         case .text(let text): return text.isBlank ? nil : ["type": "text", "text": .string(text)]
+        case .file(let file):
+            return file.pdf.map {
+                [
+                    "type": "document",
+                    "source": ["type": "base64", "media_type": "application/pdf", "data": .string($0)],
+                ]
+            }
         case .image(let image):
             let source: JSONValue? = image.inline.map {
                 ["type": "base64", "media_type": .string($0.mediaType), "data": .string($0.base64)]

@@ -15,7 +15,7 @@ extension CohereChat {
         return ChatCompletion(
             text: message["content"]?.stringValue ?? blocks.compactMap { $0["text"]?.stringValue }.joined(),
             reasoning: thoughts.isEmpty ? nil : thoughts, toolCalls: calls, model: answer["model"]?.stringValue ?? "",
-            finish: answer["finish_reason"]?.stringValue.map(finish) ?? .stop, usage: usage(answer["usage"]))
+            finish: answer["finish_reason"]?.stringValue.map(finish) ?? .missing, usage: usage(answer["usage"]))
     }
 
     static func embeddings(_ answer: JSONValue) -> Embeddings? {
@@ -70,7 +70,7 @@ private struct CohereStream: WireStream {
             ]
         case "message-end":
             isComplete = true
-            let reason = event["delta"]?["finish_reason"]?.stringValue.map(CohereChat.finish) ?? .stop
+            let reason = event["delta"]?["finish_reason"]?.stringValue.map(CohereChat.finish) ?? .missing
             return [.finish(reason)] + (CohereChat.usage(event["delta"]?["usage"]).map { [.usage($0)] } ?? [])
         default: return []
         }

@@ -8,11 +8,13 @@ public enum Dialect: String, Sendable, Hashable, CaseIterable {
     case anthropicMessages = "anthropic"
     /// Ollama's own `/api/chat`.
     case ollamaChat = "ollama"
+    /// OpenAI's Responses API, without stored state.
+    case openAIResponses = "openai_responses"
 
     /// The most specific `tool_choice` that the wire format can express.
     var toolChoice: ToolChoiceSupport {
         switch self {
-        case .openAIChat, .geminiContent, .anthropicMessages: .named
+        case .openAIChat, .geminiContent, .anthropicMessages, .openAIResponses: .named
         case .cohereChat: .required
         case .ollamaChat: .automatic
         }
@@ -23,12 +25,14 @@ public enum Dialect: String, Sendable, Hashable, CaseIterable {
         switch self {
         case .geminiContent: 100
         case .cohereChat: 96
-        case .openAIChat, .anthropicMessages, .ollamaChat: nil
+        case .openAIChat, .anthropicMessages, .ollamaChat, .openAIResponses: nil
         }
     }
 
     /// Whether an image can be given by an http(s) URL.
     var fetchesImages: Bool { self != .geminiContent && self != .ollamaChat }
+
+    var readsPDFs: Bool { self == .anthropicMessages || self == .geminiContent || self == .openAIResponses }
 
     var wire: any WireDialect.Type {
         switch self {
@@ -37,6 +41,7 @@ public enum Dialect: String, Sendable, Hashable, CaseIterable {
         case .cohereChat: CohereChat.self
         case .anthropicMessages: AnthropicMessages.self
         case .ollamaChat: OllamaChat.self
+        case .openAIResponses: OpenAIResponses.self
         }
     }
 }

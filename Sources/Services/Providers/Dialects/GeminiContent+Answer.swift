@@ -6,6 +6,7 @@ extension GeminiContent {
         guard answer["candidates"]?[0] != nil || answer["promptFeedback"]?["blockReason"] != nil else { return nil }
         var stream = GeminiStream()
         var completion = ChatCompletion()
+        completion.finish = .missing
         for event in stream.receive(answer) { completion.append(event) }
         return completion
     }

@@ -81,6 +81,7 @@ enum GeminiContent: WireDialect {
         let content = message.parts.compactMap { part -> JSONValue? in
             switch part {
             case .text(let text): text.isEmpty ? nil : ["text": .string(text)]
+            case .file(let file): file.pdf.map { ["inlineData": ["mimeType": "application/pdf", "data": .string($0)]] }
             case .image(let image):
                 image.inline.map { ["inlineData": ["mimeType": .string($0.mediaType), "data": .string($0.base64)]] }
             }

@@ -5,6 +5,7 @@ extension OllamaChat {
         guard let message = answer["message"], case .object = message, answer["done"] != false else { return nil }
         var stream = OllamaStream()
         var completion = ChatCompletion()
+        completion.finish = .missing
         for event in stream.receive(answer) { completion.append(event) }
         return completion
     }

@@ -15,7 +15,7 @@ extension OpenAIChat {
         var completion = ChatCompletion(
             text: text(message) ?? "", reasoning: reasoning(message), toolCalls: calls,
             model: answer["model"]?.stringValue ?? "",
-            finish: choice["finish_reason"]?.stringValue.map(finish) ?? .stop,
+            finish: choice["finish_reason"]?.stringValue.map(finish) ?? .missing,
             usage: usage(in: answer))
         completion.refusal = refusal(message)
         return completion
@@ -51,7 +51,8 @@ extension OpenAIChat {
 
     static func finish(_ reason: String) -> FinishReason {
         switch reason.lowercased() {
-        case "stop", "eos", "eos_token", "end", "end_turn", "stop_sequence", "complete", "completed", "": .stop
+        case "stop", "eos", "eos_token", "end", "end_turn", "stop_sequence", "complete", "completed": .stop
+        case "": .missing
         case "length", "model_length", "max_tokens", "model_context_window_exceeded": .length
         case "content_filter", "sensitive", "safety", "refusal": .contentFilter
         case "tool_calls", "tool_call", "tool_use", "function_call": .toolCalls
@@ -70,7 +71,7 @@ extension OpenAIChat {
             input: input ?? 0, output: output ?? 0,
             cachedInput: counts["prompt_tokens_details"]?["cached_tokens"]?.integer
                 ?? counts["prompt_cache_hit_tokens"]?.integer,
-            reasoning: reasoning)
+            reasoning: reasoning, cacheWrite: counts["prompt_tokens_details"]?["cache_write_tokens"]?.positiveCount)
         // Some count reasoning beside the output instead of in it; their total tells.
         let whole = usage + TokenUsage(input: 0, output: usage.reasoning ?? 0)
         if let total = counts["total_tokens"]?.integer, whole.output > usage.output,

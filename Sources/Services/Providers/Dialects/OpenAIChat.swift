@@ -64,6 +64,8 @@ enum OpenAIChat: WireDialect {
             message.parts.map { part in
                 switch part {
                 case .text(let text): ["type": "text", "text": .string(text)]
+                case .file(let file):
+                    ["type": "text", "text": .string(ContentPart.note(omitting: file.kind).text ?? "")]
                 case .image(let image):
                     [
                         "type": "image_url",

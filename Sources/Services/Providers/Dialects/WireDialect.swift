@@ -31,6 +31,12 @@ protocol WireStream: Sendable {
     var hasFinished: Bool { get }
     /// Whether nothing can follow.
     var isComplete: Bool { get }
+    /// Whether the model has begun output that gives no event, such as hidden reasoning.
+    var hasHiddenOutput: Bool { get }
+}
+
+extension WireStream {
+    var hasHiddenOutput: Bool { false }
 }
 
 extension WireDialect {

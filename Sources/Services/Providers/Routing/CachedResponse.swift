@@ -29,6 +29,7 @@ extension CachedResponse {
         var provider: ProviderID
         var dropped: [String]
         var isRedacted: Bool
+        var original: String?
         var createdMicroseconds: Int64
     }
 
@@ -52,8 +53,10 @@ extension CachedResponse {
                     cacheWrite: $0.cacheWrite, longCacheWrite: $0.longCacheWrite)
             })
         completion.refusal = stored.refusal
+        completion.original = stored.original.map { Array($0.utf8) }
         provider = stored.provider
-        changes = RequestChanges(dropped: stored.dropped, isRedacted: stored.isRedacted)
+        changes = RequestChanges(
+            dropped: stored.dropped, isRedacted: stored.isRedacted, isForwarded: stored.original != nil)
         created = WallTime(microsecondsSince1970: stored.createdMicroseconds)
     }
 
@@ -76,6 +79,7 @@ extension CachedResponse {
                     input: $0.input, output: $0.output, cachedInput: $0.cachedInput, reasoning: $0.reasoning,
                     cacheWrite: $0.cacheWrite, longCacheWrite: $0.longCacheWrite)
             }, provider: provider, dropped: changes.dropped, isRedacted: changes.isRedacted,
+            original: completion.original.map { String(decoding: $0, as: UTF8.self) },
             createdMicroseconds: created.microsecondsSince1970)
         return (try? JSONEncoder().encode(stored)).map(Array.init)
     }

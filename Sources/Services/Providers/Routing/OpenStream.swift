@@ -9,11 +9,13 @@ final class OpenStream: Sendable {
         var events: [ChatEvent]
     }
 
+    let hasOriginalMessages: Bool
     private let body: EgressBody
     private let state: Mutex<State>
 
     private init(_ body: EgressBody, _ decoder: ChatStreamDecoder, _ events: [ChatEvent]) {
         self.body = body
+        hasOriginalMessages = events.contains { if case .original = $0 { true } else { false } }
         state = Mutex(State(decoder: decoder, events: events))
     }
 
@@ -26,7 +28,7 @@ final class OpenStream: Sendable {
     ///   - end: when nobody waits for a word any more, however soon the answer began.
     static func open(
         _ request: EgressRequest, _ provider: ProviderConfiguration, _ key: ProviderKey?, mayBeEmpty: EmptyEndings,
-        stops: [String] = [],
+        stops: [String] = [], isForwarded: Bool = false,
         client: EgressClient, limits: ProviderLimits, until end: ContinuousClock.Instant, accepted: () -> Void = {}
     ) async throws(ProviderFailure) -> OpenStream {
         let response: EgressResponse
@@ -39,7 +41,8 @@ final class OpenStream: Sendable {
             throw await failure(response, provider, key, limits)
         }
         accepted()
-        let decoder = ChatStreamDecoder(provider, mayBeEmpty: mayBeEmpty, stops: stops, limits: limits)
+        let decoder = ChatStreamDecoder(
+            provider, mayBeEmpty: mayBeEmpty, stops: stops, isForwarded: isForwarded, limits: limits)
         let body = response.body
         // Comments that keep the connection alive are no words.
         let last = min(ContinuousClock.now + request.deadlines.firstByte, end)
@@ -68,7 +71,9 @@ final class OpenStream: Sendable {
         var decoder = decoder
         var events: [ChatEvent] = []
         // The decoder says what is wrong with an answer that ends without a word.
-        while !events.contains(where: \.isWord), let more = try await next(body, &decoder) { events += more }
+        while !decoder.hasHiddenOutput, !events.contains(where: \.isWord), let more = try await next(body, &decoder) {
+            events += more
+        }
         return OpenStream(body, decoder, events)
     }
 

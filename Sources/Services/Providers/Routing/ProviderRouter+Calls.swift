@@ -1,3 +1,4 @@
+import Logging
 import Egress
 import FoundationEssentials
 import Synchronization
@@ -7,13 +8,20 @@ extension ProviderRouter {
     func ask(
         _ request: ChatRequest, _ provider: ProviderConfiguration, _ key: ProviderKey?, _ deadlines: EgressDeadlines
     ) async -> ProviderCall.Answer<ChatCompletion> {
-        await send(request, to: provider) { adapted in
+        let provider = provider.withResponsesDialect(for: request) ?? provider
+        return await send(request, to: provider, isStream: false) { adapted in
             var answer = await exchange { () throws(ProviderFailure) in
                 try ProviderCall.chat(
                     adapted.request, to: provider, key: key, isStream: false, deadlines: deadlines, limits: limits)
-            } read: {
-                ProviderCall.completion(
-                    $0, from: provider, key: key, mayBeEmpty: request.emptyEndings, limits: limits, now: Date())
+            } read: { reply in
+                var answer = ProviderCall.completion(
+                    reply, from: provider, key: key, mayBeEmpty: adapted.emptyEndings(of: request), limits: limits,
+                    now: Date())
+                if !adapted.isTranslated, case .success(var completion) = answer.result {
+                    completion.original = reply.body
+                    answer.result = .success(completion)
+                }
+                return answer
             }
             answer.result = answer.result.map { $0.cut(at: adapted.ownStops) }
             return answer
@@ -25,13 +33,15 @@ extension ProviderRouter {
         _ request: ChatRequest, _ provider: ProviderConfiguration, _ key: ProviderKey?, _ deadlines: EgressDeadlines,
         until end: ContinuousClock.Instant
     ) async -> ProviderCall.Answer<OpenStream> {
-        await send(request, to: provider) { adapted in
+        let provider = provider.withResponsesDialect(for: request) ?? provider
+        return await send(request, to: provider, isStream: true) { adapted in
             var wasAccepted = false
             do throws(ProviderFailure) {
                 let call = try ProviderCall.chat(
                     adapted.request, to: provider, key: key, isStream: true, deadlines: deadlines, limits: limits)
                 let stream = try await OpenStream.open(
-                    call, provider, key, mayBeEmpty: request.emptyEndings, stops: adapted.ownStops, client: client,
+                    call, provider, key, mayBeEmpty: adapted.emptyEndings(of: request), stops: adapted.ownStops,
+                    isForwarded: !adapted.isTranslated, client: client,
                     limits: limits, until: end, accepted: { wasAccepted = true })
                 return ProviderCall.Answer(result: .success(stream), wasAccepted: true)
             } catch {
@@ -40,29 +50,33 @@ extension ProviderRouter {
         }
     }
 
-    /// Redacts and adapts a request, and sends it. If the provider rejects its tools, its token limit or the client's further parameters,
-    /// it is sent again without them; vendors do not bill a rejection.
+    /// Sends a request, and after each rejection its next variant.
     private func send<Value>(
-        _ request: ChatRequest, to provider: ProviderConfiguration,
+        _ request: ChatRequest, to provider: ProviderConfiguration, isStream: Bool,
         _ call: (AdaptedRequest) async -> ProviderCall.Answer<Value>
     ) async -> ProviderCall.Answer<Value> {
         do throws(ProviderFailure) {
-            let permitted = try hooks.outgoing(request, provider.id)
+            var variants = try RequestVariants(request, for: provider)
             var learned = state.withLock { $0.learned[provider.id] } ?? LearnedQuirks()
-            var adapted = try AdaptedRequest(
-                permitted, for: provider, quirks: learned.applied(to: provider.quirks, for: request))
-            var answer = await call(adapted)
-            while let text = answer.rejection, learned.learn(from: text, of: adapted.request, by: provider) {
-                state.withLock { $0.learned[provider.id] = learned }
-                adapted = try AdaptedRequest(
-                    permitted, for: provider, quirks: learned.applied(to: provider.quirks, for: request))
-                answer = await call(adapted)
+            var sent = try variants.prepare(for: provider, learned: learned, hooks: hooks)
+            var answer = await call(sent.adapted)
+            while let text = answer.rejection {
+                let rejected = sent.adapted.request
+                if learned.learn(from: text, of: rejected, by: provider) {
+                    state.withLock { $0.learned[provider.id] = learned }
+                } else if !variants.lowerOutputLimit(after: text, of: rejected, by: provider), !variants.simplify() {
+                    break
+                }
+                sent = try variants.prepare(for: provider, learned: learned, hooks: hooks)
+                if sent.adapted.request.isSent(like: rejected, to: provider, isStream: isStream) { continue }
+                logger.info(
+                    "provider rejected the request; sending a simpler one",
+                    metadata: ["provider": "\(provider.id)", "error": "\(text)"])
+                answer = await call(sent.adapted)
             }
-            if answer.rejection != nil, adapted.request.extras?.members.isEmpty == false {
-                adapted.dropExtras()
-                answer = await call(adapted)
-            }
-            answer.changes = RequestChanges(dropped: adapted.dropped, isRedacted: permitted != request)
+            answer.changes = RequestChanges(
+                dropped: sent.adapted.dropped + variants.dropped, isRedacted: sent.isRedacted,
+                isForwarded: !sent.adapted.isTranslated, redactedValues: sent.adapted.request.redactedValues)
             return answer
         } catch {
             return ProviderCall.Answer(result: .failure(error))

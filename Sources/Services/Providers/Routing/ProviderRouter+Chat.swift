@@ -14,7 +14,12 @@ extension ProviderRouter {
         if let slot {
             let kept = await slot.read(at: .system())
             hooks.observe(.cacheLookup(isHit: kept != nil))
-            if let kept {
+            if var kept {
+                if kept.changes.isRedacted {
+                    kept.changes.redactedValues =
+                        redacted(request, for: kept.provider, asForwarded: kept.changes.isForwarded)?.redactedValues
+                        ?? [:]
+                }
                 return RoutedAnswer(
                     value: kept.completion, provider: kept.provider, attempts: [], changes: kept.changes)
             }
@@ -89,6 +94,13 @@ extension ProviderRouter {
         }
     }
 
+    /// Returns the request as the provider may see it, or nil if it may not.
+    public func redacted(_ request: ChatRequest, for provider: ProviderID, asForwarded: Bool) -> ChatRequest? {
+        var request = request
+        if !asForwarded { request.original = nil }
+        return try? hooks.outgoing(request, provider)
+    }
+
     /// An answer is over for which its request has waited.
     func finish<Value>(
         _ won: Won<Value>, _ ending: ProviderGate.Ending, _ usage: TokenUsage?, for account: SpendingAccount
@@ -103,16 +115,17 @@ extension ProviderRouter {
         _ request: ChatRequest, _ options: RoutingOptions, _ kind: ProviderGate.CallKind
     ) throws(RoutingError) -> RoutedCall {
         var call = RoutedCall(options: options, kind: kind, estimate: estimatedUsage(of: request))
+        guard request.fileCount > 0 else { return call }
         let images = request.images
-        guard !images.isEmpty else { return call }
-        let isInline = images.allSatisfy { $0.url.hasPrefix("data:") }
-        let able = providers.filter { provider in
-            provider.quirks.takesImages != false && (isInline || provider.dialect.fetchesImages)
-                && hooks.acceptsOpaqueContent(provider.id) && options.providers?.contains(provider.id) ?? true
+        let permitted = providers(allowedBy: options).filter { hooks.acceptsOpaqueContent($0.id) }
+        let able = permitted.filter { provider in
+            images.allSatisfy { $0.isReadable(in: provider.dialect, provider.quirks) }
         }
-        // A provider that declares nothing is tried only if none declares support.
-        let declared = able.filter { $0.quirks.takesImages == true }
-        try restrict(&call, to: declared.isEmpty ? able : declared, isInline ? "images" : "image URLs")
+        // A provider that declares nothing is tried only if none declares support. If none can read the images, they
+        // are replaced by notes.
+        let declared = able.filter { $0.quirks.takesImages == true || images.isEmpty }
+        try restrict(
+            &call, to: [declared, able].first { !$0.isEmpty } ?? permitted, images.isEmpty ? "documents" : "images")
         return call
     }
 

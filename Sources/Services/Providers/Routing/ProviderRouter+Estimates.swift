@@ -7,15 +7,14 @@ public struct CostEstimate: Sendable {
 }
 
 extension ProviderRouter {
-    /// Assumed where neither the request nor the provider's settings limit the response.
-    private static let longestResponseTokens = 32_768
 
     /// One estimate for each provider that the options allow.
     public func estimatedCosts(of request: ChatRequest, _ options: RoutingOptions) -> [CostEstimate] {
         let usage = estimatedUsage(of: request)
         return providers(allowedBy: options).map { provider in
             let price = provider.price(of: .unary)
-            let output = request.maximumOutputTokens ?? provider.maximumOutputTokens ?? Self.longestResponseTokens
+            let output =
+                request.maximumOutputTokens ?? provider.defaultOutputTokens ?? ProviderConfiguration.assumedOutputTokens
             let longest = TokenUsage(input: usage.input, output: output)
             return CostEstimate(expected: price.cost(of: usage), worstCase: price.cost(of: longest))
         }
@@ -37,7 +36,7 @@ extension ProviderRouter {
         guard let limit = options.hardCostLimit, request.maximumOutputTokens == nil else { return request }
         let price = provider.price(of: .unary)
         let input = request.estimatedTokens
-        let longest = provider.maximumOutputTokens ?? Self.longestResponseTokens
+        let longest = provider.defaultOutputTokens ?? ProviderConfiguration.assumedOutputTokens
         let lowest = price.cost(of: TokenUsage(input: input, output: 0))
         let highest = price.cost(of: TokenUsage(input: input, output: longest))
         guard highest > limit, highest > lowest else { return request }
@@ -57,7 +56,7 @@ extension ProviderRouter {
         (options.providers ?? providers.map(\.id)).filter(hooks.acceptsOpaqueContent)
     }
 
-    private func providers(allowedBy options: RoutingOptions) -> [ProviderConfiguration] {
+    public func providers(allowedBy options: RoutingOptions) -> [ProviderConfiguration] {
         providers.filter { options.providers?.contains($0.id) ?? true }
     }
 }

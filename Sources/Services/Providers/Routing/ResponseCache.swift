@@ -95,10 +95,17 @@ extension ChatRequest {
         ]
         let parameters: [JSONValue] = extras?.members.map { [.string($0.name), $0.value] } ?? []
         return [
-            .array(messages.map(\.cacheIdentity)), .array(functions), choice, shape, .array(numbers.map(JSONValue.text)),
+            .array(messages.map(\.cacheIdentity)), .array(functions), choice, shape,
+            .array(numbers.map(JSONValue.text)),
             .array(stop.map(JSONValue.string)), .bool(toolsAreOptional), .text(extras?.dialect.rawValue),
-            .array(parameters), .text(reasoningEffort),
+            .array(parameters), .text(reasoningEffort), .text(placeholderOwner), original?.cacheIdentity ?? .null,
         ]
+    }
+}
+
+extension OriginalRequest {
+    fileprivate var cacheIdentity: JSONValue {
+        [.string(dialect.rawValue), JSONValue(body), .array(headers.map { [.string($0.name), .string($0.value)] })]
     }
 }
 
@@ -107,6 +114,7 @@ extension ChatMessage {
         let content: [JSONValue] = parts.map { part in
             switch part {
             case .text(let text): .string(text)
+            case .file(let file): ["file", .string(file.kind), .text(file.pdf)]
             case .image(let image): [.string(image.url), .text(image.detail)]
             }
         }

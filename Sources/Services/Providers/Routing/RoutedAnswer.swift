@@ -18,6 +18,10 @@ public struct RequestChanges: Sendable, Hashable {
     public var dropped: [String] = []
     /// Whether the privacy policy removed something.
     public var isRedacted: Bool = false
+    /// Whether the provider received the client's own body.
+    public var isForwarded = false
+    /// The values that redaction has replaced, by placeholder. They are never stored.
+    public var redactedValues: [String: String] = [:]
 }
 
 /// Why nothing came.

@@ -42,6 +42,9 @@ public final class RoutedStream: AsyncSequence, Sendable {
         self.end = end
     }
 
+    /// Whether the events include the provider's own. They do not if it responded with one document.
+    public var hasOriginalMessages: Bool { stream.hasOriginalMessages }
+
     /// What is booked: the provider's counts, raised to an estimate if the response is incomplete or has none.
     public var usage: TokenUsage {
         state.withLock { state in

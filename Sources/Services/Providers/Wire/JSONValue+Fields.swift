@@ -20,6 +20,8 @@ extension JSONValue {
     /// A whole number that fits, nil for other values.
     var integer: Int? { integerValue.map(Int.init) }
 
+    var positiveCount: Int? { integer.flatMap { $0 > 0 ? $0 : nil } }
+
     /// The arguments of a tool call as text, which some vendors send as an object.
     var asArguments: String {
         switch self {

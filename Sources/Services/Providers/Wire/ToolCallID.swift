@@ -1,3 +1,4 @@
+import JSON
 import Digests
 
 extension ToolCallIDForm {
@@ -20,12 +21,17 @@ extension ToolCallIDForm {
     }
 }
 
-/// The ID of a tool call that carries Gemini's thought signature. Clients return IDs unchanged, but drop unknown fields.
+/// The ID of a tool call that carries Gemini's thought signature or OpenAI's encrypted reasoning.
+/// Clients return IDs unchanged, but drop unknown fields.
 struct SignedCallID {
     private static let separator = "__thought__"
+    private static let reasoningSeparator = "__reasoning__"
+    /// Longer reasoning is left out, and the model then reasons again.
+    private static let reasoningBytes = 16 << 10
 
     let id: String
     let signature: String?
+    private(set) var reasoningItem: JSONValue?
 
     init(id: String, signature: String?) {
         self.id = id
@@ -33,6 +39,19 @@ struct SignedCallID {
     }
 
     init(_ text: String) {
+        // Few IDs have a separator, and comparing bytes is much faster than the searches below.
+        guard zip(text.utf8, text.utf8.dropFirst()).contains(where: { $0 == UInt8(ascii: "_") && $0 == $1 }) else {
+            self.init(id: text, signature: nil)
+            return
+        }
+        let parts = text.split(separator: Self.reasoningSeparator, maxSplits: 2).map(String.init)
+        if parts.count == 3 {
+            self.init(id: parts[0], signature: nil)
+            reasoningItem = [
+                "type": "reasoning", "id": .string(parts[1]), "summary": [], "encrypted_content": .string(parts[2]),
+            ]
+            return
+        }
         let range = text.firstRange(of: Self.separator)
         self.init(
             id: range.map { String(text[..<$0.lowerBound]) } ?? text,
@@ -40,6 +59,14 @@ struct SignedCallID {
     }
 
     var text: String { signature.map { id + Self.separator + $0 } ?? id }
+
+    static func text(id: String, reasoningItem: JSONValue?) -> String {
+        guard !id.isEmpty, let itemID = reasoningItem?["id"]?.stringValue,
+            let content = reasoningItem?["encrypted_content"]?.stringValue,
+            (1...reasoningBytes).contains(content.utf8.count)
+        else { return id }
+        return [id, itemID, content].joined(separator: reasoningSeparator)
+    }
 }
 
 extension UInt8 {

@@ -1,0 +1,33 @@
+import Egress
+import JSON
+
+extension ProviderConfiguration {
+    /// The maximum of Anthropic's current models. An older one names its own in a rejection.
+    private static let claudeOutputTokens = 128_000
+    /// Assumed where nothing is known about the model.
+    static let assumedOutputTokens = 32_768
+
+    /// The limit for a request without one. Anthropic's dialect requires it.
+    var defaultOutputTokens: Int? {
+        guard maximumOutputTokens == nil, dialect == .anthropicMessages else { return maximumOutputTokens }
+        return model.contains("claude") ? Self.claudeOutputTokens : Self.assumedOutputTokens
+    }
+
+    func speaks(_ other: Dialect) -> Bool { dialect == other || other == .openAIResponses && urls.responses != nil }
+
+    /// Returns this provider with the Responses dialect, if it has both and the request gains from that one.
+    func withResponsesDialect(for request: ChatRequest) -> ProviderConfiguration? {
+        guard let url = urls.responses else { return nil }
+        var losesReasoning = !request.tools.isEmpty && quirks.reasoningEffortWithTools != nil
+        if let original = request.original, original.dialect == .openAIChat {
+            let effort = original.body["reasoning_effort"]?.stringValue ?? quirks.reasoningEffortWithTools
+            losesReasoning =
+                losesReasoning && effort != quirks.reasoningEffortWithTools && original.essentialParameters.isEmpty
+        }
+        guard losesReasoning || request.original?.dialect == .openAIResponses else { return nil }
+        var provider = self
+        provider.dialect = .openAIResponses
+        provider.urls = ProviderURLs(chat: url, chatStream: url, embeddings: nil)
+        return provider
+    }
+}
