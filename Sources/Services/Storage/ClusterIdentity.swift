@@ -5,6 +5,8 @@ public struct ClusterIdentity: Hashable, Sendable {
     public let clusterID: String
     /// Databases of a newer one are refused.
     public let generation: UInt16
+    /// The last migration that the leader applies for the cluster's version. It is not part of the identity.
+    private(set) var dueMigration = 0
 
     public init(clusterID: String, generation: UInt16) {
         self.clusterID = clusterID
@@ -15,5 +17,12 @@ public struct ClusterIdentity: Hashable, Sendable {
     public init?(_ state: ClusterState) {
         guard let clusterID = state.clusterID else { return nil }
         self.init(clusterID: clusterID, generation: state.generation)
+        dueMigration = StorageSchema.count(machineVersion: state.machineVersion)
     }
+
+    public static func == (left: ClusterIdentity, right: ClusterIdentity) -> Bool {
+        left.clusterID == right.clusterID && left.generation == right.generation
+    }
+
+    public func hash(into hasher: inout Hasher) { hasher.combine(clusterID) }
 }

@@ -8,6 +8,7 @@ from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from .endpoint import PASSWORD, Endpoint
+from .failure import Failure
 from .processes import execute
 from .transport import request
 from .waiting import eventually
@@ -48,6 +49,11 @@ class Cluster(Endpoint):
     def up(self) -> None:
         """Starts whatever is not running."""
         self.script("up", "--amas", str(self.amas), "--port", str(self.port), "--no-demo", *self.flags)
+
+    def has_newest_version(self) -> bool:
+        """A cluster that is created before all nodes are connected starts at version 1."""
+        status = self.api("GET", "/cluster")
+        return bool(status["machine_version"] == min(node["machine_version_max"] or 0 for node in status["members"]))
 
     def psql(self, *arguments: str) -> str:
         return execute("psql", "-XAtq", "-v", "ON_ERROR_STOP=1", *arguments, self.variables["AMAS_PG"]).strip()
@@ -96,4 +102,6 @@ def running_cluster(amas: Path, simulator: Path | None, port: int, *flags: str, 
         stack.callback(cluster.script, "down", "--purge")
         cluster.up()
         eventually(lambda: cluster.api("GET", "/users")["users"], "the first user")
+        eventually(cluster.has_newest_version, "the state machine version to rise")
+        eventually(lambda: cluster.psql("-c", "SELECT cluster_id FROM projection"), "the migrations", ignoring=(Failure,))
         yield cluster

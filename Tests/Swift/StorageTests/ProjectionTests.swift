@@ -332,10 +332,20 @@ struct ProjectionTests {
         await server.stop()
     }
 
+    @Test("a statement waits for a migration that is due")
+    func migrationIsDue() async throws {
+        try await Database.with(machineVersion: 1) { database in
+            let cluster = try #require(ClusterIdentity(try LoggedState().state))
+            let files = PostgresFiles(pool: database.pool) { cluster }
+            async let uploads = files.uploads(tenant: "default", owner: "olga")
+            try await StorageSchema.migrate(database.writer)
+            #expect(try await uploads.isEmpty)
+        }
+    }
+
     @Test("without its tables the database is found not migrated")
     func notMigrated() async throws {
-        let log = try LoggedState()
-        let cluster = try #require(ClusterIdentity(log.state))
+        let cluster = ClusterIdentity(clusterID: "new", generation: 1)
         let server = try await PostgresServer.shared()
         let pool = try Database.pool(on: server, database: "postgres")
         #expect(

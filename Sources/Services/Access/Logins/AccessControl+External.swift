@@ -6,7 +6,7 @@ extension AccessControl {
     ///
     /// - Throws: `refused(invalid)` for one who is disabled, or was removed.
     public func logIn(_ identity: ExternalIdentity, from origin: Origin) async throws(AccessFailure) -> TokenPair {
-        guard signer.isReady else { throw .refused(.unavailable) }
+        try await signer.requireKey()
         let user = try await user(for: identity, from: origin)
         guard !user.record.spec.isDisabled else {
             tellRefusal(.invalid, of: user.name, from: origin)

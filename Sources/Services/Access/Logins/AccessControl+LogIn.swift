@@ -8,7 +8,7 @@ extension AccessControl {
     /// - Throws: `refused`: `invalid` whatever is wrong with name or password, `tooMany` after too many of these, and
     ///   while too many others log in.
     public func logIn(name: String, password: String, from origin: Origin) async throws(AccessFailure) -> TokenPair {
-        guard signer.isReady else { throw .refused(.unavailable) }
+        try await signer.requireKey()
         let name = name.lowercased()
         do throws(AccessFailure) {
             let user = try await user(named: name, withPassword: password, from: origin)

@@ -9,7 +9,7 @@ extension AccessControl {
     ///
     /// - Throws: `refused(invalid)` for what is not, or no longer, the token of a login.
     public func refresh(_ text: String, from origin: Origin) async throws(AccessFailure) -> TokenPair {
-        guard signer.isReady else { throw .refused(.unavailable) }
+        try await signer.requireKey()
         guard let token = RefreshToken(text) else { throw .refused(.invalid) }
         if log.state.credential(tenant: tenant, id: token.loginID) == nil { await log.catchUp() }
         var hasCaughtUp = false

@@ -11,6 +11,8 @@ import Synchronization
 /// longer than any token lasts.
 final class TokenSigner: Sendable {
     private static let checkInterval: Duration = .seconds(1)
+    private static let firstKeyWait = Duration.seconds(4)
+    private static let firstKeyPoll = Duration.milliseconds(50)
 
     private let log: any AccessLog
     private let tenant: String
@@ -32,8 +34,16 @@ final class TokenSigner: Sendable {
         self.logger = logger
     }
 
-    /// Before the first key is published nobody can log in here.
     var isReady: Bool { current.withLock { $0 != nil } }
+
+    /// A node is ready a moment before its first key is published, so a login waits for that.
+    func requireKey() async throws(AccessFailure) {
+        let deadline = ContinuousClock.now + Self.firstKeyWait
+        while !isReady {
+            guard ContinuousClock.now < deadline, !Task.isCancelled else { throw .refused(.unavailable) }
+            try? await Task.sleep(for: Self.firstKeyPoll)
+        }
+    }
 
     /// - Throws: `unavailable` while this node has no key.
     func sign(_ claims: TokenClaims, for purpose: TokenPurpose) throws(AccessFailure) -> String {
