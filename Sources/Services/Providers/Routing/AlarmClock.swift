@@ -7,7 +7,7 @@ import Synchronization
 final class AlarmClock: Sendable {
     private struct Sleeper: Sendable {
         var moment: ContinuousClock.Instant
-        var task: CheckedContinuation<Void, Never>
+        var wake: @Sendable () -> Void
     }
 
     private struct State: Sendable {
@@ -29,31 +29,21 @@ final class AlarmClock: Sendable {
             defer { state.sleepers = [:] }
             return state.sleepers.values
         }
-        for sleeper in sleepers { sleeper.task.resume() }
+        for sleeper in sleepers { sleeper.wake() }
     }
 
-    /// Returns when the moment has come, when all are woken, or at once when the task is cancelled.
-    func sleep(until moment: ContinuousClock.Instant) async {
-        let number = state.withLock { state in
+    /// Calls `wake` once, when the moment has come or when all are woken. Returns the number for `cancel`.
+    func set(for moment: ContinuousClock.Instant, _ wake: @escaping @Sendable () -> Void) -> UInt64 {
+        state.withLock { state in
             state.lastNumber += 1
+            state.sleepers[state.lastNumber] = Sleeper(moment: moment, wake: wake)
+            if !state.isTicking { Task { await self.run() } }
+            state.isTicking = true
             return state.lastNumber
         }
-        await withTaskCancellationHandler {
-            await withCheckedContinuation { task in
-                // Who is cancelled after this look is found by the handler below.
-                let mayStay = state.withLock { state in
-                    guard !Task.isCancelled else { return false }
-                    state.sleepers[number] = Sleeper(moment: moment, task: task)
-                    if !state.isTicking { Task { await self.run() } }
-                    state.isTicking = true
-                    return true
-                }
-                if !mayStay { task.resume() }
-            }
-        } onCancel: {
-            state.withLock { $0.sleepers.removeValue(forKey: number) }?.task.resume()
-        }
     }
+
+    func cancel(_ number: UInt64) { state.withLock { $0.sleepers[number] = nil } }
 
     /// As long as somebody waits.
     private func run() async {
@@ -68,7 +58,7 @@ final class AlarmClock: Sendable {
                 isNeeded = state.isTicking
                 return due.values
             }
-            for sleeper in due { sleeper.task.resume() }
+            for sleeper in due { sleeper.wake() }
         }
     }
 }

@@ -65,7 +65,7 @@ extension ProviderRouter {
         var blame = Blame()
         var asked: [AskedProvider] = []
         let isSmall = call.kind != .embeddings && call.estimate.input <= limits.smallPromptTokens
-        var calls = RunningCalls<Answered<Value>>(
+        let calls = RunningCalls<Answered<Value>>(
             on: isSmall ? call.options.executor : nil, unheard: { self.closeUnheard($0, for: call) })
         var won: Won<Value>?
         routing: while won == nil, !Task.isCancelled {
@@ -112,7 +112,7 @@ extension ProviderRouter {
             }
         }
         count(blame.judge(isAnswered: won != nil))
-        await calls.leave(cancelling: won == nil)
+        calls.leave(cancelling: won == nil)
         for slower in asked { log.end(slower.provider, slower.pass, .overtaken, presumedUsage(of: call)) }
         for attempt in log.attempts where call.kind != .stream || attempt.outcome != .completed {
             hooks.observe(.attempt(attempt))

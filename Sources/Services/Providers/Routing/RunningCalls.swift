@@ -1,48 +1,80 @@
+import Synchronization
+
 /// The calls of one request that are under way.
 ///
 /// A call that another one has overtaken goes on: only its own end tells whether the provider was slow or hangs, how long its answers
 /// take, and what they cost.
-struct RunningCalls<Ending: Sendable> {
-    private var endings: AsyncStream<Ending?>.Iterator
-    private let inbox: AsyncStream<Ending?>.Continuation
+final class RunningCalls<Ending: Sendable>: Sendable {
+    private struct State: Sendable {
+        var endings: [Ending] = []
+        var tasks: [Task<Void, Never>] = []
+        var reader: CheckedContinuation<Void, Never>?
+        /// Set by an alarm or a cancellation, which may come before the reader waits.
+        var isWoken = false
+        var hasLeft = false
+    }
+
+    private let state = Mutex(State())
     private let unheard: @Sendable (Ending) -> Void
     private let executor: (any TaskExecutor)?
-    private var tasks: [Task<Void, Never>] = []
 
     /// - Parameter unheard: gets what ends after ``leave(cancelling:)``.
     init(on executor: (any TaskExecutor)?, unheard: @escaping @Sendable (Ending) -> Void) {
         self.executor = executor
-        let (stream, inbox) = AsyncStream<Ending?>.makeStream()
-        endings = stream.makeAsyncIterator()
-        self.inbox = inbox
         self.unheard = unheard
     }
 
-    mutating func begin(_ call: @escaping @Sendable () async -> Ending) {
-        let task = Task(executorPreference: executor) { [inbox, unheard] in
-            let ending = await call()
-            if case .terminated = inbox.yield(ending) { unheard(ending) }
-        }
-        tasks.append(task)
+    func begin(_ call: @escaping @Sendable () async -> Ending) {
+        let task = Task(executorPreference: executor) { self.deliver(await call()) }
+        state.withLock { $0.tasks.append(task) }
     }
 
     /// What ends next. Nil when the moment has come, when it is worth looking again before that, and when the task is cancelled.
-    mutating func next(until moment: ContinuousClock.Instant?, _ alarms: AlarmClock) async -> Ending? {
-        let alarm = moment.map { moment in
-            Task(executorPreference: executor) { [inbox] in
-                await alarms.sleep(until: moment)
-                if !Task.isCancelled { inbox.yield(nil) }
+    func next(until moment: ContinuousClock.Instant?, _ alarms: AlarmClock) async -> Ending? {
+        let alarm = moment.map { alarms.set(for: $0) { self.wake() } }
+        await withTaskCancellationHandler {
+            await withCheckedContinuation { reader in
+                let waits = state.withLock { state in
+                    if state.endings.isEmpty, !state.isWoken { state.reader = reader }
+                    return state.reader != nil
+                }
+                if !waits { reader.resume() }
             }
+        } onCancel: {
+            wake()
         }
-        defer { alarm?.cancel() }
-        return await endings.next() ?? nil
+        if let alarm { alarms.cancel(alarm) }
+        return state.withLock { state in
+            guard state.endings.isEmpty else { return state.endings.removeFirst() }
+            state.isWoken = false
+            return nil
+        }
     }
 
     /// To be called once, when nobody waits any more.
-    mutating func leave(cancelling isCancelled: Bool) async {
-        inbox.finish()
-        if isCancelled { for task in tasks { task.cancel() } }
-        // What came just before.
-        while let last = await endings.next() { if let last { unheard(last) } }
+    func leave(cancelling isCancelled: Bool) {
+        let last = state.withLock { state in
+            defer { state = State(hasLeft: true) }
+            return state
+        }
+        if isCancelled { for task in last.tasks { task.cancel() } }
+        for ending in last.endings { unheard(ending) }
+    }
+
+    private func deliver(_ ending: Ending) {
+        let (hasLeft, reader) = state.withLock { state in
+            if !state.hasLeft { state.endings.append(ending) }
+            return (state.hasLeft, state.reader.take())
+        }
+        reader?.resume()
+        if hasLeft { unheard(ending) }
+    }
+
+    private func wake() {
+        let reader = state.withLock { state in
+            state.isWoken = true
+            return state.reader.take()
+        }
+        reader?.resume()
     }
 }

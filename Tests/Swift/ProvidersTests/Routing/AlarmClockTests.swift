@@ -12,7 +12,7 @@ struct AlarmClockTests {
             for milliseconds in 0..<200 {
                 group.addTask { [alarms] in
                     let moment = ContinuousClock.now + .milliseconds(milliseconds % 40)
-                    await alarms.sleep(until: moment)
+                    await withCheckedContinuation { task in _ = alarms.set(for: moment) { task.resume() } }
                     return .now >= moment
                 }
             }
@@ -24,7 +24,8 @@ struct AlarmClockTests {
     func cancellation(isBefore: Bool) async {
         let task = Task { [alarms] in
             if isBefore { while !Task.isCancelled { await Task.yield() } }
-            await alarms.sleep(until: .now + .seconds(3_600))
+            let calls = RunningCalls<Int>(on: nil) { _ in }
+            #expect(await calls.next(until: .now + .seconds(3_600), alarms) == nil)
         }
         if !isBefore { while alarms.sleeperCount == 0 { await Task.yield() } }
         task.cancel()
