@@ -10,7 +10,10 @@ extension PIIScanner {
             let prefix = SecretPrefixes.shared.all[candidates.trailingZeroBitCount]
             candidates &= candidates - 1
             let start = place - prefix.trigger
-            guard start >= 0, isBeginning(start), hasPrefix(prefix.bytes, at: start) else { continue }
+            // A diff puts one more hyphen before a removed key.
+            guard start >= 0, isBeginning(start) || prefix.bytes.first == UInt8(ascii: "-"),
+                hasPrefix(prefix.bytes, at: start)
+            else { continue }
             let body = start + prefix.bytes.count
             let end =
                 switch prefix.form {
@@ -126,18 +129,27 @@ extension PIIScanner {
         title.contains { matches("PRIVATE KEY", at: $0) }
     }
 
-    /// Over white space, and over what stands for a line break in a string.
+    private static let marginBytes = 64
+    private static let lineNumberDigits = 6
+
+    /// Skips white space, escaped line breaks, and the margins of listings, diffs and comments.
     private func behindLineBreak(_ start: Int) -> Int {
         var place = start
-        while place - start < 16 {
-            if isAny(place, of: .space), self[place] != 0 {
-                place += 1
-            } else if self[place] == UInt8(ascii: "\\"), isAny(place + 1, of: .lowercase) {
-                place += 2
-            } else {
-                break
-            }
+        while place - start < Self.marginBytes, !matches("-----END ", at: place) {
+            let length = marginLength(at: place)
+            guard length > 0 else { break }
+            place += length
         }
         return place
+    }
+
+    private func marginLength(at place: Int) -> Int {
+        let byte = self[place]
+        if byte == UInt8(ascii: "\\") { return isAny(place + 1, of: .lowercase) ? 2 : 1 }
+        if byte == UInt8(ascii: "+") { return run(.base64, from: place, limit: place + 2) == place + 1 ? 1 : 0 }
+        if byte != 0, isAny(place, of: .space) || "-:|#>→".utf8.contains(byte) { return 1 }
+        var end = place
+        while end - place < Self.lineNumberDigits, isAny(end, of: .digit) { end += 1 }
+        return run(.base64, from: place, limit: end + 1) == end ? end - place : 0
     }
 }

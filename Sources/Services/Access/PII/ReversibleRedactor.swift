@@ -68,7 +68,9 @@ public final class ReversibleRedactor {
         var position = 0
         for finding in detected {
             findings += knownValues(in: bytes[position..<finding.start])
-            findings += finding.kind == .privateKey ? Self.lines(ofKey: bytes[finding.range]) : [finding]
+            findings +=
+                finding.kind == .privateKey
+                ? Self.lines(ofKey: bytes[finding.range], after: bytes[..<finding.start].last) : [finding]
             position = finding.end
         }
         return findings + knownValues(in: bytes[position...])
@@ -102,12 +104,13 @@ public final class ReversibleRedactor {
     }
 
     /// Each line of a key gets its own placeholder, because tools put line numbers and escapes between the lines.
-    private static func lines(ofKey bytes: ArraySlice<UInt8>) -> [PIIFinding] {
+    private static func lines(ofKey bytes: ArraySlice<UInt8>, after margin: UInt8?) -> [PIIFinding] {
         var findings: [PIIFinding] = []
         var start = bytes.startIndex
         while start < bytes.endIndex {
-            let run = bytes[start...].prefix { isAlphanumeric($0) || "+/=".utf8.contains($0) }
+            var run = bytes[start...].prefix { isAlphanumeric($0) || "+/=".utf8.contains($0) }
             start += max(escapeLength(bytes[start...]), run.count, 1)
+            if margin == UInt8(ascii: "+"), run.first == margin { run = run.dropFirst() }
             let word = String(decoding: run, as: UTF8.self)
             let isLineNumber = run.count <= lineNumberDigits && word.allSatisfy(\.isNumber)
             guard !isLineNumber, !armorWords.contains(word) else { continue }
