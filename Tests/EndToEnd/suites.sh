@@ -17,6 +17,15 @@ suite_names() {
 suite_needs_amas() { [ "$1" != Scripts ]; }
 suite_needs_simulator() { [[ $1 == Dashboard || $1 == Models || $1 == Workers ]]; }
 
+# The coding agents would call their vendors, so their suite gets loopback only. usage: isolated SUITE COMMAND...
+isolated() {
+  if [[ $1 == Gateway && $TEST_ALL == yes ]] && unshare --net true 2>/dev/null; then
+    unshare --net sh -c 'ip link set lo up && exec "$@"' - "${@:2}"
+  else
+    "${@:2}"
+  fi
+}
+
 # Installs what the suite needs, and exports the variables that its tests read. usage: prepare_suite SUITE
 prepare_suite() {
   add_test_packages pytest
@@ -26,6 +35,15 @@ prepare_suite() {
       # shellcheck disable=SC2086
       require_packages chromium-headless-shell $font_packages
       add_test_packages playwright axe-playwright-python oidc-provider-mock ;;
+    Gateway)
+      export TEST_CODING_AGENTS=""
+      if [ "$TEST_ALL" = yes ]; then
+        # Only the programs that these packages contain are used.
+        install_python coding-agents --no-deps claude-agent-sdk==0.2.205 openai-codex-cli-bin==0.169.0
+        TEST_CODING_AGENTS=$("$python" -c 'import site; print(site.getsitepackages()[0])')
+        require_packages iproute2
+      fi
+      add_test_packages openai anthropic ;;
     Integrations)
       add_test_packages githubkit slack-sdk standardwebhooks 'PyJWT[crypto]' jsonschema cmarkgfm
       export TEST_GITEA=""

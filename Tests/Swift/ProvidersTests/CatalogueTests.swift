@@ -15,7 +15,7 @@ struct CatalogueTests {
             ])
         let providers = try ProviderSettings.validated(catalogue) { Secret("\($0)") }
         #expect(providers.map(\.tier) == providers.map(\.tier).sorted())
-        #expect(Set(providers.map(\.dialect)) == Set(Dialect.allCases))
+        #expect(Dialect.allCases.allSatisfy { dialect in providers.contains { $0.speaks(dialect) } })
         for provider in providers where provider.id != ProviderID("ollama") {
             #expect(provider.keys.count == 1 && provider.endpoint.scheme == .https, "\(provider.id)")
             #expect(provider.price.outputPerMillionTokens > .zero, "\(provider.id) is not free")

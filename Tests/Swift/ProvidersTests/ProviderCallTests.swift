@@ -60,7 +60,7 @@ struct ProviderCallTests {
         let request = try ProviderCall.chat(
             ChatRequest([ChatMessage(.user, "why?")], tools: [tool]), to: try provider(dialect), key: nil,
             isStream: false, deadlines: EgressDeadlines(), limits: limits)
-        #expect(text(request.body).contains("strict") == (dialect == .openAIChat))
+        #expect(text(request.body).contains("strict") == [.openAIChat, .openAIResponses].contains(dialect))
     }
 
     @Test("a provider without an embedding model makes no vectors")

@@ -97,6 +97,10 @@ struct ResponseSample {
             ["type": "thinking", "thinking": .string(reasoning)], ["type": "text", "text": .string(text)],
         ]
         switch dialect {
+        case .openAIResponses:
+            return [
+                "status": reason("completed", "incomplete", "completed"), "output": .array(items), "usage": Self.usage,
+            ]
         case .openAIChat:
             let message: JSONValue = [
                 "content": .string(text), "reasoning_content": .string(reasoning), "tool_calls": functions,
@@ -135,6 +139,7 @@ struct ResponseSample {
             case .geminiContent: geminiStream()
             case .cohereChat: cohereStream()
             case .ollamaChat: ollamaStream()
+            case .openAIResponses: responsesStream()
             }
         return body.map(framed) + [end.map(framed).joined() + (dialect == .openAIChat ? "data: [DONE]\n\n" : "")]
     }
@@ -174,6 +179,36 @@ struct ResponseSample {
             events,
             [["type": "message_delta", "delta": delta, "usage": ["output_tokens": 7]], ["type": "message_stop"]]
         )
+    }
+
+    private var items: [JSONValue] {
+        let texts: [JSONValue] = [
+            ["type": "reasoning", "summary": [["text": .string(reasoning)]]],
+            ["type": "message", "content": [["text": .string(text)]]],
+        ]
+        return texts
+            + calls.map {
+                [
+                    "type": "function_call", "call_id": $0.id, "name": .string($0.name),
+                    "arguments": .string(arguments($0)),
+                ]
+            }
+    }
+
+    private mutating func responsesStream() -> ([JSONValue], [JSONValue]) {
+        var deltas = [("reasoning_summary_text", pieces(reasoning)), ("output_text", pieces(text))]
+        for call in calls { deltas.append(("function_call_arguments", argumentPieces(call))) }
+        var events: [JSONValue] = []
+        for (index, item) in items.enumerated() {
+            let (kind, pieces) = deltas[index]
+            events.append(["type": "response.output_item.added", "output_index": .whole(index), "item": item])
+            events += pieces.map {
+                ["type": .string("response.\(kind).delta"), "output_index": .whole(index), "delta": $0]
+            }
+            events.append(["type": "response.output_item.done", "output_index": .whole(index), "item": item])
+        }
+        let type: JSONValue = finish == .length ? "response.incomplete" : "response.completed"
+        return (events, [["type": type, "response": whole(.openAIResponses)]])
     }
 
     private mutating func geminiStream() -> ([JSONValue], [JSONValue]) {

@@ -123,6 +123,7 @@ struct StreamTests {
                 case .cohereChat: #"{"type":"content-delta","delta":{"message":{"content":{"text":\#(quoted)}}}}"#
                 case .anthropicMessages:
                     #"{"type":"content_block_delta","delta":{"type":"text_delta","text":\#(quoted)}}"#
+                case .openAIResponses: #"{"type":"response.output_text.delta","delta":\#(quoted)}"#
                 case .ollamaChat: #"{"model":"x","message":{"role":"assistant","content":\#(quoted)},"done":false}"#
                 }
             return dialect == .ollamaChat ? message + "\n" : "data: \(message)\n\n"
@@ -142,17 +143,22 @@ struct StreamTests {
         let names = catalogue.filter { $0.dialect == dialect.rawValue }.compactMap(\.id)
         var random = SeededGenerator(seed: 4)
         var read = 0
-        for name in names {
-            for section in try ConformanceTests.file(name).sections where !section.title.hasPrefix("request") {
-                let body = Array(section.given.joined(separator: "\n").utf8)
-                for _ in 0..<60 {
-                    var damaged = body
-                    for _ in 0...Int.random(in: 0..<4, using: &random) { damage(&damaged, &random) }
-                    if case .success = decoded([damaged], from: provider) { read += 1 }
-                    let json = JSONValue.read(damaged)
-                    _ = json.flatMap { dialect.wire.completion($0) }
-                    if dialect != .anthropicMessages { _ = json.flatMap { dialect.wire.embeddings($0) } }
-                }
+        let sections = try names.flatMap { try ConformanceTests.file($0).sections }.filter {
+            !$0.title.hasPrefix("request")
+        }
+        var bodies = sections.map { Array($0.given.joined(separator: "\n").utf8) }
+        for seed in 0..<5 as Range<UInt64> {
+            var sample = ResponseSample(seed: seed)
+            bodies += [sample.whole(dialect).written(), sample.stream(dialect).flatMap(\.utf8)]
+        }
+        for body in bodies {
+            for _ in 0..<60 {
+                var damaged = body
+                for _ in 0...Int.random(in: 0..<4, using: &random) { damage(&damaged, &random) }
+                if case .success = decoded([damaged], from: provider) { read += 1 }
+                let json = JSONValue.read(damaged)
+                _ = json.flatMap { dialect.wire.completion($0) }
+                if dialect != .anthropicMessages { _ = json.flatMap { dialect.wire.embeddings($0) } }
             }
         }
         #expect(read > 20, "some damage does no harm, or nothing was tried")

@@ -1,3 +1,4 @@
+import Access
 import APICore
 import HTTPTypes
 import JSON

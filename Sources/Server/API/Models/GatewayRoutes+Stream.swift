@@ -48,9 +48,11 @@ extension GatewayRoutes {
             }
             ending = try encoder.end(usage: stream.usage)
         } catch {
-            let failure = (error as? ProviderFailure).map {
-                meter?.endOfLease
-                    ?? Problem(.providersFailed, "the stream from \(stream.provider) was interrupted: \($0.detail)")
+            let failure = (error as? ProviderFailure).map { failure in
+                let cause =
+                    failure == .cancelled && context.condition.isLeaving ? "the node is shutting down" : failure.detail
+                return meter?.endOfLease
+                    ?? Problem(.providersFailed, "the stream from \(stream.provider) was interrupted: \(cause)")
             }
             let problem = Task.isCancelled ? nil : failure ?? error as? Problem
             let reason = problem?.detail ?? "the client closed the stream"

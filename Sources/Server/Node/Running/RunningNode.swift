@@ -105,7 +105,13 @@ public struct RunningNode: Sendable {
             let timeout = configuration.awaitsTasksOnStop ? departure.patience(of: step) - .seconds(1) : .zero
             await executor.stop(patience: timeout)
         case .closeClients:
+            // A model stream that outlasts this step must end with an error event, and its cost must be booked.
+            let cutoff = Task { [egress = parts.egress, delay = departure.patience(of: step) - .seconds(3)] in
+                try await Task.sleep(for: delay)
+                await egress.shutdown()
+            }
             await server.stop(freesThreads: false)
+            cutoff.cancel()
             // What the last clients did is written through the log, which is still there.
             await parts.accounts.trail.stop()
             await parts.accounts.access.stop()

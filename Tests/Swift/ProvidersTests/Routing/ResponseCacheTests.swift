@@ -53,9 +53,10 @@ struct ResponseCacheTests {
             text: "a\0\"é", reasoning: "r", toolCalls: [ToolCall(id: "1", name: "f", arguments: "{")], model: "m",
             finish: .other("stop"), usage: TokenUsage(input: 4, output: 3, cachedInput: 2, reasoning: 1))
         completion.refusal = "no"
+        completion.original = Array("{}".utf8)
         let response = CachedResponse(
             completion: completion, provider: ProviderID("a"),
-            changes: RequestChanges(dropped: ["seed"], isRedacted: true),
+            changes: RequestChanges(dropped: ["seed"], isRedacted: true, isForwarded: true),
             created: WallTime(microsecondsSince1970: 0))
         let cache = ResponseCache(capacityBytes: 1 << 20, logger: quietLogger)
         func slot(_ seconds: Int) -> ResponseCache.Slot {
@@ -64,7 +65,7 @@ struct ResponseCacheTests {
         slot(600).write(response)
         #expect(await slot(3).read(at: WallTime(microsecondsSince1970: 3_000_000)) == response)
         #expect(await slot(3).read(at: WallTime(microsecondsSince1970: 3_000_001)) == nil)
-        #expect([completion, completion.usage!, response.changes].map(fieldCount) == [7, 6, 2], "store new fields")
+        #expect([completion, completion.usage!, response.changes].map(fieldCount) == [8, 6, 4], "store new fields")
     }
 
     @Test("every field of a request is part of the key")
@@ -84,7 +85,14 @@ struct ResponseCacheTests {
             { $0.answerTokens = 1 },
             { $0.extras = ExtraParameters(dialect: .openAIChat, members: [.init(name: "n", value: 1)]) },
             { $0.extras = ExtraParameters(dialect: .openAIChat, members: [.init(name: "n", value: 2)]) },
-            { $0.reasoningEffort = "low" },
+            { $0.reasoningEffort = "low" }, { $0.placeholderOwner = "olga" },
+            { $0.original = OriginalRequest(.anthropicMessages, body: JSONNode(["future": 1]), source: []) },
+            { $0.original = OriginalRequest(.anthropicMessages, body: JSONNode(["future": 2]), source: []) },
+            {
+                $0.original = OriginalRequest(.anthropicMessages, body: JSONNode(["future": 2]), source: []) { _ in
+                    "beta"
+                }
+            },
         ]
         let keys = changes.map { change in
             var request = question
@@ -94,7 +102,8 @@ struct ResponseCacheTests {
         #expect(Set(keys).count == changes.count)
         let values: [Any] = [question, question.messages[0], ToolDefinition(name: "f", parameters: [:])]
         // The router sets `affordableTokens` after it has computed the key, and stores no response that it has cut.
-        #expect(values.map(fieldCount) == [14, 5, 4], "add new fields to cacheIdentity")
+        // It also sets `isMinimal` and `redactedValues` later.
+        #expect(values.map(fieldCount) == [18, 5, 4], "add new fields to cacheIdentity")
     }
 
     private func fieldCount(_ value: Any) -> Int { Mirror(reflecting: value).children.count }

@@ -96,7 +96,9 @@ struct RouterMoneyTests {
     func costOfAll() async throws {
         let server = try answering()
         let useless = try answering(
-            200, #"{"choices":[{"message":{"content":""}}],"usage":{"prompt_tokens":900000,"completion_tokens":0}}"#)
+            200,
+            #"{"choices":[{"message":{"content":""},"finish_reason":"stop"}],"usage":{"prompt_tokens":900000,"completion_tokens":0}}"#
+        )
         defer { for server in [server, useless] { server.stop() } }
         var options = RoutingOptions(account: account, budget: .seconds(5))
         options.maximumCost = MicroUSD(1_000_000)
@@ -120,7 +122,7 @@ struct RouterMoneyTests {
         let server = try answering(
             200,
             """
-            {"choices":[{"message":{"content":"x"}}],"usage":{"prompt_tokens":\(Int.max),"completion_tokens":\(Int.max)}}
+            {"choices":[{"message":{"content":"x"},"finish_reason":"stop"}],"usage":{"prompt_tokens":\(Int.max),"completion_tokens":\(Int.max)}}
             """)
         defer { server.stop() }
         try await withRouter([settings("a", at: server, change: price(1, 1))]) { router in
