@@ -108,6 +108,7 @@ let base: [Target] = [
     room("SecretFormats"),
     room("Programs", imports: ["CPlatform", "Threads"]),
     room("Egress", imports: ["CCurl", "Threads", logging]),
+    room("AWS", imports: ["Digests", "Egress", "Telemetry", "TextEncoding"]),
     room("Cache", imports: ["CLZ4", "Digests", "Redis", "Telemetry", logging]),
 ]
 
@@ -141,7 +142,10 @@ let services: [Target] = [
             "COpenSSL", "CPlatform", "Digests", logging, protobuf,
         ], exclude: ["Policy/Rego"]),
     room(
-        "Providers", imports: ["Cache", "Egress", "JSON", "Telemetry", "Digests", logging, tracing],
+        "Providers",
+        imports: [
+            "AWS", "Cache", "Egress", "JSON", "Telemetry", "TextEncoding", "Threads", "Digests", logging, tracing,
+        ],
         resources: [.embedInCode("Catalogue/providers.yaml")]
     ),
     room("Secrets", imports: ["COpenSSL", "ClusterState", "Digests", "Egress", "TextEncoding", "Threads", protobuf]),
@@ -149,7 +153,7 @@ let services: [Target] = [
         "Storage",
         imports: [
             "Postgres", "ClusterState", "Digests", "JSON", "Raft", "Secrets", "Telemetry", "TextEncoding", "Threads",
-            "Egress", logging, protobuf,
+            "AWS", "Egress", logging, protobuf,
         ]),
     room("Learning"),
     room("Graph", imports: ["Bolt", "ClusterState", "JSON", "Postgres", "Storage", "Telemetry", logging]),

@@ -64,6 +64,9 @@ prepare_suite() {
         install_conda seaweedfs=4.18
         TEST_WEED="$conda/seaweedfs/bin/weed"
       fi ;;
+    Providers)
+      export AWS_EC2_METADATA_DISABLED=true
+      add_test_packages openai anthropic botocore ;;
     QuickStart) require_packages iproute2 jq ;;
     RealModel) prepare_real_model ;;
     Teams) add_test_packages websockets ;;

@@ -4,7 +4,7 @@ import JSON
 ///
 /// | Limit | Default | Beyond it |
 /// |---|---|---|
-/// | `providers`, `keysPerProvider` | 64, 16 | the configuration is refused |
+/// | `providers`, `keysPerProvider`, `modelsPerProvider` | 64, 16, 64 | the configuration is refused |
 /// | `messages`, `promptBytes` | 100,000, 256 MiB | the request is refused |
 /// | `stopSequences`, `toolDefinitions` | 4, 2,048 | the request is refused |
 /// | `embeddingInputs` | 2,048 | the request is refused |
@@ -26,6 +26,7 @@ import JSON
 public struct ProviderLimits: Sendable, Equatable {
     public var providers = 64
     public var keysPerProvider = 16
+    public var modelsPerProvider = 64
     public var messages = 100_000
     public var promptBytes = 256 << 20
     public var stopSequences = 4

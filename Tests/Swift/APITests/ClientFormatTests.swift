@@ -118,7 +118,7 @@ struct ClientFormatTests {
     @Test("an alias selects its chain in order, and dropped parameters are named", arguments: requests)
     func aliasAndDropped(path: String, members: String) async throws {
         var settings = RouterSettings()
-        settings.aliases = ["gpt-4o": [ProviderID("b"), ProviderID("a")]]
+        settings.aliases = ["gpt-4o": ModelAlias(providers: [ProviderID("b"), ProviderID("a")])]
         try await withNode(settings: settings) { node in
             let reply = try await node.post(path, #"{\#(members),"model":"gpt-4o","new\r\nthing":1}"#)
             #expect(

@@ -45,6 +45,16 @@ struct ProviderKeyTests {
         #expect(try cluster.turn(.reset).outcome == .done(count: 0))
     }
 
+    @Test("a key that passed a probe is enabled again, and the other keys stay disabled")
+    func recovered() throws {
+        var cluster = try Cluster(nodes: 3, limits: .version1, version: ClusterState.keyRecoverySince)
+        try cluster.disable(7)
+        try cluster.disable(8)
+        #expect(try cluster.disable(7, "groq", .unspecified).outcome == .done(count: 1))
+        #expect(try cluster.disable(7, "groq", .unspecified).outcome == .done(count: 0))
+        #expect(try cluster.provider().record.keys.map(\.key) == [8])
+    }
+
     @Test("16 keys of a provider are known: limits go before keys that are disabled, the oldest first")
     func bounded() throws {
         var cluster = try Cluster.withProviders()

@@ -28,7 +28,7 @@ struct ClassificationTests {
         #expect(try failure(401, "x") == .credential(.rejected, "x"))
         #expect(try failure(402, "x") == .credential(.exhausted, "x"))
         #expect(try failure(403, #"{"detail":"x"}"#) == .credential(.forbidden, "x"))
-        #expect(try failure(413, "x") == .refused(.contextLength, "x"))
+        #expect(try failure(413, "x") == .refused(.requestSize, "x"))
         #expect(try failure(429, "x") == .limited(.rate, retryAfter: nil, "x"))
         #expect(try failure(302, "x") == .retryable(.malformedResponse, "status 302"))
     }
@@ -138,7 +138,7 @@ struct ClassificationTests {
             (.resolution(.notFound), "resolution", true), (.connect("x"), "connect", true), (.tls("x"), "tls", true),
             (.timeout(.connect), "timeout_connect", true), (.timeout(.firstByte), "timeout_first_byte", true),
             (.timeout(.idle), "timeout_idle", true), (.tooLarge(.responseBody(limitBytes: 1)), "too_large", false),
-            (.tooLarge(.requestBody(limitBytes: 1)), "context_length", false), (.cancelled, "cancelled", false),
+            (.tooLarge(.requestBody(limitBytes: 1)), "request_too_large", false), (.cancelled, "cancelled", false),
             (.shutDown, "cancelled", false), (.overloaded, "overloaded", false),
             (.connectionLost("x"), "connection_lost", true),
             (.protocolViolation("x"), "malformed_response", true),

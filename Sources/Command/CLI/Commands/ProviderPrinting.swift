@@ -2,7 +2,7 @@ import JSON
 
 /// Cells of the tables that show providers.
 enum ProviderPrinting {
-    /// `1 of 2 refused: exhausted`, which lasts until an operator acts; `ok`; empty where there is no key.
+    /// `1 of 2 refused: exhausted`; `ok`; empty where there is no key.
     static func keys(_ provider: JSONValue) -> String {
         let keys = provider["keys"]?.arrayValue ?? []
         guard hasRefusedKey(provider) else { return keys.isEmpty ? "" : "ok" }
@@ -19,9 +19,14 @@ enum ProviderPrinting {
 
     /// With the day on which the vendor takes it away.
     static func model(_ provider: JSONValue) -> String {
-        let model = TaskPrinting.plain(provider["model"])
-        guard let end = provider["deprecated_after"]?.stringValue else { return model }
-        let word = provider["deprecated"] == .bool(true) ? "gone since" : "until"
+        let models = provider["models"]?.arrayValue ?? [provider]
+        return models.map(name(of:)).joined(separator: ", ")
+    }
+
+    private static func name(of entry: JSONValue) -> String {
+        let model = TaskPrinting.plain(entry["model"])
+        guard let end = entry["deprecated_after"]?.stringValue else { return model }
+        let word = entry["deprecated"] == .bool(true) ? "gone since" : "until"
         return "\(model) (\(word) \(end.prefix(10)))"
     }
 }

@@ -13,7 +13,12 @@ extension ProvidersCommand {
         )
 
         @Argument(help: "Provider ID (default: every configured provider).") var id: String?
+        @Option(help: "Model to test (default: the provider's first).") var model: String?
         @OptionGroup var options: ClientOptions
+
+        func validate() throws {
+            if model != nil, id == nil { throw ValidationError("--model requires a provider ID") }
+        }
 
         func run() async throws {
             let client = try options.client()
@@ -27,9 +32,11 @@ extension ProvidersCommand {
             for id in ids {
                 var checks: [JSONValue] = []
                 for kind in CapabilityCheck.allCases {
+                    var body: [String: JSONValue] = ["check": .string(kind.rawValue)]
+                    body["model"] = model.map(JSONValue.string)
                     let check = try await client.request(
                         .post, "\(ProviderRequest.path)/\(id.percentEncoded)/test",
-                        body: ["check": .string(kind.rawValue)],
+                        body: JSONValue(members: body),
                         headers: [HTTPHeader("Prefer", "wait=60")], patience: .seconds(70)
                     ).body
                     checks.append(check)

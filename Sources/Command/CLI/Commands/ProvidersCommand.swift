@@ -4,8 +4,8 @@ import JSON
 
 struct ProvidersCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "providers", abstract: "List, test, enable and disable model providers.",
-        subcommands: [List.self, Test.self, Enable.self, Disable.self])
+        commandName: "providers", abstract: "List, test, enable and disable model providers, and import prices.",
+        subcommands: [List.self, Test.self, Enable.self, Disable.self, ImportPrices.self])
 
     struct List: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

@@ -64,11 +64,17 @@ extension ClusterState {
         }
     }
 
+    /// From this version on, `KeyDisabled` without a problem enables the key again.
+    public static var keyRecoverySince: UInt32 { 12 }
+
     mutating func apply(_ command: KeyDisabled) -> Outcome {
         if let field = problem(withProvider: command.providerID, command.message) {
             return .rejected(.invalid(field: field))
         }
-        guard KeyProblem(command.problemCode) != nil else { return .rejected(.invalid(field: "problem_code")) }
+        let enables = command.problemCode == .unspecified && machineVersion >= Self.keyRecoverySince
+        guard enables || KeyProblem(command.problemCode) != nil else {
+            return .rejected(.invalid(field: "problem_code"))
+        }
         let outcome = changeKey(command.key, of: command.providerID) { key in
             guard key.problemCode != command.problemCode else { return false }
             key.problemCode = command.problemCode

@@ -2136,7 +2136,7 @@ public nonisolated struct KeyLimited: Sendable {
   public init() {}
 }
 
-/// The key is of no use until an operator resets the provider or configures another key.
+/// No node uses the key until the provider is reset. Without a problem code, it enables the key again (since 12).
 public nonisolated struct KeyDisabled: Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for

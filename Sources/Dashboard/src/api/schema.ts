@@ -1234,6 +1234,19 @@ export interface Schemas {
       "tokens_per_minute"?: number | null;
     };
     "model": string;
+    "models"?: Array<{
+      "deprecated": boolean;
+      "deprecated_after": string | null;
+      "dialect": string;
+      "model": string;
+      "model_name": string;
+      "prices": {
+        "input_usd_per_million_tokens"?: number;
+        "output_usd_per_million_tokens"?: number;
+      };
+      "weight": number | null;
+    }>;
+    "platform"?: string | null;
     "prices"?: {
       "input_usd_per_million_tokens"?: number;
       "output_usd_per_million_tokens"?: number;
@@ -1255,6 +1268,7 @@ export interface Schemas {
   };
   "ProviderCheckRequest": {
     "check": "chat" | "stream" | "tools" | "schema" | "embeddings";
+    "model"?: string;
   };
   "ProviderList": {
     "next_cursor": string | null;

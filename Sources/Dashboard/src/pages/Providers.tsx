@@ -103,7 +103,7 @@ function Description({ provider, position }: { provider: Provider; position: num
         {position}. {provider.provider_id}
       </span>{" "}
       <span className="muted small">
-        {provider.model} · tier {provider.tier}
+        {provider.models?.map((entry) => entry.model).join(", ") ?? provider.model} · tier {provider.tier}
         {provider.deprecated && " · deprecated"}
       </span>
       {breaker && breaker.state !== "closed" && (

@@ -19,12 +19,19 @@ public struct ProviderReasoner: Reasoner {
         self.router = router
         var options = RoutingOptions(account: SpendingAccount(principal: spec.createdBy), budget: Self.longestWait)
         options.retryTime = patience
-        if let chain = router.settings.aliases[model] {
-            (options.providers, options.keepsOrder) = (chain, true)
+        if let alias = router.settings.aliases[model] {
+            options.providers = alias.providers
+            options.models = alias.models
+            options.keepsOrder = true
         } else if model.hasPrefix("amas/") {
             options.strategy = RoutingStrategy(rawValue: String(model.dropFirst(5)))
-        } else if let provider = model.split(separator: "/").first {
-            options.preferred = ProviderID(String(provider))
+        } else if !model.isEmpty {
+            let (id, name) = ProviderID.splitting(model)
+            options.preferred = id
+            // The model may have been removed since the agent was defined.
+            if router.providers.contains(where: { $0.id == id && $0.serving(name) != nil }) {
+                options.models[id] = name
+            }
         }
         self.options = options
     }

@@ -101,7 +101,21 @@ extension Cluster {
                 }))
     }
 
+    var canEnableKeys: Bool { state.machineVersion >= ClusterState.keyRecoverySince }
+
+    func enable(_ provider: ProviderID, key: UInt64) {
+        proposeOnce(
+            .keyDisabled(
+                .with {
+                    $0.providerID = provider.text
+                    $0.key = key
+                    $0.problemCode = .unspecified
+                }))
+    }
+
     func disable(_ provider: ProviderID, key: UInt64, _ problem: CredentialProblem, _ text: String) {
+        // Where no probe can enable the key again, a limit lets an account without credit recover by itself.
+        if problem == .exhausted, !canEnableKeys { return limit(provider, key: key, .seconds(3_600)) }
         proposeOnce(
             .keyDisabled(
                 .with {

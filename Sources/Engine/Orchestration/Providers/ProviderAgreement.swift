@@ -60,6 +60,7 @@ public final class ProviderAgreement: Sendable {
                     case .keyLimited(let provider, let key, let wait): cluster.limit(provider, key: key, wait)
                     case .keyRefused(let provider, let key, let problem, let text):
                         cluster.disable(provider, key: key, problem, text)
+                    case .keyAccepted(let provider, let key): cluster.enable(provider, key: key)
                     }
                 }, observe: observe), logger: logger)
     }
@@ -94,6 +95,12 @@ public final class ProviderAgreement: Sendable {
                 while !Task.isCancelled {
                     self?.tell()
                     await self?.reportSpending()
+                    try? await Task.sleep(for: Self.interval)
+                }
+            },
+            Task { [router, cluster] in
+                while !Task.isCancelled {
+                    router.maintainKeys(canEnable: cluster.canEnableKeys)
                     try? await Task.sleep(for: Self.interval)
                 }
             },

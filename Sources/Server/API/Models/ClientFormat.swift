@@ -7,6 +7,7 @@ struct ModelRequest: Sendable {
     var model: String = ModelChoice.automatic
     var chat = ChatRequest([])
     var isStream: Bool = false
+    var affinity: Affinity?
     /// The client wants only the first of the model's tool calls.
     var takesOneToolCall: Bool = false
     /// The parameters that a translation leaves out.

@@ -14,6 +14,7 @@ extension GatewayRoutes {
             $0.chatModels
         }
         var options = try RoutingOptions(call, choice, limits)
+        options.affinity = request.affinity
         try requireEssentialParameters(of: request, options)
         let meter = try await TaskMeter(call, on: cluster, journal: journal, prompt: request.chat.messages, &options) {
             router.estimatedCosts(of: request.chat, $0)
@@ -65,6 +66,7 @@ extension GatewayRoutes {
         }
         original.essentialParameters = request.essential.map(\.name)
         request.chat.original = original
+        request.affinity = Affinity(call, body: members)
         request.chat.placeholderOwner = "\(call.tenant)/\(call.caller.name)"
         return (format, request)
     }

@@ -7,6 +7,8 @@ struct ModelChoice {
     var strategy: RoutingStrategy?
     /// Nil: all.
     var providers: [ProviderID]?
+    /// The chat model of each provider whose default model is not meant.
+    var models: [ProviderID: String] = [:]
     /// Whether `providers` is an alias's chain.
     var isOrdered = false
 
@@ -21,12 +23,13 @@ struct ModelChoice {
     /// Finds what ``names(of:models:)`` lists, and shorter: a strategy, a provider, or a model, whoever has it.
     /// - Parameter models: those of a provider that can do what is asked.
     init(
-        _ name: String, among configured: [ProviderConfiguration], aliases: [String: [ProviderID]],
+        _ name: String, among configured: [ProviderConfiguration], aliases: [String: ModelAlias],
         models: (ProviderConfiguration) -> [String]
     ) throws(Problem) {
         let own = name.hasPrefix("amas/") ? String(name.dropFirst(5)) : name
         if let chain = Self.chain(aliases[name], among: configured, models: models) {
             self.init(providers: chain)
+            self.models = aliases[name]?.models ?? [:]
             isOrdered = true
         } else if own == Self.automatic {
             self.init()
@@ -36,33 +39,37 @@ struct ModelChoice {
             // Whatever the name is: the answer that nobody is configured says more than that there is no such model.
             self.init()
         } else {
-            let parts = name.split(separator: "/", maxSplits: 1)
-            let named = configured.filter { provider in
-                let models = models(provider)
-                if provider.id.text == name { return !models.isEmpty }
-                let isOwner = parts.count == 2 && parts[0] == provider.id.text
-                return models.contains { $0 == name || isOwner && parts[1] == $0 }
+            self.init(providers: [])
+            let (owner, ownersModel) = ProviderID.splitting(name)
+            for provider in configured {
+                let offered = models(provider)
+                if provider.id.text == name {
+                    if !offered.isEmpty { providers?.append(provider.id) }
+                } else if let model = offered.first(where: { $0 == name || provider.id == owner && $0 == ownersModel })
+                {
+                    providers?.append(provider.id)
+                    if !provider.isNamed(model) { self.models[provider.id] = model }
+                }
             }
-            guard !named.isEmpty else {
+            if providers?.isEmpty == true {
                 let known = Self.names(of: configured, aliases: aliases, models: models).map(\.name).joined(
                     separator: ", ")
                 throw Problem(.modelNotFound, "unknown model; available models: \(known)")
             }
-            self.init(providers: named.map(\.id))
         }
     }
 
     /// Those providers of an alias that have a suitable model; nil if there are none.
     private static func chain(
-        _ alias: [ProviderID]?, among configured: [ProviderConfiguration], models: (ProviderConfiguration) -> [String]
+        _ alias: ModelAlias?, among configured: [ProviderConfiguration], models: (ProviderConfiguration) -> [String]
     ) -> [ProviderID]? {
-        let able = alias?.filter { id in configured.contains { $0.id == id && !models($0).isEmpty } }
+        let able = alias?.providers.filter { id in configured.contains { $0.id == id && !models($0).isEmpty } }
         return able?.isEmpty == false ? able : nil
     }
 
     /// What a request may say, with who is behind it: `auto`, `amas/` and a strategy, a provider and one of its models.
     static func names(
-        of providers: [ProviderConfiguration], aliases: [String: [ProviderID]],
+        of providers: [ProviderConfiguration], aliases: [String: ModelAlias],
         models: (ProviderConfiguration) -> [String]
     ) -> [(name: String, owner: String)] {
         let able = providers.filter { !models($0).isEmpty }
@@ -76,6 +83,12 @@ struct ModelChoice {
 }
 
 extension ProviderConfiguration {
-    var chatModels: [String] { [model] }
+    var chatModels: [String] {
+        var names = [model]
+        if modelName != model { names.append(modelName) }
+        for other in otherModels { names += other.chatModels }
+        return names
+    }
+
     var embeddingModels: [String] { embeddingModel.map { [$0] } ?? [] }
 }

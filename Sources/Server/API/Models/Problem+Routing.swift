@@ -18,14 +18,20 @@ extension Problem {
                 switch cause {
                 case .invalid, .unsupported, .accountLimit: .badRequest
                 case .contextLength: .contextLengthExceeded
+                case .requestSize: .tooLarge
                 case .contentPolicy: .contentPolicyViolation
                 }
             self.init(code, "\(text) (\(attempts))")
         case .exhausted(let made):
-            let wasAsked = made.contains(where: \.wasMade)
-            self.init(
-                wasAsked ? .providersFailed : .noProviderAvailable,
-                attempts.isEmpty ? "the request timed out" : attempts)
+            if error.isRateLimited {
+                self.init(.rateLimited, "every provider of this model is rate limited (\(attempts))")
+                retryAfterSeconds = 1
+            } else {
+                let wasAsked = made.contains(where: \.wasMade)
+                self.init(
+                    wasAsked ? .providersFailed : .noProviderAvailable,
+                    attempts.isEmpty ? "the request timed out" : attempts)
+            }
             if let wait = error.retryAfter { retryAfterSeconds = UInt64(max(1, (wait / .seconds(1)).rounded(.up))) }
         case .overBudget:
             self = .badRequest("X-Amas-Budget-USD", "is below the estimated cost of every provider")

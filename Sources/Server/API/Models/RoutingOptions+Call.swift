@@ -12,6 +12,7 @@ extension RoutingOptions {
             budget: .seconds(seconds ?? limits.modelDefaultSeconds))
         strategy = choice.strategy
         providers = choice.providers
+        models = choice.models
         keepsOrder = choice.isOrdered
         executor = LoopExecutor.current
         let prefix = "max-age="

@@ -29,12 +29,18 @@ struct ProviderChecks: RouteGroup {
         guard let provider = router.providers.first(where: { $0.id.text == call.parameters[0] }) else {
             throw Problem(.notFound, "no provider with this ID is configured")
         }
-        var fields = try BodyFields(of: call, known: ["check"], limits)
+        var fields = try BodyFields(of: call, known: ["check", "model"], limits)
         guard let kind = fields.text("check", 1...32).flatMap(CapabilityCheck.init) else {
             throw .invalid(
                 "check", "must be one of \(CapabilityCheck.allCases.map(\.rawValue).joined(separator: ", "))")
         }
-        let result = await router.check(kind, of: provider, for: call.spendingAccount, within: Self.timeout)
+        let name = fields.text("model", 1...256)
+        try fields.check()
+        guard let model = provider.serving(name) else {
+            throw Problem(.notFound, "the provider has no model with this name")
+        }
+        let tested = kind == .embeddings ? provider : model
+        let result = await router.check(kind, of: tested, for: call.spendingAccount, within: Self.timeout)
         return .json { json in
             json.field("check", kind.rawValue)
             json.field("status", result.status.rawValue)
@@ -55,6 +61,9 @@ extension Schemas {
                 "advice": nullable(string),
             ])
         ),
-        ("ProviderCheckRequest", object(["check": check], required: ["check"], isClosed: true)),
+        (
+            "ProviderCheckRequest",
+            object(["check": check, "model": text(1...256)], required: ["check"], isClosed: true)
+        ),
     ]
 }

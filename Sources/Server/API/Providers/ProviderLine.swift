@@ -17,8 +17,16 @@ struct ProviderLine {
         let configuration = overview.configuration
         json.field("provider_id", configuration.id.text)
         json.field("tier", configuration.tier.number)
-        json.field("dialect", configuration.dialect.rawValue)
-        json.field("model", configuration.model)
+        json.field("platform", configuration.platform?.rawValue)
+        model(configuration, &json)
+        json.name("models")
+        json.array(of: configuration.allModels) { json, entry in
+            json.object { json in
+                model(entry, &json)
+                json.field("model_name", entry.modelName)
+                json.field("weight", entry.weight)
+            }
+        }
         json.field("configured", true)
         json.field("enabled", view?.isDisabled != true)
         json.field("breaker", object: breaker)
@@ -26,19 +34,24 @@ struct ProviderLine {
         json.array(of: keys) { json, key in json.object { self.key(key, &$0) } }
         figures(&json)
         json.field(
+            "limits",
+            object: { json in
+                json.field("requests_per_minute", configuration.limits.requestsPerMinute)
+                json.field("tokens_per_minute", configuration.limits.tokensPerMinute)
+                json.field("concurrent_requests", configuration.limits.concurrentRequests)
+            })
+    }
+
+    private func model(_ configuration: ProviderConfiguration, _ json: inout JSONWriter) {
+        json.field("dialect", configuration.dialect.rawValue)
+        json.field("model", configuration.model)
+        json.field(
             "prices",
             object: { json in
                 json.name("input_usd_per_million_tokens")
                 json.dollars(configuration.price.inputPerMillionTokens)
                 json.name("output_usd_per_million_tokens")
                 json.dollars(configuration.price.outputPerMillionTokens)
-            })
-        json.field(
-            "limits",
-            object: { json in
-                json.field("requests_per_minute", configuration.limits.requestsPerMinute)
-                json.field("tokens_per_minute", configuration.limits.tokensPerMinute)
-                json.field("concurrent_requests", configuration.limits.concurrentRequests)
             })
         let end = configuration.deprecatedAfter.map {
             WallTime(microsecondsSince1970: Int64($0.timeIntervalSince1970) * 1_000_000)

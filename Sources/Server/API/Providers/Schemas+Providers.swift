@@ -29,12 +29,21 @@ extension Schemas {
                 "p50_seconds": nullable(number), "p95_seconds": nullable(number),
                 "first_content_p50_seconds": nullable(number), "first_content_p95_seconds": nullable(number),
             ]), "tokens": tokens, "cost_usd": number,
-            "prices": object(["input_usd_per_million_tokens": number, "output_usd_per_million_tokens": number]),
+            "prices": modelPrices, "platform": nullable(string), "models": list(of: providerModel),
             "limits": object([
                 "requests_per_minute": nullable(integer), "tokens_per_minute": nullable(integer),
                 "concurrent_requests": nullable(integer),
             ]), "deprecated_after": nullable(time), "deprecated": boolean,
         ], required: ["provider_id", "tier", "dialect", "model", "configured"])
+
+    private static let modelPrices = object([
+        "input_usd_per_million_tokens": number, "output_usd_per_million_tokens": number,
+    ])
+
+    private static let providerModel = record([
+        "model": string, "model_name": string, "dialect": string, "weight": nullable(integer), "prices": modelPrices,
+        "deprecated_after": nullable(time), "deprecated": boolean,
+    ])
 
     private static let breaker = record([
         "state": ["type": "string", "enum": .array(BreakerState.allCases.map { .string($0.name) })], "epoch": integer,

@@ -48,6 +48,7 @@ extension NodeConfiguration: CustomStringConvertible {
         lines += ["log:", "  level: \(logLevel)", "  format: \(logFormat)"]
         lines += ["traces:", "  per_second: \(tracesPerSecond)", "  collector: \"\(traceCollector)\""]
         lines += ["  protocol: \(collector.encoding.rawValue)", "  headers_file: \"\(collector.headersFile)\""]
+        lines += ["providers_prices: \"\(providersPrices)\""]
         lines += ["providers_catalogue: \"\(providersCatalogue)\"", "providers:"]
         lines += providers.flatMap(Self.lines)
         return lines.joined(separator: "\n")
@@ -69,13 +70,27 @@ extension NodeConfiguration: CustomStringConvertible {
             ("connect", provider.deadlines.connect), ("first_byte", provider.deadlines.firstByte),
             ("idle", provider.deadlines.idle), ("total", provider.deadlines.total),
         ]
-        return [
-            "  - id: \(provider.id)", "    tier: \(provider.tier)", "    dialect: \(provider.dialect.rawValue)",
-            "    base_url: \"\(provider.baseURL)\"", "    model: \"\(provider.model)\"",
-            "    # with \(provider.keys.count == 1 ? "1 key" : "\(provider.keys.count) keys")",
-            "    input_usd_per_million_tokens: \(provider.price.inputPerMillionTokens.dollars)",
-            "    output_usd_per_million_tokens: \(provider.price.outputPerMillionTokens.dollars)",
-        ] + seconds.map { "    \($0)_timeout_seconds: \($1 / .seconds(1))" }
+        var lines = [
+            "tier: \(provider.tier)", "base_url: \"\(provider.baseURL)\"",
+            "# with \(provider.keys.count == 1 ? "1 key" : "\(provider.keys.count) keys")",
+        ]
+        if let platform = provider.platform { lines.append("platform: \(platform.rawValue)") }
+        lines += modelFields(of: provider)
+        lines += seconds.map { "\($0)_timeout_seconds: \($1 / .seconds(1))" }
+        if !provider.otherModels.isEmpty { lines.append("models:") }
+        lines += provider.otherModels.map { "  - {\(modelFields(of: $0).joined(separator: ", "))}" }
+        return ["  - id: \(provider.id)"] + lines.map { "    \($0)" }
+    }
+
+    private static func modelFields(of provider: ProviderConfiguration) -> [String] {
+        var fields = [
+            "model: \"\(provider.model)\"", "dialect: \(provider.dialect.rawValue)",
+            "input_usd_per_million_tokens: \(provider.price.inputPerMillionTokens.dollars)",
+            "output_usd_per_million_tokens: \(provider.price.outputPerMillionTokens.dollars)",
+        ]
+        if provider.modelName != provider.model { fields.append("model_name: \"\(provider.modelName)\"") }
+        if let weight = provider.weight { fields.append("weight: \(weight)") }
+        return fields
     }
 }
 
@@ -101,7 +116,7 @@ extension RouterSettings {
             "  daily_usd_per_principal: \(dollars(dailyLimitPerPrincipal))",
             "  daily_usd_per_key: \(dollars(dailyLimitPerKey))",
             "  daily_usd_by_key: \(dailyLimitsByKey.map { "\($0)=\($1.dollars)" }.sorted())",
-            "  model_aliases: \(aliases.map { "\($0)=\($1.map(\.text).joined(separator: " "))" }.sorted())", "breaker:",
+            "  model_aliases: \(aliases.map { "\($0)=\($1)" }.sorted())", "breaker:",
             "  failures_in_row: \(breaker.failuresInRow)", "  error_percent: \(breaker.errorPercent)",
             "  fewest_calls: \(breaker.fewestCalls)", "  window_seconds: \(breaker.window.components.seconds)",
             "  first_wait_seconds: \(breaker.firstWait.components.seconds)",

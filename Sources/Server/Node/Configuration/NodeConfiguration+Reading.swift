@@ -76,8 +76,10 @@ extension NodeConfiguration {
         featureSettings = sources.features.map { $0.settingGroup.init(&reader, files: settingFiles) }
         providersCatalogue = reader.text("providers_catalogue")
         let catalogue = reader.catalogue("providers_catalogue", read: read)
+        providersPrices = reader.text("providers_prices")
+        let prices = reader.priceList("providers_prices", read: read)
         var keyFiles: Set<String> = []
-        providers = reader.providers("providers", filledFrom: catalogue) { reference in
+        providers = reader.providers("providers", filledFrom: catalogue, prices: prices) { reference in
             if case .file(let path) = reference { keyFiles.insert(path) }
             return secret(reference)
         }

@@ -84,6 +84,8 @@ public struct NodeConfiguration: Sendable {
     var knownProviders: [ProviderSettings]
     /// Where the known ones are listed; empty for the list that came with the program.
     public var providersCatalogue: String
+    /// The file with imported prices; empty if there is none.
+    var providersPrices: String
     public var router: RouterSettings
     public var allowPrivateRanges: [String]
     /// Empty: any public host.

@@ -329,6 +329,9 @@ public struct Setting: Sendable {
             key: "providers_catalogue", kind: .text, standard: "",
             meaning: "File that replaces the built-in provider catalogue."),
         Setting(
+            key: "providers_prices", kind: .text, standard: "",
+            meaning: "File from `amas providers import-prices`, for models without a configured price."),
+        Setting(
             key: "router.strategy", kind: .text, standard: "quality_first",
             meaning: "Routing strategy: quality_first, speed_first, cost_optimized or balanced."),
         Setting(
@@ -353,7 +356,7 @@ public struct Setting: Sendable {
             meaning: "Daily limits of single API keys, such as KEY_ID=2.50. They replace router.daily_usd_per_key."),
         Setting(
             key: "router.model_aliases", kind: .list, standard: "",
-            meaning: "Further model names, each with the providers to try in order, such as gpt-4o=openai groq."),
+            meaning: "Further model names, each with the providers to try in order, such as gpt-4o=openai/MODEL groq."),
         Setting(
             key: "breaker.failures_in_row", kind: .integer(1...1000), standard: "5",
             meaning: "Consecutive failures, across all nodes, that open a provider's circuit breaker."),
@@ -368,7 +371,8 @@ public struct Setting: Sendable {
             meaning: "Length of the window for breaker.error_percent."),
         Setting(
             key: "breaker.first_wait_seconds", kind: .integer(1...86_400), standard: "60",
-            meaning: "Delay before an open circuit breaker is probed. It doubles after each failed probe."),
+            meaning:
+                "Delay before an open circuit breaker or a disabled key is probed. It doubles after each failed probe."),
         Setting(
             key: "breaker.longest_wait_seconds", kind: .integer(1...86_400), standard: "600",
             meaning: "Maximum delay between probes."),

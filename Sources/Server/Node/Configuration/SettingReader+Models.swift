@@ -2,20 +2,44 @@ import Providers
 
 extension SettingReader {
     /// `router.model_aliases`: entries such as `gpt-4o=openai groq`.
-    mutating func modelAliases(of providers: [ProviderConfiguration]) -> [String: [ProviderID]] {
+    mutating func modelAliases(of providers: [ProviderConfiguration]) -> [String: ModelAlias] {
         let key = "router.model_aliases"
-        var aliases: [String: [ProviderID]] = [:]
+        var aliases: [String: ModelAlias] = [:]
         for (name, value) in pairs(key, example: "gpt-4o=openai groq") {
-            var chain: [ProviderID] = []
-            for id in value.split(separator: " ").map({ ProviderID(String($0)) }) where !chain.contains(id) {
-                if !providers.contains(where: { $0.id == id }) {
+            var alias = ModelAlias(providers: [])
+            for target in value.split(separator: " ") {
+                let (id, model) = ProviderID.splitting(String(target))
+                guard let provider = providers.first(where: { $0.id == id }) else {
                     report(key, "\(name) names \(id), which is not a configured provider")
+                    continue
                 }
-                chain.append(id)
+                if provider.serving(model) == nil {
+                    report(key, "\(name) names \(target), which is not a configured chat model")
+                } else if !alias.providers.contains(id) {
+                    alias.providers.append(id)
+                    alias.models[id] = model
+                } else if alias.models[id] != model {
+                    report(key, "\(name) names two models of \(id); an alias can have one model of each provider")
+                }
             }
-            aliases[name] = chain
+            aliases[name] = alias
         }
         return aliases
+    }
+
+    mutating func priceList(_ key: String, read: (String) -> String?) -> PriceList {
+        let path = text(key)
+        guard !path.isEmpty else { return PriceList() }
+        guard let content = read(path) else {
+            report(key, "cannot be read: \(path)")
+            return PriceList()
+        }
+        do {
+            return try PriceList(reading: Array(content.utf8))
+        } catch {
+            report(key, "\(path): \(error)")
+            return PriceList()
+        }
     }
 
     /// `router.daily_usd_by_key`: entries such as `KEY_ID=2.50`.

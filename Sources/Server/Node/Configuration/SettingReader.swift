@@ -217,7 +217,13 @@ struct SettingReader {
         do {
             let known = try YAMLDecoder().decode([ProviderSettings].self, from: yaml)
             // The keys are not at hand, nor needed, to see whether all else is right.
-            _ = try ProviderSettings.validated(known) { Secret("\($0)".filter { $0 != " " }) }
+            _ = try ProviderSettings.validated(known) { reference in
+                // This placeholder is valid both as an API key and as AWS credentials.
+                Secret(#"{"AccessKeyId":"id","SecretAccessKey":"\#(reference.hashValue)"}"#)
+            }
+            for provider in known where !provider.models.isEmpty {
+                report(key, "\(path): \(provider.id ?? "") has models, which belong in the setting providers")
+            }
             return known
         } catch let error as ProviderConfigurationError {
             for problem in error.problems { report(key, "\(path): \(problem)") }
@@ -228,7 +234,7 @@ struct SettingReader {
     }
 
     mutating func providers(
-        _ key: String, filledFrom catalogue: [ProviderSettings], secret: (SecretReference) -> Secret?
+        _ key: String, filledFrom catalogue: [ProviderSettings], prices: PriceList, secret: (SecretReference) -> Secret?
     ) -> [ProviderConfiguration] {
         guard let value = sources.value(key), value.null == nil else { return [] }
         guard let items = value.sequence else {
@@ -240,7 +246,8 @@ struct SettingReader {
             (try? YAMLDecoder().decode(ProviderSettings.self, from: item)) ?? ProviderSettings()
         }
         do throws(ProviderConfigurationError) {
-            return try ProviderSettings.validated(settings.map { $0.filled(from: catalogue) }, secret: secret)
+            return try ProviderSettings.validated(
+                settings.map { $0.filled(from: catalogue, prices: prices) }, secret: secret)
         } catch {
             for problem in error.problems {
                 report(

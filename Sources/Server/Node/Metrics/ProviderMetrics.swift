@@ -22,7 +22,7 @@ enum ProviderMetrics {
             sampledBy: { router.overview.map { MetricSample([$0.configuration.id.text], Double($0.own.inFlight)) } })
         registry.gauges(
             "amas_ai_provider_keys",
-            help: "A provider's API keys by state: ok, limited (temporarily) or disabled (needs operator action).",
+            help: "A provider's API keys by state: ok, limited (temporarily) or disabled (until a probe succeeds).",
             labels: ["provider", .known("state", keyStates)], sampledBy: { router.overview.flatMap(keys) })
         registry.gauges(
             "amas_ai_provider_deprecation_timestamp_seconds",
@@ -30,7 +30,8 @@ enum ProviderMetrics {
             unit: .seconds, labels: ["provider"],
             sampledBy: {
                 router.providers.compactMap { provider in
-                    provider.deprecatedAfter.map { MetricSample([provider.id.text], $0.timeIntervalSince1970) }
+                    let earliest = provider.allModels.compactMap(\.deprecatedAfter).min()
+                    return earliest.map { MetricSample([provider.id.text], $0.timeIntervalSince1970) }
                 }
             })
         func tokens(_ kind: String, _ count: @escaping @Sendable (ProviderRouter.Overview) -> Double) {

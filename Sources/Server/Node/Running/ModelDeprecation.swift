@@ -13,7 +13,7 @@ enum ModelDeprecation {
     }
 
     static func warn(of providers: [ProviderConfiguration], logger: Logger) {
-        for provider in providers {
+        for provider in providers.flatMap(\.allModels) {
             guard let days = daysLeft(provider, at: Date()), days <= noticeDays else { continue }
             logger.warning(
                 "a provider's model is deprecated: configure another one",

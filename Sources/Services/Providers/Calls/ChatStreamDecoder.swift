@@ -10,6 +10,7 @@ public struct ChatStreamDecoder: Sendable {
     private let mayBeEmpty: EmptyEndings
     private let isForwarded: Bool
     private var stops: StopFilter
+    private var bedrock: BedrockStream?
     private var messages: StreamMessages
     private var stream: any WireStream
     private var repeated = RepeatedMessage()
@@ -34,6 +35,7 @@ public struct ChatStreamDecoder: Sendable {
         self.isForwarded = isForwarded
         self.stops = StopFilter(stops)
         self.limits = limits
+        bedrock = BedrockStream(provider.access, limits: limits)
         messages = StreamMessages(provider.dialect.wire.framing, limitBytes: limits.streamLineBytes)
         stream = provider.dialect.wire.stream()
     }
@@ -51,7 +53,7 @@ public struct ChatStreamDecoder: Sendable {
         guard receivedBytes <= limits.streamBytes else {
             throw .retryable(.tooLarge, "the stream is longer than \(limits.streamBytes) bytes")
         }
-        messages.append(bytes)
+        messages.append(try bedrock?.events(from: bytes) ?? bytes)
         var events: [ChatEvent] = []
         while !isComplete, let message = try messages.next() { try read(message, into: &events) }
         return stops.filter(events)

@@ -43,14 +43,16 @@ enum ProviderCall {
     ) -> EgressRequest {
         var headers = [HTTPHeader("Content-Type", "application/json")]
         headers += (TraceContext.current?.headers ?? []).map { HTTPHeader($0.name, $0.value) }
-        headers += provider.dialect.wire.headers(key)
+        headers += provider.dialect.wire.headers(provider.access.dialectKey(key))
         for header in forwarded {
             headers.removeAll { $0.name == header.name }
             headers.append(HTTPHeader(header.name, header.value))
         }
-        return EgressRequest(
+        var request = EgressRequest(
             .post, url, for: .operatorConfigured(provider.endpoint), headers: headers, body: body,
             deadlines: deadlines, redirects: .returned, trust: provider.trust)
+        provider.access.finalize(&request, key: key)
+        return request
     }
 }
 

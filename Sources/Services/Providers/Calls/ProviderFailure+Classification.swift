@@ -21,7 +21,7 @@ extension ProviderFailure {
 
     private init(_ limit: SizeLimit) {
         switch limit {
-        case .requestBody(let bytes): self = .refused(.contextLength, "the request is longer than \(bytes) bytes")
+        case .requestBody(let bytes): self = .refused(.requestSize, "the request is longer than \(bytes) bytes")
         case .responseHead(let bytes): self = .retryable(.tooLarge, "the response headers exceed \(bytes) bytes")
         case .responseBody(let bytes): self = .retryable(.tooLarge, "the response is longer than \(bytes) bytes")
         }
@@ -40,6 +40,7 @@ extension ProviderFailure {
             switch error.meaning(status: error.status) {
             case .accountExhausted, .rate, .concurrency, .capacity: 429
             case .keyRejected: 401
+            case .requestSize: 413
             case .unservable, .contextLength, .contentPolicy: 400
             case .modelUnavailable: 404
             case nil: 500
@@ -55,7 +56,7 @@ extension ProviderFailure {
         switch (status, error.meaning(status: status)) {
         case (_, .accountExhausted): self = .credential(.exhausted, text)
         case (400..<500, .modelUnavailable): self = .unknownModel("status \(status): \(text)")
-        case (413, _) where error.codes.contains("rate_limit_exceeded"): self = .refused(.accountLimit, text)
+        case (413, _), (400, .requestSize): self = .refused(.requestSize, text)
         case (429, _) where text.hasPrefix("Request too large"): self = .refused(.accountLimit, text)
         case (500, .unservable): self = .refused(.invalid, text)
         case (401, _): self = .credential(.rejected, text)
@@ -75,7 +76,6 @@ extension ProviderFailure {
             self = .refused(.accountLimit, text)
         case (403, _): self = .credential(.forbidden, text)
         case (404, _), (410, _): self = .unknownModel("status \(status): \(text)")
-        case (413, _): self = .refused(.contextLength, text)
         // Timeout, conflict, too early, and a call that was given up at the other end.
         case (408, _), (409, _), (425, _), (499, _), (500..., _):
             self = .retryable(.serverError(status: status), text)

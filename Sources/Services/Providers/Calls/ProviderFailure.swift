@@ -61,6 +61,8 @@ public enum RefusalCause: String, Sendable, Hashable {
     case invalid
     /// The conversation is longer than the model can read.
     case contextLength
+    /// The request is too large for a reason other than the context window, such as its size in bytes.
+    case requestSize
     /// The provider's rules forbid the content.
     case contentPolicy
     /// The model lacks a capability that the request needs.
@@ -112,6 +114,7 @@ extension ProviderFailure {
             switch cause {
             case .invalid: "invalid_request"
             case .contextLength: "context_length"
+            case .requestSize: "request_too_large"
             case .contentPolicy: "content_policy"
             case .unsupported: "unsupported"
             case .accountLimit: "account_limit"
@@ -127,7 +130,8 @@ extension ProviderFailure {
         "account_limit", "cancelled", "connect", "connection_lost", "content_policy", "context_length",
         "credential_exhausted", "credential_forbidden", "credential_rejected", "cut_answer", "denied", "empty_answer",
         "invalid_request", "limited_capacity", "limited_concurrency", "limited_rate", "malformed_response",
-        "overloaded", "partial_answer", "resolution", "server_error", "timeout_connect", "timeout_first_byte",
+        "overloaded", "partial_answer", "request_too_large", "resolution", "server_error", "timeout_connect",
+        "timeout_first_byte",
         "timeout_idle", "timeout_resolve", "timeout_total", "tls", "too_large", "unknown_model", "unsupported",
     ]
 

@@ -1,7 +1,7 @@
 import Egress
 
 extension ProviderCheck {
-    mutating func checkedKeys(_ secret: (SecretReference) -> Secret?, of id: ProviderID?) -> [ProviderKey] {
+    mutating func checkedKeys(_ secret: (SecretReference) -> Secret?, isAWS: Bool) -> [ProviderKey] {
         if settings.apiKeyEnv != nil, settings.apiKeyFile != nil {
             report("api_key_file", "conflicts with api_key_env: set only one of them")
             return []
@@ -15,22 +15,25 @@ extension ProviderCheck {
         }
         var keys: [ProviderKey] = []
         for reference in references {
-            guard let key = checkedKey(secret(reference), in: field, of: id) else { continue }
+            guard let key = checkedKey(secret(reference), in: field, isAWS: isAWS) else { continue }
             if keys.contains(key) { report(field, "contains the same key twice") }
             keys.append(key)
         }
         return keys
     }
 
-    private mutating func checkedKey(_ key: Secret?, in field: String, of id: ProviderID?) -> ProviderKey? {
+    private mutating func checkedKey(_ key: Secret?, in field: String, isAWS: Bool) -> ProviderKey? {
         guard let key, !key.isEmpty else {
             report(field, "contains no key")
             return nil
         }
-        guard key.reveal().utf8.allSatisfy({ $0 > 0x20 && $0 < 0x7f }) else {
-            report(field, "the key has characters that are not allowed in an HTTP header")
-            return nil
-        }
-        return ProviderKey(key, of: id ?? ProviderID(""), at: settings.baseURL ?? "")
+        let id = ProviderID(settings.id ?? "")
+        if let parsed = ProviderKey(parsing: key, isAWS: isAWS, of: id, at: settings.baseURL ?? "") { return parsed }
+        report(
+            field,
+            isAWS
+                ? "must contain JSON with AccessKeyId and SecretAccessKey, as aws configure export-credentials prints"
+                : "the key has characters that are not allowed in an HTTP header")
+        return nil
     }
 }

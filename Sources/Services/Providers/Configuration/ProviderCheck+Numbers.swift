@@ -12,6 +12,12 @@ extension ProviderCheck {
         price.cachedInputPerMillionTokens = settings.cachedInputUSDPerMillionTokens.map {
             checkedAmount("cached_input_usd_per_million_tokens", $0)
         }
+        price.cacheWritePerMillionTokens = settings.cacheWriteUSDPerMillionTokens.map {
+            checkedAmount("cache_write_usd_per_million_tokens", $0)
+        }
+        price.longCacheWritePerMillionTokens = settings.longCacheWriteUSDPerMillionTokens.map {
+            checkedAmount("cache_write_1h_usd_per_million_tokens", $0)
+        }
         let (input, output) = (
             settings.longPromptInputUSDPerMillionTokens, settings.longPromptOutputUSDPerMillionTokens
         )
@@ -33,7 +39,7 @@ extension ProviderCheck {
 
     private mutating func checkedAmount(_ field: String, _ dollars: Double?) -> MicroUSD {
         guard let dollars else { return .zero }
-        guard (0...10_000).contains(dollars) else {
+        guard PriceList.validDollars.contains(dollars) else {
             report(field, "must be 0 to 10000")
             return .zero
         }

@@ -45,7 +45,7 @@ extension ProviderCheck {
         return quirks
     }
 
-    private mutating func checkedWord<Word: RawRepresentable<String> & CaseIterable>(_ field: String, _ text: String?)
+    mutating func checkedWord<Word: RawRepresentable<String> & CaseIterable>(_ field: String, _ text: String?)
         -> Word?
     {
         guard let text else { return nil }

@@ -4,33 +4,44 @@ import Egress
 struct ProviderCheck {
     let settings: ProviderSettings
     private let path: String
+    /// The position in `models`, for an entry of that list.
+    private let entry: Int?
     let limits: ProviderLimits
     private(set) var problems: [ProviderConfigurationError.Problem] = []
 
-    init(_ settings: ProviderSettings, at path: String, limits: ProviderLimits) {
+    init(_ settings: ProviderSettings, at path: String, entry: Int? = nil, limits: ProviderLimits) {
         self.settings = settings
         self.path = path
+        self.entry = entry
         self.limits = limits
     }
 
     /// What could not be read is not missing as well.
     mutating func report(_ field: String, _ message: String) {
         guard settings.unreadableFields[field] == nil else { return }
-        problems.append(.init(field: "\(path).\(field)", message: message))
+        problems.append(.init(field: location(of: field), message: message))
+    }
+
+    private func location(of field: String) -> String {
+        guard let entry, !settings.inheritedFields.contains(field) else { return "\(path).\(field)" }
+        return "\(path).models[\(entry)].\(field)"
     }
 
     /// Each part is checked even when one before it failed.
     mutating func provider(secret: (SecretReference) -> Secret?) -> ProviderConfiguration? {
         problems = settings.unreadableFields.sorted { $0.key < $1.key }.map {
-            .init(field: "\(path).\($0.key)", message: $0.value)
+            .init(field: location(of: $0.key), message: $0.value)
         }
         let id = checkedID()
         let tier = checkedTier()
         let dialect = checkedDialect()
         let model = checkedModel("model", settings.model)
         let embeddingModel = settings.embeddingModel.flatMap { checkedModel("embedding_model", $0) }
-        let urls = checkedURLs(dialect, model: model, embeddingModel: embeddingModel)
-        let keys = checkedKeys(secret, of: id)
+        let modelName = settings.modelName.flatMap { checkedModel("model_name", $0) }
+        let weight = checkedCount("weight", settings.weight)
+        let access = checkedAccess(dialect)
+        let urls = checkedURLs(dialect, access, model: model, embeddingModel: embeddingModel)
+        let keys = checkedKeys(secret, isAWS: access.credential.isAWS)
         let price = checkedPrice()
         let embeddingPrice = checkedEmbeddingPrice(chat: price)
         let deadlines = checkedDeadlines()
@@ -46,7 +57,9 @@ struct ProviderCheck {
         guard problems.isEmpty, let id, let tier, let dialect, let urls, let model else { return nil }
         return ProviderConfiguration(
             id: id, tier: tier, dialect: dialect, baseURL: settings.baseURL ?? "", urls: urls, model: model,
-            embeddingModel: embeddingModel, keys: keys, price: price, embeddingPrice: embeddingPrice,
+            modelName: modelName ?? model, weight: weight, access: access,
+            embeddingModel: embeddingModel, keys: keys, keyFiles: settings.apiKeyFile ?? [], price: price,
+            embeddingPrice: embeddingPrice,
             deadlines: deadlines,
             wholeAnswerTime: settings.firstByteTimeoutSeconds == nil ? deadlines.total : deadlines.firstByte,
             limits: rates,
@@ -84,7 +97,9 @@ struct ProviderCheck {
         return dialect
     }
 
-    private mutating func checkedURLs(_ dialect: Dialect?, model: String?, embeddingModel: String?) -> ProviderURLs? {
+    private mutating func checkedURLs(
+        _ dialect: Dialect?, _ access: ProviderAccess, model: String?, embeddingModel: String?
+    ) -> ProviderURLs? {
         guard let text = settings.baseURL else {
             report("base_url", "is required")
             return nil
@@ -93,15 +108,21 @@ struct ProviderCheck {
             let base = try EgressURL(text)
             if base.pathAndQuery.contains("?") { report("base_url", "must not have a query") }
             guard let wire = dialect?.wire, let model else { return nil }
-            let embeddings = embeddingModel.flatMap { wire.embeddingsPath(model: $0) }
+            let embeddings = embeddingModel.flatMap { name in
+                wire.embeddingsPath(model: name).map { access.path($0, model: name) }
+            }
             if embeddingModel != nil, embeddings == nil {
                 report("embedding_model", "is not supported by the \(settings.dialect ?? "") dialect")
             }
+            func chatURL(isStream: Bool) throws(PolicyDenial) -> EgressURL {
+                let own = wire.chatPath(model: model, isStream: isStream)
+                return try base.appending(path: access.path(own, model: model, isStream: isStream))
+            }
             return ProviderURLs(
-                chat: try base.appending(path: wire.chatPath(model: model, isStream: false)),
-                chatStream: try base.appending(path: wire.chatPath(model: model, isStream: true)),
+                chat: try chatURL(isStream: false), chatStream: try chatURL(isStream: true),
                 embeddings: try embeddings.map { path throws(PolicyDenial) in try base.appending(path: path) },
-                responses: settings.responses == true ? try base.appending(path: OpenAIResponses.path) : nil)
+                responses: settings.responses == true
+                    ? try base.appending(path: access.path(OpenAIResponses.path, model: model)) : nil)
         } catch {
             report("base_url", "\(error)")
             return nil

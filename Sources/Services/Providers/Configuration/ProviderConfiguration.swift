@@ -11,10 +11,17 @@ public struct ProviderConfiguration: Sendable, Hashable {
     public let baseURL: String
     var urls: ProviderURLs
     public let model: String
+    /// The name that clients can use besides `model`. Deployments of one model have the same name.
+    public let modelName: String
+    /// This deployment's share of the model's traffic; nil if it keeps its place in the routing order.
+    public let weight: Int?
+    let access: ProviderAccess
     /// Nil where the provider makes no vectors of texts.
     public let embeddingModel: String?
     /// In the order of the configuration; none for a server that asks for none.
-    public let keys: [ProviderKey]
+    public internal(set) var keys: [ProviderKey]
+    /// The file of each key; empty if the keys come from the environment.
+    let keyFiles: [String]
     public let price: ProviderPrice
     public let embeddingPrice: ProviderPrice
     public let deadlines: EgressDeadlines
@@ -30,6 +37,10 @@ public struct ProviderConfiguration: Sendable, Hashable {
     public let deprecatedAfter: Date?
     public let quirks: ProviderQuirks
     public let trust: TLSTrust
+    /// The same provider with each of its further models.
+    public internal(set) var otherModels: [ProviderConfiguration] = []
+
+    public var platform: CloudPlatform? { access.platform }
 
     /// Whether an answer may be cut though the request sets no limit: Anthropic's dialect always wants one.
     var limitsAnswers: Bool { maximumOutputTokens != nil || dialect == .anthropicMessages }

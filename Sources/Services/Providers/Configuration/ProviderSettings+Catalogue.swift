@@ -11,7 +11,18 @@ extension ProviderSettings {
     ///
     /// Facts about the catalogue's model hold for no other; nor do quirks for another dialect. A reference to keys takes
     /// the place of the catalogue's.
-    public func filled(from catalogue: [ProviderSettings]) -> ProviderSettings {
+    /// Imported prices take precedence over the catalogue's.
+    public func filled(from catalogue: [ProviderSettings], prices: PriceList = PriceList()) -> ProviderSettings {
+        var result = self
+        if hasOwnModel {
+            prices.fill(&result, resolved: withDefaults(from: catalogue))
+            result = result.withDefaults(from: catalogue)
+        }
+        result.models = models.map { $0.filled(from: catalogue, prices: prices) }
+        return result
+    }
+
+    private func withDefaults(from catalogue: [ProviderSettings]) -> ProviderSettings {
         guard id != nil, let known = catalogue.first(where: { $0.id == id }) else { return self }
         var filled = self
         func fill<Value>(_ field: WritableKeyPath<ProviderSettings, Value?>) {
@@ -19,7 +30,16 @@ extension ProviderSettings {
         }
         fill(\.tier)
         fill(\.dialect)
-        fill(\.baseURL)
+        fill(\.platform)
+        fill(\.weight)
+        // The credential for one platform must never go to another.
+        let isSamePlatform = filled.platform == known.platform
+        if isSamePlatform {
+            fill(\.baseURL)
+            fill(\.auth)
+            fill(\.awsRegion)
+            fill(\.apiVersion)
+        }
         fill(\.model)
         fill(\.requestsPerMinute)
         fill(\.tokensPerMinute)
@@ -29,12 +49,14 @@ extension ProviderSettings {
         fill(\.idleTimeoutSeconds)
         fill(\.totalTimeoutSeconds)
         fill(\.caFile)
-        if apiKeyEnv == nil, apiKeyFile == nil {
+        if isSamePlatform, apiKeyEnv == nil, apiKeyFile == nil {
             fill(\.apiKeyEnv)
             fill(\.apiKeyFile)
         }
         if filled.model == known.model, inputUSDPerMillionTokens == nil {
             fill(\.cachedInputUSDPerMillionTokens)
+            fill(\.cacheWriteUSDPerMillionTokens)
+            fill(\.longCacheWriteUSDPerMillionTokens)
             fill(\.longPromptTokens)
             fill(\.longPromptInputUSDPerMillionTokens)
             fill(\.longPromptOutputUSDPerMillionTokens)
@@ -42,6 +64,8 @@ extension ProviderSettings {
         if filled.model == known.model {
             fill(\.inputUSDPerMillionTokens)
             fill(\.outputUSDPerMillionTokens)
+            fill(\.modelName)
+            fill(\.priceID)
             fill(\.contextTokens)
             fill(\.maxOutputTokens)
             fill(\.deprecatedAfter)
@@ -57,7 +81,7 @@ extension ProviderSettings {
             if filled.dialect == known.dialect { fill(\.reasoningEffortWithTools) }
         }
         if filled.dialect == known.dialect {
-            fill(\.embeddingModel)
+            if isSamePlatform { fill(\.embeddingModel) }
             if filled.embeddingModel == known.embeddingModel { fill(\.embeddingUSDPerMillionTokens) }
             fill(\.embeddingBatch)
             fill(\.embeddingBase64)

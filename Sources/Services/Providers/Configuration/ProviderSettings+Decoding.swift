@@ -1,6 +1,13 @@
 extension ProviderSettings: Decodable {
     public enum CodingKeys: String, CodingKey, CaseIterable {
         case id, tier, dialect, model, sampling
+        case models, weight, platform, auth
+        case modelName = "model_name"
+        case awsRegion = "aws_region"
+        case apiVersion = "api_version"
+        case priceID = "price_id"
+        case cacheWriteUSDPerMillionTokens = "cache_write_usd_per_million_tokens"
+        case longCacheWriteUSDPerMillionTokens = "cache_write_1h_usd_per_million_tokens"
         case modelFamily = "model_family"
         case cachedInputUSDPerMillionTokens = "cached_input_usd_per_million_tokens"
         case embeddingUSDPerMillionTokens = "embedding_usd_per_million_tokens"
@@ -46,20 +53,22 @@ extension ProviderSettings: Decodable {
         case toolCallIDs = "tool_call_ids"
     }
 
-    private struct AnyKey: CodingKey {
-        let stringValue: String
-        var intValue: Int? { nil }
-        init?(stringValue: String) { self.stringValue = stringValue }
-        init?(intValue: Int) { nil }
+    public init(from decoder: any Decoder) throws {
+        let fields = try ProviderFields(decoder)
+        self.init(fields)
+        do {
+            models = try fields.modelEntries().map { ProviderSettings($0) }
+        } catch {
+            unreadableFields["models"] = "must be a list of model names, or of mappings with a model field"
+        }
     }
 
-    public init(from decoder: any Decoder) throws {
-        let fields = try decoder.container(keyedBy: CodingKeys.self)
-        var unreadable: [String: String] = [:]
+    private init(_ fields: ProviderFields) {
+        var unreadable = fields.misplaced
         /// Nil for a value of another kind too, so that the mistakes after it are found.
         func value<Value: Decodable>(_ key: CodingKeys) -> Value? {
             do {
-                return try fields.decodeIfPresent(Value.self, forKey: key)
+                return try fields.decode(Value.self, key)
             } catch {
                 unreadable[key.rawValue] = "must be \(Self.kind(of: Value.self))"
                 return nil
@@ -67,14 +76,24 @@ extension ProviderSettings: Decodable {
         }
         /// One value, or a list of them.
         func list(_ key: CodingKeys) -> [String]? {
-            if let one = try? fields.decodeIfPresent(String.self, forKey: key) { return [one] }
+            if let one = try? fields.decode(String.self, key) { return [one] }
             return value(key)
         }
+        inheritedFields = fields.inherited
         id = value(.id)
         tier = value(.tier)
         dialect = value(.dialect)
         baseURL = value(.baseURL)
-        model = value(.model)
+        model = fields.bareModel ?? value(.model)
+        modelName = value(.modelName)
+        weight = value(.weight)
+        platform = value(.platform)
+        auth = value(.auth)
+        awsRegion = value(.awsRegion)
+        apiVersion = value(.apiVersion)
+        priceID = value(.priceID)
+        cacheWriteUSDPerMillionTokens = value(.cacheWriteUSDPerMillionTokens)
+        longCacheWriteUSDPerMillionTokens = value(.longCacheWriteUSDPerMillionTokens)
         embeddingModel = value(.embeddingModel)
         apiKeyEnv = list(.apiKeyEnv)
         apiKeyFile = list(.apiKeyFile)
@@ -118,10 +137,6 @@ extension ProviderSettings: Decodable {
         jsonSchema = value(.jsonSchema)
         replayReasoning = value(.replayReasoning)
         toolCallIDs = value(.toolCallIDs)
-        let known = Set(CodingKeys.allCases.map(\.rawValue))
-        for key in try decoder.container(keyedBy: AnyKey.self).allKeys where !known.contains(key.stringValue) {
-            unreadable[key.stringValue] = "is not a known field"
-        }
         unreadableFields = unreadable
     }
 

@@ -8,6 +8,21 @@ public struct ProviderSettings: Sendable, Equatable {
     /// Up to but without the dialect's own path: `https://api.openai.com/v1`, `http://localhost:11434`.
     public var baseURL: String?
     public var model: String?
+    /// Further models. Each entry is complete: decoding adds the fields that it inherits from the provider.
+    public var models: [ProviderSettings] = []
+    /// In an entry of `models`: the fields whose errors are reported for the provider.
+    var inheritedFields: Set<String> = []
+    public var modelName: String?
+    public var weight: Int?
+    /// One of ``CloudPlatform``.
+    public var platform: String?
+    public var auth: String?
+    public var awsRegion: String?
+    public var apiVersion: String?
+    /// The model's entry in the ``PriceList``.
+    public var priceID: String?
+    public var cacheWriteUSDPerMillionTokens: Double?
+    public var longCacheWriteUSDPerMillionTokens: Double?
     public var embeddingModel: String?
     /// The environment variables that hold a key each.
     public var apiKeyEnv: [String]?

@@ -58,7 +58,7 @@ struct AttemptLog: Sendable {
             return nil
         }
         let causes = failures.compactMap { if case .refused(let cause, _) = $0 { cause } else { nil } }
-        let refusals = causes.count { $0 != .unsupported && $0 != .accountLimit }
+        let refusals = causes.count { $0 != .unsupported && $0 != .accountLimit && $0 != .requestSize }
         // A provider that was skipped may support what the others lack.
         let isUnsupported = causes.allSatisfy { $0 == .unsupported }
         let isComplete = causes.count == (isUnsupported ? attempts.count : failures.count)

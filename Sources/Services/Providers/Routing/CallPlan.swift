@@ -218,7 +218,7 @@ struct CallPlan: Sendable {
             standings[candidate] = .out
             switch cause {
             case .invalid, .contentPolicy: refusals += 1
-            case .unsupported, .accountLimit: break
+            case .unsupported, .accountLimit, .requestSize: break
             case .contextLength: leaveOut(noLargerThan: candidates[candidate].contextTokens)
             }
         }

@@ -1,3 +1,5 @@
+import Egress
+
 /// All that this node knows of the providers: its own calls, what the other nodes tell of theirs, and what the log has decided.
 ///
 /// Circuit breakers, the shares of configured limits, measured speed and the figures that operators see all come from here.
@@ -54,12 +56,42 @@ struct ProviderBoard: Sendable {
         }
     }
 
+    // MARK: Keys
+
+    /// Takes the present contents of key files. Returns the paths of those that hold no usable key.
+    mutating func replaceKeys(from files: [String: Secret]) -> Set<String> {
+        var unusable: Set<String> = []
+        for position in gates.indices {
+            for (index, path) in providers[position].keyFiles.enumerated() {
+                guard let secret = files[path], secret != providers[position].keys[index].secret else { continue }
+                let provider = providers[position]
+                let isAWS = provider.access.credential.isAWS
+                guard let key = ProviderKey(parsing: secret, isAWS: isAWS, of: provider.id, at: provider.baseURL) else {
+                    unusable.insert(path)
+                    continue
+                }
+                gates[position].replaceKey(at: index, with: key)
+                providers[position] = gates[position].provider
+            }
+        }
+        return unusable
+    }
+
+    mutating func disable(key: UInt64, of provider: ProviderID, at now: ContinuousClock.Instant) {
+        if let position = positions[provider] { gates[position].disable(key: key, at: now) }
+    }
+
+    mutating func takeKeysToProbe(at now: ContinuousClock.Instant) -> [(ProviderConfiguration, ProviderKey?)] {
+        gates.indices.flatMap { position in gates[position].takeKeysToProbe(at: now).map { (providers[position], $0) } }
+    }
+
     // MARK: Calls
 
     mutating func admit(
-        _ position: Int, _ kind: ProviderGate.CallKind, tokens: Int, at now: ContinuousClock.Instant
+        _ position: Int, _ kind: ProviderGate.CallKind, model: String? = nil, affinity: Affinity? = nil, tokens: Int,
+        at now: ContinuousClock.Instant
     ) -> ProviderGate.Admission {
-        gates[position].admit(kind, tokens: tokens, at: now)
+        gates[position].admit(kind, model: model, affinity: affinity, tokens: tokens, at: now)
     }
 
     mutating func received(_ pass: ProviderGate.Pass, at now: ContinuousClock.Instant) {

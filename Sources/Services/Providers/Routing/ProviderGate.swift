@@ -7,6 +7,7 @@ struct ProviderGate: Sendable {
         fileprivate let number: UInt64
         let provider: ProviderID
         let kind: CallKind
+        fileprivate let model: String
         /// Nil where the provider has none.
         let key: ProviderKey?
         fileprivate let epoch: UInt64
@@ -31,11 +32,15 @@ struct ProviderGate: Sendable {
 
     private struct KeyRest: Sendable {
         var end: ContinuousClock.Instant
-        /// Until then the key counts as disabled, not as limited.
-        var isRefused = false
+        var reason = Unavailability.limited
     }
 
-    let provider: ProviderConfiguration
+    private struct ModelUse: Sendable, Hashable {
+        let model: String
+        let kind: CallKind
+    }
+
+    private(set) var provider: ProviderConfiguration
     let policy: BreakerPolicy
     /// Of this node.
     private let run: NodeRun
@@ -51,11 +56,11 @@ struct ProviderGate: Sendable {
     private var calls: UInt64 = 0
     private var keyTurn = 0
     /// It does not know the model for these: nobody here asks before, in case that changes.
-    private var modelRests: [CallKind: ContinuousClock.Instant] = [:]
+    private var modelRests: [ModelUse: ContinuousClock.Instant] = [:]
     /// What this node has just been told of a key, until the log says it to all.
     private var keyRests: [UInt64: KeyRest] = [:]
-    /// How often the account behind a key was found empty since the key last brought an answer.
-    private var emptyAccounts: [UInt64: Int] = [:]
+    /// When each disabled key is probed next, and the delay that led to that time.
+    private var keyProbes: [UInt64: (due: ContinuousClock.Instant, delay: Duration)] = [:]
     /// Or the first word of one.
     private var lastAnswer: ContinuousClock.Instant?
     /// When this node first saw that the circuit should open, under the present epoch.
@@ -87,14 +92,19 @@ struct ProviderGate: Sendable {
     // MARK: Before a call
 
     /// - Parameter tokens: that the call may use, estimated.
-    mutating func admit(_ kind: CallKind, tokens: Int, at now: ContinuousClock.Instant) -> Admission {
+    mutating func admit(
+        _ kind: CallKind, model: String? = nil, affinity: Affinity? = nil, tokens: Int, at now: ContinuousClock.Instant
+    ) -> Admission {
         if standing.isDisabled { return .refused(.disabled, until: nil) }
         switch standing.breaker {
         case .open: return .refused(.breakerOpen, until: standing.dueAt)
         case .halfOpen: return .refused(.breakerHalfOpen, until: nil)
         case .closed: break
         }
-        if let end = modelRests[kind], now < end { return .refused(.unknownModel, until: nil) }
+        let model = model ?? provider.model
+        if let end = modelRests[ModelUse(model: model, kind: kind)], now < end {
+            return .refused(.unknownModel, until: nil)
+        }
         // The log will say so in a moment; without a quorum it does not, and then a few calls find out.
         if let trippedAt, now - trippedAt < Self.decisionTime {
             return .refused(.breakerOpen, until: trippedAt + Self.decisionTime)
@@ -104,7 +114,7 @@ struct ProviderGate: Sendable {
             return .refused(.suspected, until: nil)
         }
         let key: ProviderKey?
-        switch chooseKey(at: now) {
+        switch chooseKey(for: affinity, at: now) {
         case .success(let chosen): key = chosen
         case .failure(let refusal): return .refused(refusal.reason, until: refusal.until)
         }
@@ -116,7 +126,9 @@ struct ProviderGate: Sendable {
         outstanding.append(
             Outstanding(number: calls, kind: kind, start: now, tokens: tokens, isUnderSuspicion: isSuspected))
         return .admitted(
-            Pass(number: calls, provider: provider.id, kind: kind, key: key, epoch: standing.epoch, start: now))
+            Pass(
+                number: calls, provider: provider.id, kind: kind, model: model, key: key, epoch: standing.epoch,
+                start: now))
     }
 
     /// How long the leader may take to open a circuit that should open.
@@ -140,24 +152,30 @@ struct ProviderGate: Sendable {
         var until: ContinuousClock.Instant?
     }
 
-    /// The usable keys take turns.
-    private mutating func chooseKey(at now: ContinuousClock.Instant) -> Result<ProviderKey?, KeyRefusal> {
-        let keys: [ProviderKey?] = provider.keys.isEmpty ? [nil] : provider.keys
-        var earliest: ContinuousClock.Instant?
-        for offset in keys.indices {
-            let position = (keyTurn + offset) % keys.count
-            let fingerprint = keys[position]?.fingerprint ?? 0
+    /// The usable keys take turns, but a session keeps its key, because keys of different accounts share no prompt cache.
+    private mutating func chooseKey(for affinity: Affinity?, at now: ContinuousClock.Instant) -> Result<
+        ProviderKey?, KeyRefusal
+    > {
+        let count = max(1, provider.keys.count)
+        let first = affinity?.position(among: count) ?? keyTurn
+        var refusal = KeyRefusal(reason: .noKey)
+        for offset in 0..<count {
+            let position = (first + offset) % count
+            let key = provider.keys.isEmpty ? nil : provider.keys[position]
+            let fingerprint = key?.fingerprint ?? 0
             let known = standing.keys[fingerprint]
             let rest = keyRests[fingerprint].flatMap { $0.end > now ? $0 : nil }
-            if known?.isDisabled == true || rest?.isRefused == true { continue }
+            if known?.isDisabled == true || rest?.reason == .noKey { continue }
             if let until = [known?.limitedUntil, rest?.end].compactMap({ $0 }).max(), until > now {
-                earliest = min(earliest ?? until, until)
+                if until <= refusal.until ?? until {
+                    refusal = KeyRefusal(reason: rest?.reason ?? .limited, until: until)
+                }
                 continue
             }
-            keyTurn = position + 1
-            return .success(keys[position])
+            if affinity == nil { keyTurn = position + 1 }
+            return .success(key)
         }
-        return .failure(KeyRefusal(reason: earliest == nil ? .noKey : .limited, until: earliest))
+        return .failure(refusal)
     }
 
     // MARK: After a call
@@ -189,12 +207,13 @@ struct ProviderGate: Sendable {
         case .succeeded:
             figures.completed += 1
             if pass.kind == .unary { figures.answerTimes.add(now - pass.start) }
-            if !emptyAccounts.isEmpty { emptyAccounts[pass.key?.fingerprint ?? 0] = nil }
             lastAnswer = now
             return count(pass, isSuccess: true, at: now)
         case .failed(let failure):
             if failure != .cancelled { figures.failed += 1 }
-            if case .unknownModel = failure { modelRests[pass.kind] = now + Self.refusalTime }
+            if case .unknownModel = failure {
+                modelRests[ModelUse(model: pass.model, kind: pass.kind)] = now + Self.refusalTime
+            }
             return rest(pass.key?.fingerprint ?? 0, after: failure, at: now).map { [$0] } ?? []
         case .givenUp: return []
         }
@@ -234,33 +253,47 @@ struct ProviderGate: Sendable {
             keyRests[key] = KeyRest(end: now + (wait ?? .milliseconds(250)))
             return nil
         case .limited(.capacity, let wait, _):
-            keyRests[key] = KeyRest(end: now + (wait ?? .seconds(1)))
+            keyRests[key] = KeyRest(end: now + (wait ?? .seconds(1)), reason: .capacity)
             return nil
         case .limited(.rate, let wait, _):
             keyRests[key] = KeyRest(end: now + (wait ?? .seconds(1)))
             return wait.map { .keyLimited(provider.id, key: key, $0) }
-        case .credential(.exhausted, _):
-            let wait = emptied(key, at: now)
-            keyRests[key] = KeyRest(end: now + wait)
-            return .keyLimited(provider.id, key: key, wait)
-        case .credential(let problem, let text):
-            keyRests[key] = KeyRest(end: now + Self.refusalTime, isRefused: true)
-            return .keyRefused(provider.id, key: key, problem, text)
-        case .retryable, .refused, .unknownModel, .denied, .cancelled: return nil
+        // Only a probe disables a key.
+        case .credential, .retryable, .refused, .unknownModel, .denied, .cancelled: return nil
         }
     }
 
-    /// The account behind a key has no money, which nobody tells when it has again: how long until it is asked.
-    private mutating func emptied(_ key: UInt64, at now: ContinuousClock.Instant) -> Duration {
-        // Calls that were under way with it say it once more.
-        let isKnown = [keyRests[key]?.end, standing.keys[key]?.limitedUntil].contains { $0.map { $0 > now } ?? false }
-        if !isKnown { emptyAccounts[key, default: 0] += 1 }
-        let doublings = min(max(0, emptyAccounts[key, default: 0] - 1), 16)
-        return min(Self.firstWaitForMoney * (1 << doublings), Self.longestWaitForMoney)
+    /// Stops using a key on this node, until the log disables it for all.
+    mutating func disable(key: UInt64, at now: ContinuousClock.Instant) {
+        keyRests[key] = KeyRest(end: now + Self.refusalTime, reason: .noKey)
     }
 
-    private static let firstWaitForMoney: Duration = .seconds(3_600)
-    private static let longestWaitForMoney: Duration = .seconds(24 * 3_600)
+    mutating func replaceKey(at position: Int, with key: ProviderKey) {
+        keyRests[provider.keys[position].fingerprint] = nil
+        keyProbes[provider.keys[position].fingerprint] = nil
+        provider.replaceKey(at: position, with: key)
+    }
+
+    /// Returns the disabled keys whose probe is due, and doubles their delay. Nil stands for a provider without keys.
+    mutating func takeKeysToProbe(at now: ContinuousClock.Instant) -> [ProviderKey?] {
+        let keys: [ProviderKey?] = provider.keys.isEmpty ? [nil] : provider.keys
+        var due: [ProviderKey?] = []
+        for key in keys {
+            let fingerprint = key?.fingerprint ?? 0
+            guard standing.keys[fingerprint]?.isDisabled == true, !standing.isDisabled else {
+                keyProbes[fingerprint] = nil
+                continue
+            }
+            var delay = policy.firstWait
+            if let planned = keyProbes[fingerprint] {
+                guard planned.due <= now else { continue }
+                due.append(key)
+                delay = min(planned.delay * 2, policy.longestWait)
+            }
+            keyProbes[fingerprint] = (now + delay, delay)
+        }
+        return due
+    }
 
     /// How long a node does without a key or a model that was refused, where no log says for how long.
     private static let refusalTime: Duration = .seconds(60)

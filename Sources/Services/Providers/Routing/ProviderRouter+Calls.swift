@@ -57,13 +57,13 @@ extension ProviderRouter {
     ) async -> ProviderCall.Answer<Value> {
         do throws(ProviderFailure) {
             var variants = try RequestVariants(request, for: provider)
-            var learned = state.withLock { $0.learned[provider.id] } ?? LearnedQuirks()
+            var learned = state.withLock { $0.learned[provider.deploymentID] } ?? LearnedQuirks()
             var sent = try variants.prepare(for: provider, learned: learned, hooks: hooks)
             var answer = await call(sent.adapted)
             while let text = answer.rejection {
                 let rejected = sent.adapted.request
                 if learned.learn(from: text, of: rejected, by: provider) {
-                    state.withLock { $0.learned[provider.id] = learned }
+                    state.withLock { $0.learned[provider.deploymentID] = learned }
                 } else if !variants.lowerOutputLimit(after: text, of: rejected, by: provider), !variants.simplify() {
                     break
                 }

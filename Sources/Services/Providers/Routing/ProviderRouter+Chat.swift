@@ -9,7 +9,8 @@ extension ProviderRouter {
     ) async throws(RoutingError) -> RoutedAnswer<ChatCompletion> {
         try check(request)
         let slot = options.cacheLifetime.map { lifetime in
-            state.withLock { $0.cache }.slot(for: request, options, providers: providers, lifetime: lifetime)
+            state.withLock { $0.cache }.slot(
+                for: request, options, providers: providers(allowedBy: options), lifetime: lifetime)
         }
         if let slot {
             let kept = await slot.read(at: .system())
@@ -115,6 +116,7 @@ extension ProviderRouter {
         _ request: ChatRequest, _ options: RoutingOptions, _ kind: ProviderGate.CallKind
     ) throws(RoutingError) -> RoutedCall {
         var call = RoutedCall(options: options, kind: kind, estimate: estimatedUsage(of: request))
+        call.conversation = request.messages
         guard request.fileCount > 0 else { return call }
         let images = request.images
         let permitted = providers(allowedBy: options).filter { hooks.acceptsOpaqueContent($0.id) }

@@ -1,4 +1,3 @@
-import Egress
 import FoundationEssentials
 import Synchronization
 
@@ -30,39 +29,6 @@ extension ProviderRouter {
     /// For the leader to propose.
     public var trips: [BreakerTrip] { state.withLock { $0.board.trips(at: .now) } }
     public var policy: BreakerPolicy { state.withLock { $0.settings.breaker } }
-
-    /// Asks a provider for a word, whatever its circuit says.
-    /// - Returns: nil if it works; else what was wrong with it.
-    public func probe(_ id: ProviderID) async -> ProviderFailure? {
-        let (found, time) = state.withLock { state in
-            (state.board.gates.first { $0.provider.id == id }, state.settings.breaker.probeTime)
-        }
-        // Nodes may have different configurations for a moment.
-        guard let gate = found else { return .retryable(.overloadedHere, "this node does not know the provider") }
-        let provider = gate.provider
-        let key = usableKey(of: provider)
-        var deadlines = provider.deadlines
-        deadlines.total = min(deadlines.total, time)
-        do throws(ProviderFailure) {
-            let request = ChatRequest([ChatMessage(.user, "Say ok.")], maximumOutputTokens: limits.probeTokens)
-            let call = try ProviderCall.chat(
-                request, to: provider, key: key, isStream: false, deadlines: deadlines, limits: limits
-            )
-            let answer: ProviderCall.Answer<ChatCompletion>
-            do throws(EgressError) {
-                answer = ProviderCall.completion(
-                    try await client.collect(call), from: provider, key: key, limits: limits, now: Date())
-            } catch {
-                throw ProviderFailure(error)
-            }
-            book(answer.usage, at: provider.price, for: SpendingAccount(principal: "(probe)"))
-            _ = try answer.result.get()
-            return nil
-        } catch {
-            // One that refuses, asks for patience, or has spent its few words on thinking, is well.
-            return error.isFaultOfProvider ? error : nil
-        }
-    }
 
     /// What was spent through this node and is not in the log, to be written there in this order. Comes again until
     /// `settleSpending`.

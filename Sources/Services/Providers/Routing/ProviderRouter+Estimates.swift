@@ -23,7 +23,7 @@ extension ProviderRouter {
     /// One estimate for each provider that the options allow.
     public func estimatedCosts(of request: EmbeddingRequest, _ options: RoutingOptions) -> [CostEstimate] {
         let usage = TokenUsage(input: request.tokenCounts.reduce(0, +), output: 0)
-        return providers(allowedBy: options).map { provider in
+        return providers.filter { options.providers?.contains($0.id) ?? true }.map { provider in
             let cost = provider.price(of: .embeddings).cost(of: usage)
             return CostEstimate(expected: cost, worstCase: cost)
         }
@@ -56,7 +56,8 @@ extension ProviderRouter {
         (options.providers ?? providers.map(\.id)).filter(hooks.acceptsOpaqueContent)
     }
 
+    /// Each allowed provider, configured for the chat model that the options choose.
     public func providers(allowedBy options: RoutingOptions) -> [ProviderConfiguration] {
-        providers.filter { options.providers?.contains($0.id) ?? true }
+        providers.compactMap { options.providers?.contains($0.id) ?? true ? $0.serving(options.models[$0.id]) : nil }
     }
 }

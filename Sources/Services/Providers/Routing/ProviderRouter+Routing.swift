@@ -8,6 +8,8 @@ struct RoutedCall: Sendable {
     var kind: ProviderGate.CallKind
     /// What it may use, estimated.
     var estimate: TokenUsage
+    /// Supplies the affinity if the options have none.
+    var conversation: [ChatMessage] = []
     /// When its time is up.
     let end: ContinuousClock.Instant
 
@@ -87,7 +89,10 @@ extension ProviderRouter {
                         hasFullTime: hasFullTime || provider.deadlines.firstByte == provider.wholeAnswerTime)
                     asked.append(this)
                     calls.begin {
-                        let answer = await call.kind.traced(provider) { await ask(provider, pass.key, deadlines) }
+                        var answer = await call.kind.traced(provider) { await ask(provider, pass.key, deadlines) }
+                        if case .failure(let failure) = answer.result {
+                            answer.result = .failure(await self.verified(failure, of: this, until: call.end))
+                        }
                         return Answered(asked: this, answer: answer)
                     }
                 case .refused(let model, let reason, let until):
@@ -142,45 +147,6 @@ extension ProviderRouter {
             "under the configuration and the privacy policy, no provider of this model accepts \(need)")
     }
 
-    private struct Candidate: Sendable {
-        var id: ProviderID
-        /// Estimated.
-        var cost: MicroUSD
-        var plan: CallPlan.Candidate
-    }
-
-    private func candidates(for call: RoutedCall) throws(RoutingError) -> [Candidate] {
-        let found: [Candidate]? = state.withLock { state in
-            state.hedges.requestBegan(percent: state.settings.hedgePercent)
-            let strategy = call.options.strategy ?? state.settings.strategy
-            let gates = state.board.gates
-            let able = gates.indices.filter { place in
-                (call.kind != .embeddings || gates[place].provider.embeddingModel != nil)
-                    && call.options.providers?.contains(gates[place].provider.id) ?? true
-            }
-            guard !able.isEmpty else { return nil }
-            var order = state.order(able, strategy, call.kind, call.estimate)
-            if call.options.keepsOrder, let chain = call.options.providers {
-                order = chain.compactMap { id in able.first { gates[$0].provider.id == id } }
-            }
-            if let first = order.firstIndex(where: { gates[$0].provider.id == call.options.preferred }) {
-                order.insert(order.remove(at: first), at: 0)
-            }
-            return order.map { place in
-                Candidate(
-                    id: gates[place].provider.id,
-                    cost: gates[place].provider.price(of: call.kind).cost(of: call.estimate),
-                    plan: .init(
-                        contextTokens: gates[place].provider.contextTokens,
-                        hedgeAfter: gates[place].hedgeAfter(call.kind),
-                        keys: gates[place].provider.keys.count,
-                        isAvailable: !gates[place].standing.isDisabled && gates[place].standing.breaker == .closed))
-            }
-        }
-        guard let found else { throw .noProvider }
-        return found
-    }
-
     private enum Admission {
         case admitted(ProviderConfiguration, ProviderGate.Pass, EgressDeadlines)
         case refused(model: String, Unavailability, until: ContinuousClock.Instant?)
@@ -190,16 +156,19 @@ extension ProviderRouter {
     private func admit(_ id: ProviderID, _ call: RoutedCall, spent: MicroUSD, hasFullTime: Bool) -> Admission {
         state.withLock { state in
             // The configuration may have changed since the request began.
-            guard let position = state.board.position(of: id) else {
+            guard let position = state.board.position(of: id),
+                let provider = state.board.gates[position].provider.serving(call.chosenModel(at: id))
+            else {
                 return .refused(model: "", .disabled, until: nil)
             }
-            let provider = state.board.gates[position].provider
             if let most = call.options.maximumCost, spent + provider.price(of: call.kind).cost(of: call.estimate) > most
             {
                 return .refused(model: provider.model, .budget, until: nil)
             }
             let tokens = call.estimate.input + call.estimate.output
-            switch state.board.admit(position, call.kind, tokens: tokens, at: .now) {
+            switch state.board.admit(
+                position, call.kind, model: provider.model, affinity: call.options.affinity, tokens: tokens, at: .now)
+            {
             case .admitted(let pass):
                 return .admitted(
                     provider, pass, deadlines(for: provider, call.kind, hasFullTime: hasFullTime, until: call.end))

@@ -12,7 +12,7 @@ public final class ProviderRouter: Sendable {
         var board: ProviderBoard
         var settings: RouterSettings
         var cache: ResponseCache
-        var learned: [ProviderID: LearnedQuirks] = [:]
+        var learned: [DeploymentID: LearnedQuirks] = [:]
         var ledger = SpendingLedger()
         var hedges = HedgeAllowance()
         /// Requests one after the other to which nobody had an answer. When providers fail alike no circuit opens, so that requests must
@@ -58,6 +58,8 @@ public final class ProviderRouter: Sendable {
     let logger: Logger
     let state: Mutex<State>
     let alarms = AlarmClock()
+    let keyProbes = KeyProbes()
+    let keyFiles = KeyFileReader()
 
     /// The client's policy must list every provider's ``ProviderConfiguration/endpoint``.
     /// - Parameter run: which run of which node this is.
@@ -104,6 +106,8 @@ public enum ProviderNotice: Sendable, Hashable {
     case outcome
     /// The provider asks that the key be left alone for so long.
     case keyLimited(ProviderID, key: UInt64, Duration)
-    /// The provider refuses the key: useless until an operator acts.
+    /// The provider has refused a probe with the key.
     case keyRefused(ProviderID, key: UInt64, CredentialProblem, String)
+    /// A disabled key has passed a probe.
+    case keyAccepted(ProviderID, key: UInt64)
 }

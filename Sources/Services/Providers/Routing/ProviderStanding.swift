@@ -9,7 +9,7 @@ public struct ProviderStanding: Sendable, Hashable {
     public struct Key: Sendable, Hashable {
         /// Nobody uses it before.
         public var limitedUntil: ContinuousClock.Instant?
-        /// Nobody uses it until an operator says so.
+        /// No node uses it until it passes a probe, or an operator resets the provider.
         public var isDisabled: Bool
 
         public init(limitedUntil: ContinuousClock.Instant? = nil, isDisabled: Bool = false) {

@@ -49,6 +49,20 @@ public enum RoutingError: Error, Sendable, Hashable {
         }
     }
 
+    /// Whether rate limits alone stand between the request and every provider that could serve it.
+    public var isRateLimited: Bool {
+        guard case .exhausted(let attempts) = self else { return false }
+        var isLimited: [ProviderID: Bool] = [:]
+        for attempt in attempts where !attempt.isFinal {
+            switch attempt.outcome {
+            case .skipped(let reason): isLimited[attempt.provider] = [.limited, .rate, .concurrency].contains(reason)
+            case .failed(.limited(let kind, _, _)): isLimited[attempt.provider] = kind != .capacity
+            case .failed, .completed, .overtaken: isLimited[attempt.provider] = false
+            }
+        }
+        return !isLimited.isEmpty && !isLimited.values.contains(false)
+    }
+
     /// How long it takes until the first provider may be asked again; nil where one may be at any time, or where waiting does not help.
     public var retryAfter: Duration? {
         guard case .exhausted(let attempts) = self else { return nil }

@@ -15,7 +15,7 @@ public struct RouterSettings: Sendable, Hashable {
     /// Replaces `dailyLimitPerKey` for single keys, by their IDs.
     public var dailyLimitsByKey: [String: MicroUSD] = [:]
     /// Further model names, each with the providers to try, in order.
-    public var aliases: [String: [ProviderID]] = [:]
+    public var aliases: [String: ModelAlias] = [:]
 
     public init() {}
 }

@@ -7,6 +7,10 @@ public struct RoutingOptions: Sendable {
     public var strategy: RoutingStrategy?
     /// Only these, in the strategy's order; nil: all.
     public var providers: [ProviderID]?
+    /// The chat model to use at each provider. A provider without an entry uses its default model.
+    public var models: [ProviderID: String] = [:]
+    /// The client's session, if it names one.
+    public var affinity: Affinity?
     /// Whether `providers` also gives the order.
     public var keepsOrder: Bool = false
     /// After this time no provider is retried or waited for, though a running call may use the whole budget. Nil: the budget.

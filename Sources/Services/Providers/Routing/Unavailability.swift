@@ -6,6 +6,7 @@ public enum Unavailability: String, Sendable, Hashable, CaseIterable {
     case noKey = "no_key"
     case unknownModel = "unknown_model"
     case limited
+    case capacity
     case suspected
     case concurrency
     case rate
@@ -17,9 +18,10 @@ public enum Unavailability: String, Sendable, Hashable, CaseIterable {
         case .disabled: "provider is disabled by an operator"
         case .breakerOpen: "circuit breaker is open"
         case .breakerHalfOpen: "circuit breaker is half-open"
-        case .noKey: "provider rejects all API keys"
+        case .noKey: "provider rejects all API keys, or their accounts have no credit"
         case .unknownModel: "provider does not know the configured model"
         case .limited: "provider is rate limited"
+        case .capacity: "provider is overloaded"
         case .suspected: "provider failed recently and is limited to a few trial calls"
         case .concurrency: "provider's concurrency limit is reached"
         case .rate: "provider's configured request rate is reached"
@@ -31,7 +33,7 @@ public enum Unavailability: String, Sendable, Hashable, CaseIterable {
     var isFinal: Bool {
         switch self {
         case .disabled, .noKey, .unknownModel, .budget: true
-        case .breakerOpen, .breakerHalfOpen, .limited, .suspected, .concurrency, .rate: false
+        case .breakerOpen, .breakerHalfOpen, .limited, .capacity, .suspected, .concurrency, .rate: false
         }
     }
 }

@@ -3,7 +3,7 @@ extension VendorError {
     enum Meaning: Sendable, CaseIterable {
         /// `unservable`: this request asks for what there is not; others may be served.
         case accountExhausted, keyRejected, modelUnavailable, unservable, contextLength, contentPolicy
-        case rate, concurrency, capacity
+        case rate, concurrency, capacity, requestSize
 
         /// Exact, lower case.
         fileprivate var codes: [String] {
@@ -21,7 +21,8 @@ extension VendorError {
                     "team_model_access_denied",
                 ]
             case .unservable: []
-            case .contextLength: ["context_length_exceeded", "string_above_max_length", "request_too_large", "1261"]
+            case .contextLength: ["context_length_exceeded", "exceed_context_size_error", "1261"]
+            case .requestSize: ["request_too_large"]
             case .contentPolicy:
                 [
                     "content_filter", "content_policy_violation", "data_inspection_failed", "datainspectionfailed",
@@ -40,7 +41,9 @@ extension VendorError {
             case .accountExhausted: ["your credit balance", "insufficient balance", "you have reached your specified"]
             case .keyRejected:
                 ["api key not valid", "api key expired", "incorrect api key", "invalid api key", "blocked token"]
-            case .modelUnavailable, .unservable, .contextLength, .contentPolicy, .rate, .concurrency, .capacity: []
+            case .modelUnavailable, .unservable, .contextLength, .contentPolicy, .rate, .concurrency, .capacity,
+                .requestSize:
+                []
             }
         }
 
@@ -56,7 +59,10 @@ extension VendorError {
                 [
                     "context length", "context window", "context size", "prompt is too long", "prompt too long",
                     "too many tokens", "input token count", "range of input length", "model token limit",
+                    "input is too long", "context limit", "maximum prompt length", "maximum model length",
+                    "`inputs` tokens +", "reduce the length of the messages",
                 ]
+            case .requestSize: []
             case .contentPolicy:
                 [
                     "content policy", "content exists risk", "usage guidelines", "usage policy", "flagged",
@@ -88,11 +94,26 @@ extension VendorError {
             case .modelUnavailable:
                 let isOfContent = Meaning.contentPolicy.words.contains(where: text.contains)
                 return isOfKey && !isOfContent && meaning.words.contains(where: text.contains)
-            case .unservable, .contextLength, .contentPolicy: return meaning.words.contains(where: text.contains)
+            case .contextLength: return status != 429 && describesOverflow(text)
+            case .unservable, .contentPolicy, .requestSize: return meaning.words.contains(where: text.contains)
             case .rate, .concurrency, .capacity:
                 return !isOfRequest && meaning.words.contains(where: text.contains)
             }
         }
-        return said ?? Meaning.allCases.first { $0.codes.contains(where: codes.contains) }
+        if let known = said ?? Meaning.allCases.first(where: { $0.codes.contains(where: codes.contains) }) {
+            return known
+        }
+        return status == nil && hasRateLimitCode ? .rate : nil
+    }
+
+    /// These codes are general: vendors also send them with the more specific ones in `Meaning.codes`.
+    private var hasRateLimitCode: Bool { codes.contains("rate_limit_error") || codes.contains("rate_limit_exceeded") }
+
+    /// Clients discard history after an overflow, so similar words about a rate limit, a schema or a quoted value do
+    /// not count.
+    private func describesOverflow(_ text: String) -> Bool {
+        if hasRateLimitCode || ["per min", "per day", "please wait"].contains(where: text.contains) { return false }
+        if ["invalid schema", "invalid 'tools", "tools.", "tools["].contains(where: text.hasPrefix) { return false }
+        return Meaning.contextLength.words.contains { text.contains($0) && !text.contains("'\($0)'") }
     }
 }

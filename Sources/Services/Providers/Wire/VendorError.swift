@@ -18,7 +18,8 @@ struct VendorError {
 
     init(_ body: [UInt8], keys: [ProviderKey], limits: ProviderLimits) {
         let json = JSONValue.read(body)
-        let raw = String(decoding: body.prefix(limits.errorDetailCharacters), as: UTF8.self)
+        // The text is cut only after masking, so that no part of a long token remains.
+        let raw = String(decoding: body.prefix(limits.errorBodyBytes), as: UTF8.self)
         self.init(json?[0] ?? json ?? .null, raw: raw, keys: keys, limits: limits)
     }
 
@@ -29,7 +30,7 @@ struct VendorError {
         let found =
             [
                 error?["message"], error, json["message"], json["detail"], json["detail"]?[0]?["msg"],
-                json["message"]?["detail"]?[0]?["msg"], json["title"],
+                json["message"]?["detail"]?[0]?["msg"], json["title"], json["Message"],
             ].lazy.compactMap { $0?.stringValue }.first
         message = VendorError.presentable(found ?? raw, keys: keys, limits: limits)
         let places = [
@@ -55,7 +56,7 @@ struct VendorError {
     }
 
     private static func presentable(_ text: String, keys: [ProviderKey], limits: ProviderLimits) -> String {
-        let masked = keys.reduce(text) { $1.secret.masked(in: $0) }
+        let masked = keys.reduce(text) { $1.masked(in: $0) }.prefix(limits.errorDetailCharacters + 1)
         let line = String(masked.unicodeScalars.map { $0.properties.generalCategory == .control ? " " : Character($0) })
         return line.count <= limits.errorDetailCharacters ? line : line.prefix(limits.errorDetailCharacters) + "…"
     }

@@ -193,30 +193,15 @@ struct ProviderBoardTests {
         #expect(board.refusals() == [.noKey])
     }
 
-    @Test("a key without money is asked again after an hour, then after two, and as before once it brings an answer")
-    func emptyAccount() throws {
+    @Test("a disabled key is probed with a doubling delay, unless its provider is disabled", arguments: [false, true])
+    func keyProbes(isProviderDisabled: Bool) throws {
+        let start = ContinuousClock.now
         var gate = ProviderGate(
-            try provider(.openAIChat), policy: BreakerPolicy(), run: NodeRun(node: 1, boot: 1), at: .now)
-        var now = ContinuousClock.now
-        func ask(_ ending: ProviderGate.Ending, calls: Int = 1) throws -> [ProviderNotice] {
-            let passes = try (0..<calls).map { _ in
-                guard case .admitted(let pass) = gate.admit(.unary, tokens: 1, at: now) else { throw Refused() }
-                return pass
-            }
-            return passes.flatMap { gate.ended($0, ending, usage: nil, at: now) }
-        }
-        func limited(hours: Int) -> ProviderNotice { .keyLimited(ProviderID("p"), key: 0, .seconds(3_600 * hours)) }
-        let broke = ProviderFailure.credential(.exhausted, "no money")
-        #expect(try ask(.failed(broke), calls: 2) == [limited(hours: 1), limited(hours: 1)])
-        #expect(throws: Refused.self) { try ask(.succeeded) }
-        now += .seconds(3_600)
-        #expect(try ask(.failed(broke)) == [limited(hours: 2)])
-        now += .seconds(7_200)
-        #expect(try ask(.succeeded).isEmpty)
-        #expect(try ask(.failed(broke)) == [limited(hours: 1)])
+            try provider(.openAIChat), policy: BreakerPolicy(), run: NodeRun(node: 1, boot: 1), at: start)
+        gate.follow(ProviderStanding(isDisabled: isProviderDisabled, keys: [0: .init(isDisabled: true)]))
+        let minutes = (0...40).filter { !gate.takeKeysToProbe(at: start + .seconds(60 * $0)).isEmpty }
+        #expect(minutes == (isProviderDisabled ? [] : [1, 3, 7, 15, 25, 35]))
     }
-
-    private struct Refused: Error {}
 
     private static var providerWithThreeKeys: ProviderConfiguration {
         get throws {

@@ -51,7 +51,10 @@ struct ProviderRouterTests {
         try await withRouter([settings("p", at: server) { $0.apiKeyEnv = ["BAD", "GOOD"] }], hooks: hooks) { router in
             for _ in 0..<3 { _ = try await router.complete(question, RoutingOptions(account: account)) }
         }
-        #expect(used.withLock { $0 } == ["Bearer key-of-BAD"] + [String](repeating: "Bearer key-of-GOOD", count: 3))
+        // The second call with the refused key is the probe.
+        #expect(
+            used.withLock { $0 } == ["Bearer key-of-BAD", "Bearer key-of-BAD"]
+                + [String](repeating: "Bearer key-of-GOOD", count: 3))
         let isTold = notices.withLock { notices in
             notices.contains { if case .keyRefused(_, _, .rejected, _) = $0 { true } else { false } }
         }

@@ -88,7 +88,7 @@ struct RouterFaultTests {
             ),
             (
                 413, #"{"error":{"code":"rate_limit_exceeded","message":"Request too large: tokens per minute"}}"#,
-                "account_limit"
+                "request_too_large"
             ),
             (
                 400,
@@ -107,7 +107,7 @@ struct RouterFaultTests {
             #expect(answer.provider == ProviderID("b") && answer.attempts[0].cost == .zero)
             #expect(answer.attempts[0].outcomeName == outcome)
         }
-        #expect(refusedKeys.events.isEmpty)
+        #expect(refusedKeys.events.isEmpty == (outcome != "credential_exhausted"))
     }
 
     @Test("reasoning that uses up the client's own limit ends with length")

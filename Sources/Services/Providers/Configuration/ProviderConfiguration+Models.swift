@@ -1,0 +1,31 @@
+/// One model of one provider.
+struct DeploymentID: Sendable, Hashable {
+    let provider: ProviderID
+    let model: String
+}
+
+extension ProviderConfiguration {
+    /// One configuration for each model, the default first.
+    public var allModels: [ProviderConfiguration] { [self] + otherModels }
+
+    var deploymentID: DeploymentID { DeploymentID(provider: id, model: model) }
+
+    public func isNamed(_ name: String) -> Bool { model == name || modelName == name }
+
+    /// Returns the configuration of the named model, or of the default model if there is no name.
+    public func serving(_ name: String?) -> ProviderConfiguration? {
+        withModel(name) { $0 }
+    }
+
+    /// Reads from what `serving` would return, without copying the configuration.
+    func withModel<Value>(_ name: String?, _ read: (ProviderConfiguration) -> Value?) -> Value? {
+        guard let name, !isNamed(name) else { return read(self) }
+        return otherModels.firstIndex { $0.isNamed(name) }.flatMap { read(otherModels[$0]) }
+    }
+
+    /// All models of a provider use the same keys.
+    mutating func replaceKey(at position: Int, with key: ProviderKey) {
+        keys[position] = key
+        for index in otherModels.indices { otherModels[index].keys = keys }
+    }
+}

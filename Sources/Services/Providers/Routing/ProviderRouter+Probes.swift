@@ -1,0 +1,113 @@
+import Egress
+import FoundationEssentials
+import Logging
+import Synchronization
+
+/// Small calls that show whether a provider, a model or a key works.
+extension ProviderRouter {
+    /// Probes a provider, whatever the state of its circuit breaker.
+    /// - Returns: nil if it is healthy. A provider that refuses the call or limits its rate is healthy.
+    public func probe(_ id: ProviderID) async -> ProviderFailure? {
+        // Nodes may have different configurations for a moment.
+        guard let provider = providers.first(where: { $0.id == id }) else {
+            return .retryable(.overloadedHere, "this node does not know the provider")
+        }
+        let failure = await sendProbe(to: provider, key: usableKey(of: provider))
+        return failure?.isFaultOfProvider == true ? failure : nil
+    }
+
+    /// Starts to reread the key files, and to probe the disabled keys that are due. Call it about once a second.
+    /// - Parameter canEnable: whether ``ProviderNotice/keyAccepted(_:key:)`` has an effect. If not, no key is probed.
+    public func maintainKeys(canEnable: Bool) {
+        Task { await rereadKeyFiles() }
+        guard canEnable else { return }
+        for (provider, key) in state.withLock({ $0.board.takeKeysToProbe(at: .now) }) {
+            Task {
+                let verdict = await verdict(on: key, at: provider, until: .now + limits.longestTimeout)
+                guard verdict == .accepted || verdict == .modelUnavailable else { return }
+                logger.notice("disabled provider key passed a probe", metadata: ["provider": "\(provider.id)"])
+                hooks.notice(.keyAccepted(provider.id, key: key?.fingerprint ?? 0))
+            }
+        }
+    }
+
+    /// A failure that would take a key or a model from all callers stands only if a probe fails too.
+    /// Otherwise the request caused it, as when a content filter responds with 403.
+    func verified(
+        _ failure: ProviderFailure, of asked: AskedProvider, until end: ContinuousClock.Instant
+    ) async -> ProviderFailure {
+        let isChat = asked.pass.kind != .embeddings
+        switch failure {
+        case .credential(let problem, let text):
+            switch await verdict(on: asked.pass.key, at: asked.provider, until: end) {
+            case .refused, .replaced: return failure
+            case .accepted where problem == .forbidden: return .refused(.invalid, "status 403: \(text)")
+            case .modelUnavailable where isChat: return .unknownModel(text)
+            case .accepted, .modelUnavailable, .unknown: return .refused(.accountLimit, text)
+            }
+        case .unknownModel(let text) where isChat:
+            switch await verdict(on: asked.pass.key, at: asked.provider, until: end) {
+            case .modelUnavailable: return failure
+            case .accepted: return .refused(.invalid, text)
+            case .refused, .replaced, .unknown: return .refused(.accountLimit, text)
+            }
+        case .unknownModel, .retryable, .limited, .refused, .denied, .cancelled: return failure
+        }
+    }
+
+    private func verdict(
+        on key: ProviderKey?, at provider: ProviderConfiguration, until end: ContinuousClock.Instant
+    ) async -> KeyProbes.Verdict {
+        let subject = KeyProbes.Subject(deployment: provider.deploymentID, key: key?.fingerprint ?? 0)
+        return await keyProbes.verdict(on: subject, until: end) { await self.probe(key, at: provider) }
+    }
+
+    /// Disables the key if the provider refuses it.
+    private func probe(_ key: ProviderKey?, at provider: ProviderConfiguration) async -> KeyProbes.Verdict {
+        await rereadKeyFiles()
+        guard let current = providers.first(where: { $0.id == provider.id }), key.map(current.keys.contains) ?? true
+        else { return .replaced }
+        let failure = await sendProbe(to: provider, key: key)
+        guard case .credential(let problem, let text) = failure else { return KeyProbes.Verdict(failure) }
+        // A key may have permission or credit for some models only.
+        for other in current.allModels where problem != .rejected && other.model != provider.model {
+            switch KeyProbes.Verdict(await sendProbe(to: other, key: key)) {
+            case .accepted: return .modelUnavailable
+            case .unknown: return .unknown
+            case .refused, .modelUnavailable, .replaced: continue
+            }
+        }
+        logger.notice("provider key failed a probe", metadata: ["provider": "\(provider.id)", "error": "\(text)"])
+        let fingerprint = key?.fingerprint ?? 0
+        state.withLock { $0.board.disable(key: fingerprint, of: provider.id, at: .now) }
+        hooks.notice(.keyRefused(provider.id, key: fingerprint, problem, text))
+        return .refused
+    }
+
+    private func sendProbe(to provider: ProviderConfiguration, key: ProviderKey?) async -> ProviderFailure? {
+        var deadlines = provider.deadlines
+        deadlines.total = min(deadlines.total, policy.probeTime)
+        let request = ChatRequest([ChatMessage(.user, "Say ok.")], maximumOutputTokens: limits.probeTokens)
+        let answer = await exchange { () throws(ProviderFailure) in
+            try ProviderCall.chat(
+                request, to: provider, key: key, isStream: false, deadlines: deadlines, limits: limits)
+        } read: {
+            ProviderCall.completion($0, from: provider, key: key, limits: limits, now: Date())
+        }
+        book(answer.usage, at: provider.price, for: SpendingAccount(principal: "(probe)"))
+        guard case .failure(let failure) = answer.result else { return nil }
+        return failure
+    }
+}
+
+extension KeyProbes.Verdict {
+    fileprivate init(_ failure: ProviderFailure?) {
+        switch failure {
+        // A model may spend the probe's few tokens on reasoning, or reject so small a limit.
+        case nil, .retryable(.cutAnswer, _), .retryable(.emptyAnswer, _), .refused(.invalid, _): self = .accepted
+        case .credential: self = .refused
+        case .unknownModel: self = .modelUnavailable
+        case .retryable, .limited, .refused, .denied, .cancelled: self = .unknown
+        }
+    }
+}
