@@ -13,7 +13,7 @@ from harness import free_port_range, running_cluster
 from vendor import Vendor
 
 PROVIDERS = {
-    "chat": {"dialect": "openai"},
+    "chat": {"dialect": "openai", "developer_role": True},
     "messages": {"dialect": "anthropic"},
     "responses": {"dialect": "openai_responses"},
     "both": {"dialect": "openai", "responses": True, "reasoning_effort_with_tools": "none"},

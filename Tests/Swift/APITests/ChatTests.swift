@@ -65,7 +65,7 @@ struct ChatTests {
         let sent = try JSONReader.read(asked.withLock { $0 })
         let messages = try #require(sent["messages"]?.array)
         #expect(messages.map { $0["role"]?.stringValue } == ["system", "user", "assistant", "tool"])
-        #expect(messages[1]["content"]?.stringValue == "what \n\ntime?")
+        #expect(messages[1]["content"]?.array?.map { $0["text"]?.stringValue } == ["what ", "time?"])
         #expect(messages[2]["tool_calls"]?.array?.first?["id"]?.stringValue == "c1")
         #expect(messages[3]["tool_call_id"]?.stringValue == "c1")
         #expect(sent["tool_choice"]?.stringValue == "required" && sent["tools"]?.array?.count == 1)
@@ -100,16 +100,18 @@ struct ChatTests {
         }
     }
 
-    @Test("a prompt may be as long as the longest that models read, and no longer")
+    @Test("a prompt may be as long as the configured limit, and no longer")
     func longPrompt() async throws {
         let server = try LoopbackServer { connection, _ in
             try connection.respond(200, ProviderSays.hello)
             return .keep
         }
         defer { server.stop() }
-        try await TestNode.run(router: .testing([testProvider("a", at: server)])) { node async throws in
+        try await TestNode.run(
+            router: .testing([testProvider("a", at: server)]), configure: { $0.limits.promptBytes = 4 << 20 }
+        ) { node async throws in
             let empty = #"{"messages":[{"role":"user","content":""}]}"#
-            let room = APILimits().promptBytes - empty.utf8.count
+            let room = (4 << 20) - empty.utf8.count
             for (count, status) in [(room, 200), (room + 1, 413)] {
                 let text = String(repeating: "a", count: count)
                 let body = empty.replacing(#""content":"""#, with: #""content":"\#(text)""#)

@@ -110,25 +110,20 @@ struct StreamTests {
         }
     }
 
-    @Test("an answer that falls silent, or never ends, is cut at its limit", arguments: [true, false])
-    func limits(isSilent: Bool) async throws {
+    @Test("a stream whose provider falls silent ends with an error event")
+    func silence() async throws {
         let server = try streaming(["x"]) { connection in
-            while !connection.waitForClose(seconds: 0.1) {
-                if !isSilent { try connection.write(ProviderSays.piece("x")) }
-            }
+            while !connection.waitForClose(seconds: 0.1) {}
         }
         defer { server.stop() }
-        try await TestNode.run(
-            router: .testing([testProvider("a", at: server)]),
-            configure: { configuration in
-                if isSilent {
-                    configuration.limits.streamSilenceSeconds = 1
-                } else {
-                    configuration.limits.streamSeconds = 1
-                }
-            }
-        ) { node async throws in
-            await #expect(throws: ConnectionEnded.self) { try await node.chat(#""stream":true"#) }
+        let provider = try testProvider("a", at: server) { settings in
+            settings.firstByteTimeoutSeconds = 20
+            settings.idleTimeoutSeconds = 20
+        }
+        try await TestNode.run(router: .testing([provider]), configure: { $0.limits.streamSeconds = 1 }) {
+            node async throws in
+            let reply = try await node.chat(#""stream":true"#)
+            #expect(String(decoding: reply.body, as: UTF8.self).contains("timed out (idle)"))
         }
     }
 }

@@ -100,7 +100,7 @@ struct ProviderCallTests {
     func ids() throws {
         func ids(_ created: Int) throws -> [String] {
             let call = #"{"function":{"name":"f","arguments":{}}}"#
-            let body = #"{"message":{"tool_calls":[\#(call),\#(call)]},"created_at":\#(created)}"#
+            let body = #"{"message":{"tool_calls":[\#(call),\#(call)]},"done":true,"created_at":\#(created)}"#
             return try completion(body, .ollamaChat).result.get().toolCalls.map(\.id)
         }
         let all = try ids(1) + ids(2)

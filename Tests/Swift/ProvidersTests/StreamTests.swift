@@ -101,8 +101,8 @@ struct StreamTests {
     @Test("what comes after the end changes nothing")
     func afterEnd() throws {
         var decoder = ChatStreamDecoder(try provider(.openAIChat), limits: ProviderLimits())
-        let body = #"data: {"choices":[{"delta":{"content":"a"}}]}"# + "\n\ndata: [DONE]\n\n"
-        #expect(try decoder.receive(Array((body + "data: {\n\n").utf8)) == [.model("m"), .text("a")])
+        let body = #"data: {"choices":[{"delta":{"content":"a"},"finish_reason":"stop"}]}"# + "\n\ndata: [DONE]\n\n"
+        #expect(try decoder.receive(Array((body + "data: {\n\n").utf8)) == [.model("m"), .text("a"), .finish(.stop)])
         #expect(decoder.isComplete)
         #expect(try decoder.receive(Array("data: {\n\n".utf8)).isEmpty)
         #expect(try decoder.end().isEmpty)

@@ -89,7 +89,7 @@ extension ChatCompletionsFormat {
         private typealias CallPiece = (index: Int, id: String?, arguments: String)
 
         private let format: ChatCompletionsFormat
-        private let model: String
+        private var model: String
         private let identity: ResponseIdentity
         private var restorer: PlaceholderRestorer?
         /// What was read from the chunk that comes next.
@@ -119,7 +119,8 @@ extension ChatCompletionsFormat {
                 case .text, .reasoning, .usage: content.append(event)
                 case .toolCall(let index, let id, _, let arguments): pieces.append((index, id, arguments))
                 case .finish(let reason): finish = reason
-                case .model, .refusal: break
+                case .model(let name): model = name
+                case .refusal: break
                 case .original(let source):
                     if let chunk = repaired(source) { output.appendEvent(nil, data: chunk) }
                     content = ChatCompletion()

@@ -234,6 +234,7 @@
   embedding_tokens: true
   model_family: gpt-5.6
   responses: true
+  developer_role: true
   stop: false
   reasoning_effort_with_tools: none
   format_with_tools: true

@@ -7,6 +7,7 @@ extension ProviderCheck {
         quirks.takesFormatWithTools = settings.formatWithTools ?? (dialect == .cohereChat ? false : nil)
         quirks.takesStop = settings.stop ?? quirks.takesStop
         quirks.takesImages = settings.images
+        quirks.takesDeveloperRole = settings.developerRole ?? quirks.takesDeveloperRole
         quirks.allowedParameters = Set(settings.allowParameters ?? [])
         quirks.cachesPrompts = settings.promptCaching ?? quirks.cachesPrompts
         quirks.reasoningTokens = settings.reasoningTokens
@@ -31,6 +32,7 @@ extension ProviderCheck {
             let given: [(String, Bool)] = [
                 ("output_limit_field", settings.outputLimitField != nil), ("seed_field", settings.seedField != nil),
                 ("stream_usage", settings.streamUsage != nil), ("responses", settings.responses != nil),
+                ("developer_role", settings.developerRole != nil),
                 ("required_tool_choice", settings.requiredToolChoice != nil),
                 ("json_schema", settings.jsonSchema != nil), ("replay_reasoning", settings.replayReasoning != nil),
                 ("tool_call_ids", settings.toolCallIDs != nil),

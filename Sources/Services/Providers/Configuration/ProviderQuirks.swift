@@ -36,6 +36,8 @@ public struct ProviderQuirks: Sendable, Hashable {
     public var takesJSONSchema = true
     /// Whether an assistant's reasoning goes back with the tool calls that it led to.
     public var replaysReasoning = false
+    /// Whether the server knows the role `developer`. Many chat templates skip such a message without an error.
+    public var takesDeveloperRole = false
     public var toolCallIDs = ToolCallIDForm.any
 
     init() {}

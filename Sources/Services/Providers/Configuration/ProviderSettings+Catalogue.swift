@@ -93,6 +93,7 @@ extension ProviderSettings {
             fill(\.jsonSchema)
             fill(\.replayReasoning)
             fill(\.toolCallIDs)
+            fill(\.developerRole)
             // A proxy at another address may have Chat Completions only.
             if filled.baseURL == known.baseURL { fill(\.responses) }
         }

@@ -23,6 +23,7 @@ extension ProviderSettings: Decodable {
         case allowParameters = "allow_parameters"
         case promptCaching = "prompt_caching"
         case responses
+        case developerRole = "developer_role"
         case reasoningTokens = "reasoning_tokens"
         case embeddingBatch = "embedding_batch"
         case embeddingBase64 = "embedding_base64"
@@ -125,6 +126,7 @@ extension ProviderSettings: Decodable {
         allowParameters = list(.allowParameters)
         promptCaching = value(.promptCaching)
         responses = value(.responses)
+        developerRole = value(.developerRole)
         reasoningTokens = value(.reasoningTokens)
         embeddingBatch = value(.embeddingBatch)
         embeddingBase64 = value(.embeddingBase64)

@@ -63,6 +63,7 @@ public struct ProviderSettings: Sendable, Equatable {
     public var allowParameters: [String]?
     public var promptCaching: Bool?
     public var responses: Bool?
+    public var developerRole: Bool?
     public var reasoningTokens: Int?
     public var embeddingBatch: Int?
     public var embeddingBase64: Bool?

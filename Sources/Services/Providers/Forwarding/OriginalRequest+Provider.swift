@@ -22,10 +22,13 @@ extension OriginalRequest {
             body.set("seed", to: nil)
             body.set(quirks.seedField.rawValue, to: .whole(seed))
         }
-        if quirks.replaysReasoning {
-            body.edit("messages") { messages in
-                messages.editChildren { _, message in
-                    if message.given("tool_calls") != nil { message.fill("reasoning_content", with: "") }
+        body.edit("messages") { messages in
+            messages.editChildren { _, message in
+                if quirks.replaysReasoning, message.given("tool_calls") != nil {
+                    message.fill("reasoning_content", with: "")
+                }
+                if !quirks.takesDeveloperRole, message["role"]?.stringValue == "developer" {
+                    message.set("role", to: "system")
                 }
             }
         }

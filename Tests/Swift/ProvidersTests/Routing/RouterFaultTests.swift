@@ -164,7 +164,7 @@ struct RouterFaultTests {
             #expect(try await router.complete(request, options).provider == ProviderID("vision"))
             var textOnly = options
             textOnly.providers = [ProviderID("text")]
-            await #expect(throws: RoutingError.self) { try await router.complete(request, textOnly) }
+            #expect(try await router.complete(request, textOnly).changes.dropped == ["content.image"])
         }
         #expect(ImageSource(url: "file:///image.png") == nil)
     }

@@ -88,7 +88,9 @@ struct RouterTimeTests {
                 try connection.write("data: {\"choices\":[{\"delta\":{\"reasoning_content\":\"hm\"}}]}\n\n")
                 usleep(300_000)
             }
-            try connection.write("data: {\"choices\":[{\"delta\":{\"content\":\"yes\"}}]}\n\ndata: [DONE]\n\n")
+            try connection.write(
+                "data: {\"choices\":[{\"delta\":{\"content\":\"yes\"},\"finish_reason\":\"stop\"}]}\n\ndata: [DONE]\n\n"
+            )
             return .close
         }
         defer { server.stop() }
@@ -105,7 +107,9 @@ struct RouterTimeTests {
         let server = try LoopbackServer { connection, _ in
             try connection.write("HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\nConnection: close\r\n\r\n")
             usleep(2_000_000)
-            try connection.write("data: {\"choices\":[{\"delta\":{\"content\":\"yes\"}}]}\n\ndata: [DONE]\n\n")
+            try connection.write(
+                "data: {\"choices\":[{\"delta\":{\"content\":\"yes\"},\"finish_reason\":\"stop\"}]}\n\ndata: [DONE]\n\n"
+            )
             return .close
         }
         defer { server.stop() }
