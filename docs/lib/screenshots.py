@@ -113,6 +113,7 @@ def populate(cluster: Cluster) -> dict[str, str]:
         "workers": "workers",
         "mcp": "mcp",
         "providers": "providers",
+        "usage": "usage",
         "models": "models",
         **{f"access-{tab}": f"access?tab={tab}" for tab in ("users", "keys", "teams", "held", "roles", "audit")},
     }

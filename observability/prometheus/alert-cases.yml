@@ -117,6 +117,8 @@ AmasOutboxStuck:
   amas_outbox_oldest_age_seconds: ["500+0", "0+60"]
 AmasPostgresLostHistory:
   amas_projection_losses_total: ["0+0", "0 0 1+0"]
+AmasUsageDropped:
+  amas_usage_dropped_total: ["5+0", "0+5"]
 AmasPostgresPoolSaturated:
   db_client_connection_pending_requests: ["0 4 0+0", "4+0"]
 AmasPostgresSlow:

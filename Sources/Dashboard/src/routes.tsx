@@ -22,6 +22,7 @@ import { Providers } from "./pages/Providers";
 import { System } from "./pages/System";
 import { Tasks } from "./pages/Tasks";
 import { TaskPage } from "./pages/task/TaskPage";
+import { Usage } from "./pages/usage/Usage";
 import { Workers } from "./pages/Workers";
 
 interface Route {
@@ -96,6 +97,13 @@ export const sections: Array<Route & { label: string; icon: string }> = [
     permission: "provider:read",
     render: () => <Providers />,
     icon: "M13 3 5 14h6l-1 7 9-11h-6z",
+  },
+  {
+    path: "/usage",
+    label: "Usage",
+    permission: "analytics:read",
+    render: () => <Usage />,
+    icon: "M6 3h12v18l-3-2-3 2-3-2-3 2zM9 8h6M9 12h6",
   },
   {
     path: "/schedules",

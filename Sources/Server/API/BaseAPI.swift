@@ -43,7 +43,7 @@ package struct BaseAPI: Sendable {
             ErrorGroupRoutes(context: context, store: services.history?.tasks),
             GatewayRoutes(context: context, router: services.router, journal: services.journal),
             ProviderRoutes(context: context, router: services.router, catalogue: services.catalogue),
-            ProviderChecks(router: services.router, limits: limits),
+            ProviderChecks(context: context, router: services.router),
             AgentRoutes(
                 context: context, catalog: services.catalog, router: services.router, mcp: services.mcp,
                 database: database),
@@ -53,6 +53,8 @@ package struct BaseAPI: Sendable {
                 cluster: context.cluster, accounts: services.accounts, trail: context.trail, origins: context.origins,
                 limits: limits, hasTLS: configuration.tls != nil),
             TeamRoutes(context: context),
+            UsageRoutes(context: context, database: database),
+            LimitRoutes(context: context),
             StartedWorkRoutes(
                 context: context, accounts: services.accounts, automation: services.automation, intake: submission,
                 files: services.files),

@@ -26,7 +26,9 @@ extension StorageSchema {
                 ('users', 'SELECT INSERT DELETE'), ('api_keys', 'SELECT INSERT DELETE'), ('agents', 'SELECT INSERT DELETE'),
                 ('system_config', 'SELECT INSERT DELETE'), ('notifications', 'SELECT'),
                 ('graph_projection', 'SELECT INSERT UPDATE'),
-                ('task_journal', 'SELECT INSERT UPDATE DELETE'), ('task_resumes', 'SELECT INSERT DELETE')
+                ('task_journal', 'SELECT INSERT UPDATE DELETE'), ('task_resumes', 'SELECT INSERT DELETE'),
+                ('usage_series', 'SELECT INSERT UPDATE DELETE'), ('usage_calls', 'SELECT INSERT DELETE'),
+                ('usage_rollups', 'SELECT INSERT UPDATE DELETE')
             LOOP
                 CONTINUE WHEN to_regclass(relation) IS NULL;
                 FOREACH needed IN ARRAY string_to_array(rights, ' ') LOOP

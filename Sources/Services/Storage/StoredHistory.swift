@@ -8,6 +8,7 @@ public struct StoredHistory: Sendable {
     public let notifications: NotificationQueries
     public let learning: LearningStore
     public let journal: JournalStore
+    public let usage: UsageStore
 
     public init(pool: PostgresPool, limits: StorageLimits = StorageLimits()) {
         tasks = TaskQueries(pool: pool, limits: limits)
@@ -16,5 +17,6 @@ public struct StoredHistory: Sendable {
         notifications = NotificationQueries(pool: pool, limits: limits)
         learning = LearningStore(pool: pool)
         journal = JournalStore(pool: pool)
+        usage = UsageStore(pool: pool)
     }
 }

@@ -84,6 +84,7 @@ def pages(cluster):
             "agents/hostile",
             "agents/hostile/edit",
             "providers",
+            "usage",
         ),
         *(f"tasks/{done}?tab={tab}" for tab in ("report", "findings", "prediction", "input", "events")),
         *(f"graph?query={query}&task_id={done}" for query in ("dependencies", "execution-path")),

@@ -145,7 +145,7 @@ def test_single_sign_on(page):
 CONTROLS = {"New task", "Cancel task", "Approve", "New agent", "Retrain", "Disable", "Drain", "New user", "Audit log"}
 CONTROLS |= {"New agent for workers", "Register a server"}
 AGENTS = ["Agents", "Workers", "MCP servers"]
-WORK = ["Overview", "Tasks", "Inbox", "Errors", "Inputs", *AGENTS, "Providers", "Schedules"]
+WORK = ["Overview", "Tasks", "Inbox", "Errors", "Inputs", *AGENTS, "Providers", "Usage", "Schedules"]
 INSIGHT = ["Models", "Graph"]
 AUTOMATION = ["Integrations", "Rules"]
 

@@ -25,7 +25,7 @@ TASK_PARAMETERS = {
     "name",
     "notification_id",
 }
-TEAM_PARAMETERS = TASK_PARAMETERS | {"agent_id", "queue", "integration_id", "server_name"}
+TEAM_PARAMETERS = TASK_PARAMETERS | {"agent_id", "queue", "integration_id", "server_name", "team"}
 BODIES = {
     "change_queue": {"max_per_minute": 1},
     "give_feedback": {"score": 1},
@@ -58,6 +58,7 @@ class World:
             "schedule_id": [MARKER],
             "secret_name": [MARKER],
             "name": [owner.name],
+            "team": [owner.team],
             "key_id": [owner.with_key().key_id],
             "upload_id": [owner.api("POST", f"/uploads?name={MARKER}.py", b"x = 1")["upload_id"]],
             "delivery_id": [one["delivery_id"] for one in owner.api("GET", "/deliveries")["deliveries"]],

@@ -151,7 +151,7 @@ struct CancellationTests {
         var options = Nodes.Options()
         let router = ProviderRouter(
             [provider], run: NodeRun(node: 1, boot: 1), client: egress, logger: testLogger("providers"))
-        options.reasoner = ProviderReasoner(router, for: TaskSpec())
+        options.reasoner = ProviderReasoner(router, for: { SpendingAccount(principal: "tester") })
         try await Nodes.run(1, options: options) { nodes in
             let key = try await nodes.submit([("asks", [])])
             try await eventually("the provider is asked") { journal.events == [.asked] }

@@ -489,6 +489,14 @@ spec:
         summary: PostgreSQL lost task history that must be restored from a dump.
         runbook: observability/runbooks.md#amaspostgreslosthistory
         dashboard: /d/amas-data
+    - alert: AmasUsageDropped
+      expr: sum by (job, instance) (increase(amas_usage_dropped_total[1h])) > 0
+      labels:
+        severity: ticket
+      annotations:
+        summary: Model calls of {{ $labels.instance }} are missing from the usage ledger.
+        runbook: observability/runbooks.md#amasusagedropped
+        dashboard: /d/amas-tasks
     - alert: AmasPostgresPoolSaturated
       expr: db_client_connection_pending_requests{job=~"amas.*"} > 0
       for: 5m

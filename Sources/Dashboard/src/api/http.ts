@@ -35,7 +35,11 @@ const exactOperations: Operation[] = [
 ];
 
 /** Their responses are saved as files, so they are returned as unparsed text. */
-const downloadOperations: Operation[] = ["GET /api/v1/tasks/{task_id}/data"];
+const downloadOperations: Operation[] = [
+  "GET /api/v1/tasks/{task_id}/data",
+  "GET /api/v1/usage/export",
+  "GET /api/v1/usage/calls/export",
+];
 
 /** A problem response, or status 0 if there was no response. */
 export class ApiError extends Error {

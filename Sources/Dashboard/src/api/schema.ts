@@ -1728,6 +1728,77 @@ export interface Schemas {
     "uploads": Array<Schemas["Upload"]>;
     "used_bytes": number;
   };
+  "UsageCall": {
+    "agent": string | null;
+    "cache_write_tokens": number;
+    "cached_input_tokens": number;
+    "cost_usd": number;
+    "ended_at": string;
+    "input_tokens": number;
+    "key": string | null;
+    "latency_ms": number;
+    "model": string;
+    "output_tokens": number;
+    "provider": string;
+    "reasoning_tokens": number;
+    "status": string;
+    "tags": Array<string>;
+    "task_id": string | null;
+    "team": string | null;
+    "user": string;
+  };
+  "UsageCallList": {
+    "calls": Array<Schemas["UsageCall"]>;
+    "next_cursor": string | null;
+  };
+  "UsageGroup": {
+    "agent"?: string | null;
+    "cache_write_tokens": number;
+    "cached_input_tokens": number;
+    "calls": number;
+    "cost_usd": number;
+    "day"?: string | null;
+    "failed_calls": number;
+    "hour"?: string | null;
+    "input_tokens": number;
+    "key"?: string | null;
+    "minute"?: string | null;
+    "model"?: string | null;
+    "output_tokens": number;
+    "provider"?: string | null;
+    "reasoning_tokens": number;
+    "status"?: string | null;
+    "tag"?: string | null;
+    "team"?: string | null;
+    "user"?: string | null;
+  };
+  "UsageLimits": {
+    "daily_usd": number | null;
+    "key": string | null;
+    "models": Array<string> | null;
+    "monthly_usd": number | null;
+    "spent_this_month_usd": number;
+    "spent_today_usd": number;
+    "team": string | null;
+    "tokens_per_minute": number | null;
+    "user": string | null;
+  };
+  "UsageLimitsChange": {
+    "daily_usd"?: number | null;
+    "models"?: Array<string> | null;
+    "monthly_usd"?: number | null;
+    "tokens_per_minute"?: number | null;
+  };
+  "UsageLimitsList": {
+    "limits": Array<Schemas["UsageLimits"]>;
+    "next_cursor": string | null;
+    "total": number;
+  };
+  "UsageReport": {
+    "group_by": "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "minute" | "hour" | "day";
+    "groups": Array<Schemas["UsageGroup"]>;
+    "totals": Schemas["UsageGroup"];
+  };
   "User": {
     "created_at"?: string;
     "created_by"?: string;
@@ -2553,6 +2624,90 @@ export interface Operations {
     };
     "response": Schemas["Upload"];
   };
+  "GET /api/v1/usage": {
+    "options": {
+      "query"?: {
+        "group_by"?: "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "minute" | "hour" | "day";
+        "from"?: string;
+        "to"?: string;
+        "user"?: string;
+        "key"?: string;
+        "team"?: string;
+        "model"?: string;
+        "provider"?: string;
+        "agent"?: string;
+        "tag"?: string;
+        "status"?: string;
+      };
+    };
+    "response": Schemas["UsageReport"];
+  };
+  "GET /api/v1/usage/calls": {
+    "options": {
+      "query"?: {
+        "from"?: string;
+        "to"?: string;
+        "user"?: string;
+        "key"?: string;
+        "team"?: string;
+        "model"?: string;
+        "provider"?: string;
+        "agent"?: string;
+        "tag"?: string;
+        "status"?: string;
+        "task_id"?: string;
+        "limit"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["UsageCallList"];
+  };
+  "GET /api/v1/usage/calls/export": {
+    "options": {
+      "query"?: {
+        "from"?: string;
+        "to"?: string;
+        "user"?: string;
+        "key"?: string;
+        "team"?: string;
+        "model"?: string;
+        "provider"?: string;
+        "agent"?: string;
+        "tag"?: string;
+        "status"?: string;
+        "task_id"?: string;
+      };
+    };
+    "response": null;
+  };
+  "GET /api/v1/usage/export": {
+    "options": {
+      "query"?: {
+        "group_by"?: "user" | "key" | "team" | "model" | "provider" | "agent" | "tag" | "status" | "minute" | "hour" | "day";
+        "from"?: string;
+        "to"?: string;
+        "user"?: string;
+        "key"?: string;
+        "team"?: string;
+        "model"?: string;
+        "provider"?: string;
+        "agent"?: string;
+        "tag"?: string;
+        "status"?: string;
+      };
+    };
+    "response": null;
+  };
+  "GET /api/v1/usage/limits": {
+    "options": {
+      "query"?: {
+        "limit"?: number;
+        "offset"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["UsageLimitsList"];
+  };
   "GET /api/v1/users": {
     "options": {
       "query"?: {
@@ -2694,6 +2849,24 @@ export interface Operations {
       "body": Schemas["ScheduleChange"];
     };
     "response": Schemas["Schedule"];
+  };
+  "PATCH /api/v1/usage/limits/keys/{key_id}": {
+    "options": {
+      "path": {
+        "key_id": string | number;
+      };
+      "body": Schemas["UsageLimitsChange"];
+    };
+    "response": Schemas["UsageLimits"];
+  };
+  "PATCH /api/v1/usage/limits/teams/{team}": {
+    "options": {
+      "path": {
+        "team": string | number;
+      };
+      "body": Schemas["UsageLimitsChange"];
+    };
+    "response": Schemas["UsageLimits"];
   };
   "PATCH /api/v1/users/{name}": {
     "options": {

@@ -2,6 +2,7 @@ import type { ReactElement } from "react";
 import { api, read } from "../api/client";
 import type { Agent } from "../api/resources";
 import { useAccount } from "../api/session";
+import { thirtyDays, useUsage } from "../api/usage";
 import { useResource } from "../api/useResource";
 import { DialogButton } from "../components/Dialog";
 import { Empty, Loaded, Notice } from "../components/Feedback";
@@ -62,6 +63,7 @@ function Actions({ agent }: { agent: Agent }): ReactElement {
 
 function Details({ agent }: { agent: Agent }): ReactElement {
   const { figures, parameters = [] } = agent;
+  const usage = useUsage(thirtyDays, { group_by: "agent", agent: agent.agent_id }).data;
   const described = (items: Array<{ name: string; description: string }>): ReactElement => (
     <Facts items={Object.fromEntries(items.map(({ name, description }) => [name, description]))} />
   );
@@ -77,7 +79,7 @@ function Details({ agent }: { agent: Agent }): ReactElement {
             note={`p95 ${duration(figures.duration_seconds.p95)}`}
           />
           <Stat label="Quality score" value={percent(figures.quality_score, 0)} />
-          <Stat label="Model spend" value={dollars(figures.cost_usd)} />
+          <Stat label="Model spend" value={dollars(usage?.totals.cost_usd)} />
         </Stats>
       ) : (
         <Notice>Statistics are unavailable: they need PostgreSQL and the permission analytics:read.</Notice>

@@ -3,6 +3,7 @@ import { allPages, api } from "../api/client";
 import { type Agent, useAgents } from "../api/resources";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
+import { amountOf, thirtyDays, useUsage } from "../api/usage";
 import { useResource } from "../api/useResource";
 import { describe, Loaded, Notice } from "../components/Feedback";
 import { Page } from "../components/Layout";
@@ -27,6 +28,7 @@ export function Agents(): ReactElement {
       ),
     { pollSeconds: 15 },
   );
+  const usage = useUsage(thirtyDays, { group_by: "agent" }).data;
   const totals = (agent: Agent): Schemas["RunFigures"] | undefined =>
     figures.data?.find((one) => one.agent_id === agent.agent_id)?.totals;
   const newAgent = may("agent:admin") && (
@@ -68,7 +70,11 @@ export function Agents(): ReactElement {
                 { header: "Success", kind: "number", cell: (agent) => percent(totals(agent)?.success_rate) },
                 { header: "Median", kind: "number", cell: (agent) => duration(totals(agent)?.duration_seconds.p50) },
                 { header: "p95", kind: "number", cell: (agent) => duration(totals(agent)?.duration_seconds.p95) },
-                { header: "Cost", kind: "number", cell: (agent) => dollars(totals(agent)?.cost_usd) },
+                {
+                  header: "Cost",
+                  kind: "number",
+                  cell: (agent) => dollars(amountOf(usage, agent.agent_id, "cost_usd")),
+                },
               ]}
             />
           </div>

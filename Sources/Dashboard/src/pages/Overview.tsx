@@ -3,6 +3,7 @@ import { api, read } from "../api/client";
 import { outcomeText } from "../api/resources";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
+import { bucketsOf, type Range, rangeStart, ranges, type UsageReport, useUsage } from "../api/usage";
 import { type Resource, useResource } from "../api/useResource";
 import { Chart } from "../components/Chart";
 import { Empty, Loaded } from "../components/Feedback";
@@ -10,16 +11,10 @@ import { Card, Page, Stat, Stats } from "../components/Layout";
 import { Table } from "../components/Table";
 import { Badge, CodeBlock, TaskLink, Time } from "../components/Values";
 import { count, dollars, duration, none, percent, plural } from "../format";
-import { Link, useLocation, withQuery } from "../router";
+import { Link, useLocation } from "../router";
 import { Components } from "./System";
+import { RangeLinks, SpendChart } from "./usage/shared";
 
-const ranges = [
-  { id: "1h", label: "1 hour", bucket: "minute", bucketSeconds: 60, buckets: 60 },
-  { id: "24h", label: "24 hours", bucket: "hour", bucketSeconds: 3600, buckets: 24 },
-  { id: "30d", label: "30 days", bucket: "day", bucketSeconds: 86_400, buckets: 30 },
-] as const;
-
-type Range = (typeof ranges)[number];
 type Figures = Schemas["TaskFigures"];
 
 export function Overview(): ReactElement {
@@ -33,32 +28,21 @@ export function Overview(): ReactElement {
   );
   const figures = useResource(
     may("analytics:read") ? range.id : undefined,
-    () => {
-      const size = range.bucketSeconds * 1000;
-      const from = new Date((Math.floor(Date.now() / size) - range.buckets + 1) * size).toISOString();
-      return api("GET /api/v1/analytics/tasks", { query: { from, bucket: range.bucket } });
-    },
+    () => api("GET /api/v1/analytics/tasks", { query: { from: rangeStart(range), bucket: range.bucket } }),
     { pollSeconds: range.id === "1h" ? 5 : 30 },
   );
+  const usage = useUsage(range, { group_by: range.bucket });
   const counts = failures.data?.status_counts;
-  const isEmpty = counts && !failures.data?.partial && Object.values(counts).every((value) => value === 0);
-  const rangeLinks = (
-    <nav className="segments" aria-label="Time range">
-      {ranges.map((one) => (
-        <Link key={one.id} to={withQuery({ range: one.id })} aria-current={one === range ? "page" : undefined}>
-          {one.label}
-        </Link>
-      ))}
-    </nav>
-  );
+  const hasNoTasks = counts && !failures.data?.partial && Object.values(counts).every((value) => value === 0);
+  const isEmpty = hasNoTasks && !usage.data?.totals.calls;
   return (
-    <Page title="Overview" actions={!isEmpty && may("analytics:read") && rangeLinks}>
+    <Page title="Overview" actions={!isEmpty && may("analytics:read") && <RangeLinks range={range} />}>
       {isEmpty ? (
         <FirstTask />
       ) : (
         <>
-          <Headline totals={figures.data?.totals} counts={counts} range={range} />
-          {may("analytics:read") && <Charts figures={figures} range={range} />}
+          <Headline totals={figures.data?.totals} usage={usage.data?.totals} counts={counts} range={range} />
+          {may("analytics:read") && <Charts figures={figures} usage={usage} range={range} />}
         </>
       )}
       <div className="columns">
@@ -126,10 +110,12 @@ function FirstTask(): ReactElement {
 
 function Headline({
   totals,
+  usage,
   counts,
   range,
 }: {
   totals?: Figures["totals"];
+  usage?: UsageReport["totals"];
   counts?: Record<string, number>;
   range: Range;
 }): ReactElement {
@@ -149,8 +135,8 @@ function Headline({
       />
       <Stat
         label="Model spend"
-        value={dollars(totals?.cost_usd)}
-        note={totals && `${count(totals.tokens.input + totals.tokens.output)} tokens`}
+        value={dollars(usage?.cost_usd)}
+        note={usage && `${count(usage.input_tokens + usage.output_tokens)} tokens`}
       />
       <Stat
         label="Queue"
@@ -161,15 +147,21 @@ function Headline({
   );
 }
 
-function Charts({ figures, range }: { figures: Resource<Figures>; range: Range }): ReactElement {
+function Charts({
+  figures,
+  usage,
+  range,
+}: {
+  figures: Resource<Figures>;
+  usage: Resource<UsageReport>;
+  range: Range;
+}): ReactElement {
   return (
     <Loaded resource={figures}>
       {({ from, buckets, totals }) => {
+        if (totals.count === 0 && usage.data?.totals.calls) return <SpendChart usage={usage} range={range} />;
         if (totals.count === 0) return <Empty>No task was created in this time range.</Empty>;
-        const starts = Array.from(
-          { length: range.buckets },
-          (_, index) => Date.parse(from) + index * range.bucketSeconds * 1000,
-        );
+        const { starts, labels } = bucketsOf(range, from);
         const byStart = new Map(buckets.map((bucket) => [Date.parse(bucket.start), bucket]));
         const values = (
           pick: (bucket: Figures["buckets"][number]) => number | null | undefined,
@@ -178,10 +170,6 @@ function Charts({ figures, range }: { figures: Resource<Figures>; range: Range }
             const bucket = byStart.get(start);
             return (bucket && pick(bucket)) ?? null;
           });
-        // The server's days are UTC days.
-        const style: Intl.DateTimeFormatOptions =
-          range.bucket === "day" ? { month: "short", day: "numeric", timeZone: "UTC" } : { timeStyle: "short" };
-        const labels = starts.map(new Intl.DateTimeFormat(undefined, style).format);
         return (
           <div className="columns three">
             <Card title="Throughput" note={`Tasks created per ${range.bucket}`}>
@@ -214,19 +202,7 @@ function Charts({ figures, range }: { figures: Resource<Figures>; range: Range }
                 ]}
               />
             </Card>
-            <Card title="Spend" note={`Model cost of tasks per ${range.bucket}`}>
-              {totals.cost_usd > 0 ? (
-                <Chart
-                  title="spend"
-                  kind="bar"
-                  labels={labels}
-                  format={dollars}
-                  series={[{ name: "Cost", colour: "chart-3", values: values((one) => one.cost_usd) }]}
-                />
-              ) : (
-                <Empty>No model cost in this time range.</Empty>
-              )}
-            </Card>
+            <SpendChart usage={usage} range={range} />
           </div>
         );
       }}

@@ -2,6 +2,7 @@ import type { ReactElement } from "react";
 import { api, read } from "../api/client";
 import type { Schemas } from "../api/schema";
 import { useAccount } from "../api/session";
+import { amountOf, thirtyDays, useUsage } from "../api/usage";
 import { useResource } from "../api/useResource";
 import { ActionButton, DialogButton } from "../components/Dialog";
 import { Loaded } from "../components/Feedback";
@@ -20,6 +21,7 @@ export function Providers(): ReactElement {
     channel: "providers",
     pollSeconds: 2,
   });
+  const usage = useUsage(thirtyDays, { group_by: "provider" }).data;
   return (
     <Page title="Providers">
       <Loaded resource={list}>
@@ -30,7 +32,7 @@ export function Providers(): ReactElement {
             <>
               <Card
                 title="Fallback chain"
-                note={`Strategy: ${words(strategy)}. Calls and spend count from the start of each node; latency covers the last minutes.`}
+                note={`Strategy: ${words(strategy)}. Calls and spend are the last 30 days of the Usage page; errors and latency are the running nodes' own counts.`}
               >
                 <Table
                   label="Fallback chain"
@@ -52,7 +54,7 @@ export function Providers(): ReactElement {
                     {
                       header: "Calls",
                       kind: "number",
-                      cell: (provider) => count((provider.requests_completed ?? 0) + (provider.requests_failed ?? 0)),
+                      cell: (provider) => count(amountOf(usage, provider.provider_id, "calls")),
                     },
                     {
                       header: "Errors",
@@ -64,7 +66,7 @@ export function Providers(): ReactElement {
                     {
                       header: "Spend",
                       kind: "number",
-                      cell: (provider) => dollars(provider.cost_usd),
+                      cell: (provider) => dollars(amountOf(usage, provider.provider_id, "cost_usd")),
                     },
                     may("provider:admin") && {
                       header: "Actions",

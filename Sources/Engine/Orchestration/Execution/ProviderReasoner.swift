@@ -1,23 +1,28 @@
 public import AgentRuntime
-public import ClusterState
 public import Providers
 
 /// The providers as the agents' way to reason about one task.
 public struct ProviderReasoner: Reasoner {
     /// For a task without a deadline: several times the longest timeout that a provider can have.
     private static let longestWait = Duration.seconds(3_600)
+    private static let throttledRetryInterval = Duration.seconds(1)
 
     private let router: ProviderRouter
     private let options: RoutingOptions
+    private let account: StepRunner.Account
 
     /// - Parameters:
-    ///   - spec: of the task: who pays for it.
+    ///   - account: who pays. It is read for each call, so that changed limits and rotated keys apply.
     ///   - model: who is asked first: an alias, a provider, one of its models, or `amas/` and a strategy; empty for whom the router chooses.
     ///   - patience: how long failing providers are retried. A running call ends only by its provider's timeouts or the
     ///     task's deadline.
-    public init(_ router: ProviderRouter, for spec: TaskSpec, model: String = "", patience: Duration = .seconds(60)) {
+    public init(
+        _ router: ProviderRouter, for account: @escaping StepRunner.Account, model: String = "",
+        patience: Duration = .seconds(60)
+    ) {
         self.router = router
-        var options = RoutingOptions(account: SpendingAccount(principal: spec.createdBy), budget: Self.longestWait)
+        self.account = account
+        var options = RoutingOptions(account: SpendingAccount(principal: ""), budget: Self.longestWait)
         options.retryTime = patience
         if let alias = router.settings.aliases[model] {
             options.providers = alias.providers
@@ -45,7 +50,7 @@ public struct ProviderReasoner: Reasoner {
         options.hardCostLimit = options.maximumCost
         if let deadline = request.deadline { options.budget = min(deadline - .now, options.budget) }
         do throws(RoutingError) {
-            let answer = try await router.complete(request.chat, options) { request.chat(fitting: $0) }
+            let answer = try await complete(request, options)
             var reply = ReasoningOutcome.Answer(
                 text: answer.value.text,
                 calls: answer.value.toolCalls.map { ReasoningCall(id: $0.id, tool: $0.name, arguments: $0.arguments) },
@@ -66,10 +71,29 @@ public struct ProviderReasoner: Reasoner {
                 tokens: TokenCount(input: usage.input, output: usage.output), costMicroUSD: cost.amount)
             switch error {
             case .invalidRequest(let text), .spendingLimit(let text): outcome.refusal = text
+            case .quota(let refusal): outcome.refusal = refusal.message
             case .noProvider, .refused, .exhausted, .overBudget, .cancelled: break
             }
             return outcome
         }
+    }
+
+    /// Waits while a quota throttles the call, as long as its time allows.
+    private func complete(
+        _ request: ReasoningRequest, _ options: RoutingOptions
+    ) async throws(RoutingError) -> RoutedAnswer<ChatCompletion> {
+        var options = options
+        while let account = account() {
+            options.account = account
+            do throws(RoutingError) {
+                return try await router.complete(request.chat, options) { request.chat(fitting: $0) }
+            } catch {
+                guard case .quota(.throttled(_, let wait)) = error, wait < options.budget else { throw error }
+                guard (try? await Task.sleep(for: Self.throttledRetryInterval)) != nil else { break }
+                options.budget -= Self.throttledRetryInterval
+            }
+        }
+        throw .cancelled([])
     }
 
     static func attempts(_ attempts: [Providers.ProviderAttempt]) -> [AgentRuntime.ProviderAttempt] {

@@ -1,8 +1,9 @@
 public import AgentRuntime
 public import AnalysisKit
-public import ClusterState
+import ClusterState
 import FoundationEssentials
 import JSON
+public import Providers
 import SwiftProtobuf
 import TextEncoding
 
@@ -10,7 +11,9 @@ import TextEncoding
 public struct StepRunner: Sendable {
     /// Makes what reasons about a task; nil where there is no model to ask now. The text is the model that the agent prefers; empty
     /// for none.
-    public typealias MakeReasoner = @Sendable (TaskSpec, String) -> (any Reasoner)?
+    public typealias MakeReasoner = @Sendable (@escaping Account, String) -> (any Reasoner)?
+    /// Who pays for a step's next model call; nil once its task has left the state.
+    public typealias Account = @Sendable () -> SpendingAccount?
 
     let catalog: AgentCatalog
     let workspace: Workspace
@@ -58,6 +61,7 @@ public struct StepRunner: Sendable {
         var earlier: [EarlierResult]
         var effects: any EffectLog
         var checkpoints: (any CheckpointLog)?
+        var account: Account
         /// Whatever the step asks a model goes through this.
         var meter: @Sendable (any Reasoner) -> any Reasoner
         /// What the cluster takes; the agent leaves out what is beyond it.
@@ -80,7 +84,8 @@ public struct StepRunner: Sendable {
         limits.resultBytes = min(limits.resultBytes, Int(clamping: surroundings.resultLimitBytes))
         var context = AgentContext(
             workspace: workspace, tools: TracedTools(host: toolHost(for: step, of: spec, in: surroundings)),
-            reasoner: reasoner?(spec, surroundings.agents.preferredModel(of: id)).map(surroundings.meter),
+            reasoner: reasoner?(surroundings.account, surroundings.agents.preferredModel(of: id)).map(
+                surroundings.meter),
             limits: limits, deadline: surroundings.deadline, effects: surroundings.effects,
             redact: redact, progress: surroundings.progress)
         context.checkpoints = surroundings.checkpoints
@@ -91,7 +96,8 @@ public struct StepRunner: Sendable {
         if let journal = surroundings.journal { context.recordToolCall = { journal.record($0) } }
         do throws(AgentError) {
             guard declaration.queue.isEmpty else {
-                throw .unavailable(reason: "agent \(id) was given a queue after this task was submitted", mayPass: false)
+                throw .unavailable(
+                    reason: "agent \(id) was given a queue after this task was submitted", mayPass: false)
             }
             var (narrowed, input) = declaration.narrowed(to: try Self.input(step, spec, of: declaration))
             guard allowsSecretFiles || input.parameters["secret_file"] == nil else {
@@ -100,7 +106,8 @@ public struct StepRunner: Sendable {
             input.earlier = surroundings.earlier
             // A model has nothing to add to the result of an action.
             if narrowed.tools.map(\.name) == [ActionCall.tool], narrowed.remoteTools.isEmpty { context.reasoner = nil }
-            return Self.report(try await run(Agent(narrowed), input, in: context, surroundings.inputs), after: elapsed())
+            return Self.report(
+                try await run(Agent(narrowed), input, in: context, surroundings.inputs), after: elapsed())
         } catch {
             if case .cancelled = error { return nil }
             if Task.isCancelled { return nil }

@@ -59,7 +59,9 @@ extension TaskRun {
             agents: KnownAgents(runner.catalog, in: state, for: view),
             earlier: try await EarlierResults(state: state, archive: archive).before(ordinal, of: key),
             effects: StepEffects(run: self, ordinal: ordinal),
-            checkpoints: state.machineVersion < ClusterState.workersSince ? nil : StepCheckpoints(run: self, ordinal: ordinal),
+            checkpoints: state.machineVersion < ClusterState.workersSince
+                ? nil : StepCheckpoints(run: self, ordinal: ordinal),
+            account: { [cluster, key] in cluster.state.account(ofStep: ordinal, of: key) },
             meter: { MeteredReasoner(reasoner: $0, run: self, ordinal: ordinal, journal: journal) },
             resultLimitBytes: view.record.resultLimitBytes,
             deadline: deadline(of: view),
@@ -153,13 +155,16 @@ extension TaskRun {
                     if let failure = report.failure { $0.failure = failure }
                     if let whole { $0.finish = whole }
                     guard report.outcome == .retry else { return }
-                    if report.retry == .afterPause || report.retry == .onceReadable { $0.retryMilliseconds = retryPause() }
+                    if report.retry == .afterPause || report.retry == .onceReadable {
+                        $0.retryMilliseconds = retryPause()
+                    }
                     $0.sparesAttempt = sparesAttempt(report)
                 }))
     }
 
     private func sparesAttempt(_ report: StepReport) -> Bool {
-        report.retry == .onceRequestDecided || report.retry == .onceReadable && cluster.state.machineVersion >= ClusterState.promptStepsSince
+        report.retry == .onceRequestDecided
+            || report.retry == .onceReadable && cluster.state.machineVersion >= ClusterState.promptStepsSince
     }
 
     private func retryPause() -> UInt64 {

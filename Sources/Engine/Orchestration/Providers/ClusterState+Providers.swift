@@ -33,7 +33,7 @@ extension ClusterState {
     }
 
     func spentToday(_ account: SpendingAccount) -> (account: MicroUSD, tenant: MicroUSD) {
-        let day = WallDay(containing: wallTimeMicroseconds)
+        let day = WallDay(containing: spendingTime)
         return (
             MicroUSD(
                 clamping: spending(tenant: account.tenant, principal: account.principal)?.microUSD(on: day) ?? 0),
@@ -74,12 +74,13 @@ extension RecordedBreakerPolicy {
 }
 
 extension SpendingReported {
-    init(_ report: SpendingReport) {
+    init(_ report: SpendingReport, in state: ClusterState) {
         self.init()
+        let month = report.tenant.hasSuffix(Quota.tenantSuffix) ? CalendarMonth(containing: state.spendingTime) : nil
         number = report.number
         spending = report.spending.map { principal, spent in
             .with {
-                $0.principal = principal
+                $0.principal = month?.row(of: principal) ?? principal
                 $0.microUsd = UInt64(max(0, spent.cost.amount))
                 $0.inputTokens = UInt64(spent.inputTokens)
                 $0.outputTokens = UInt64(spent.outputTokens)

@@ -83,7 +83,8 @@ extension AccountRoutes {
         if !queues.isEmpty { try cluster.state.requireWorkers(for: "a worker key") }
         do throws(AccessFailure) {
             let made = try await accounts.makeKey(
-                titled: title, scopes: scopes, queues: queues, lifetimeSeconds: lifetime.map { UInt64($0) }, for: call.caller,
+                titled: title, scopes: scopes, queues: queues, lifetimeSeconds: lifetime.map { UInt64($0) },
+                for: call.caller,
                 act: call.act("user/\(call.caller.name)"), idempotency: idempotency)
             return created(cluster.state.credential(tenant: call.caller.tenant, id: made.id), made.secret)
         } catch {
@@ -131,11 +132,22 @@ extension AccountRoutes {
     private func removeKey(_ id: String, of owner: String, _ call: Call) async throws(Problem) -> Answer {
         let successor = call.query["successor"]
         if successor == "" { throw .badRequest("successor", "must be the ID of an API key") }
-        if successor != nil { try cluster.state.require(version: ClusterState.teamsSince, for: "successor") }
+        if let successor {
+            try cluster.state.require(version: ClusterState.teamsSince, for: "successor")
+            do throws(AccessFailure) {
+                try await accounts.checkRemoval(ofKey: id, of: owner, successor: successor)
+            } catch {
+                throw Problem(error)
+            }
+            // First, so that the key's work never runs without its limits.
+            try await passQuota(ofKey: id, to: successor, call)
+        }
         do throws(AccessFailure) {
             try await accounts.removeKey(id, of: owner, successor: successor ?? "", act: call.act("key/\(id)"))
         } catch {
-            guard error == .rejected(.unknownCredential), successor == nil, try await hasExpiredWithWork(id, of: owner, call) else {
+            guard error == .rejected(.unknownCredential), successor == nil,
+                try await hasExpiredWithWork(id, of: owner, call)
+            else {
                 throw Problem(error)
             }
             do throws(AccessFailure) {
@@ -144,6 +156,8 @@ extension AccountRoutes {
                 throw Problem(error)
             }
         }
+        // The limits may have changed just before the key was revoked.
+        if let successor { try await passQuota(ofKey: id, to: successor, call) }
         return nothing()
     }
 }

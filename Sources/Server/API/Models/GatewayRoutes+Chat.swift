@@ -13,7 +13,7 @@ extension GatewayRoutes {
         let choice = try ModelChoice(request.model, among: router.providers, aliases: router.settings.aliases) {
             $0.chatModels
         }
-        var options = try RoutingOptions(call, choice, limits)
+        var options = try RoutingOptions(call, choice, limits, account: account(of: call))
         options.affinity = request.affinity
         try requireEssentialParameters(of: request, options)
         let meter = try await TaskMeter(call, on: cluster, journal: journal, prompt: request.chat.messages, &options) {

@@ -26,7 +26,7 @@ extension GatewayRoutes {
         let choice = try ModelChoice(model, among: router.providers, aliases: router.settings.aliases) {
             $0.embeddingModels
         }
-        var options = try RoutingOptions(call, choice, limits)
+        var options = try RoutingOptions(call, choice, limits, account: account(of: call))
         let configured = router.providers
         let named = options.providers?.compactMap { id in configured.first { $0.id == id } }
         options.providers = Self.makersOfEqualVectors(among: named ?? configured)

@@ -5,11 +5,12 @@ import Providers
 extension GatewayRoutes {
     /// `GET /v1/models`: the names that a request may give, as long as somebody is behind them.
     func listModels(_ call: Call) async throws(Problem) -> Answer {
-        .json { json in
+        let models = try allowedModels(call)
+        return .json { json in
             json.field("object", "list")
             json.name("data")
             json.array(
-                of: ModelChoice.names(of: usableProviders, aliases: router.settings.aliases, models: Self.models)
+                of: ModelChoice.names(of: usableProviders, aliases: router.settings.aliases, models: models)
             ) { json, model in
                 json.object { Self.model(model.name, of: model.owner, &$0) }
             }
@@ -20,7 +21,8 @@ extension GatewayRoutes {
     func readModel(_ call: Call) async throws(Problem) -> Answer {
         let (name, providers) = (call.parameters[0], usableProviders)
         guard !providers.isEmpty else { throw Problem(.modelNotFound, "no provider is available") }
-        let choice = try ModelChoice(name, among: providers, aliases: router.settings.aliases, models: Self.models)
+        let choice = try ModelChoice(
+            name, among: providers, aliases: router.settings.aliases, models: allowedModels(call))
         let owner = choice.providers?.count == 1 ? choice.providers?.first?.text : nil
         return .json { Self.model(name, of: owner ?? "amas", &$0) }
     }
@@ -34,8 +36,9 @@ extension GatewayRoutes {
         return usable.map(\.configuration)
     }
 
-    private static func models(_ provider: ProviderConfiguration) -> [String] {
-        provider.chatModels + provider.embeddingModels
+    private func allowedModels(_ call: Call) throws(Problem) -> (ProviderConfiguration) -> [String] {
+        let account = try account(of: call)
+        return { ($0.chatModels + $0.embeddingModels).filter(account.allows(model:)) }
     }
 
     private static func model(_ name: String, of owner: String, _ json: inout JSONWriter) {

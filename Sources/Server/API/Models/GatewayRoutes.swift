@@ -21,7 +21,7 @@ struct GatewayRoutes: RouteGroup, RequestHandler {
                 "X-Amas-Timeout",
                 "Total timeout in seconds for all attempts. Default: \(Schemas.limits.modelDefaultSeconds).",
                 Schemas.whole(1...Int(Schemas.limits.modelSeconds))),
-        ]
+        ] + UsageHeaders.descriptions
     }
 
     var exposedHeaders: [String] {
@@ -31,7 +31,7 @@ struct GatewayRoutes: RouteGroup, RequestHandler {
     var schemas: [NamedSchema] { Schemas.models }
 
     var routes: [Route] {
-        let options = ["X-Amas-Cache", "X-Amas-Budget-USD", "X-Amas-Timeout"]
+        let options = ["X-Amas-Cache", "X-Amas-Budget-USD", "X-Amas-Timeout", "X-Amas-Tags", "X-Amas-Team"]
         let lookup = RouteTraits(dialect: .modelClients(of: cluster))
         var modelCall = RouteTraits.modelCall(limits)
         modelCall.dialect = lookup.dialect

@@ -36,6 +36,7 @@ extension Problem {
         case .overBudget:
             self = .badRequest("X-Amas-Budget-USD", "is below the estimated cost of every provider")
         case .spendingLimit(let text): self.init(.insufficientQuota, text)
+        case .quota(let refusal): self.init(refusal)
         case .cancelled: self.init(.requestTimeout, "the client disconnected")
         }
     }

@@ -1,15 +1,12 @@
 import APICore
-import Access
 import HTTPTypes
 import Providers
 
 extension RoutingOptions {
     /// What a request says about how it shall be answered.
-    init(_ call: Call, _ choice: ModelChoice, _ limits: APILimits) throws(Problem) {
+    init(_ call: Call, _ choice: ModelChoice, _ limits: APILimits, account: SpendingAccount) throws(Problem) {
         let seconds = try Self.seconds(call, .amasTimeout, in: 1...limits.modelSeconds)
-        self.init(
-            account: call.spendingAccount,
-            budget: .seconds(seconds ?? limits.modelDefaultSeconds))
+        self.init(account: account, budget: .seconds(seconds ?? limits.modelDefaultSeconds))
         strategy = choice.strategy
         providers = choice.providers
         models = choice.models
@@ -37,14 +34,5 @@ extension RoutingOptions {
                 name.rawName, "must be \(prefix)SECONDS, from \(range.lowerBound) to \(range.upperBound)")
         }
         return seconds
-    }
-}
-
-extension Call {
-    var spendingAccount: SpendingAccount {
-        var account = SpendingAccount(tenant: caller.tenant, principal: caller.name)
-        if case .apiKey(let id) = caller.credential { account.keyID = id }
-        if caller.credential == .operatorKey { account.keyID = "operator" }
-        return account
     }
 }

@@ -5,12 +5,12 @@ import JSON
 import Providers
 
 /// `POST /api/v1/agents/ai-providers/{provider_id}/test`: one real call from the node that receives the request.
-struct ProviderChecks: RouteGroup {
+struct ProviderChecks: RouteGroup, RequestHandler {
     /// Below the 70 seconds that the shipped load balancers allow a request with `Prefer`.
     private static let timeout = Duration.seconds(60)
 
+    let context: APIContext
     let router: ProviderRouter
-    let limits: APILimits
 
     var routes: [Route] { [route] }
     var schemas: [NamedSchema] { Schemas.providerChecks }
@@ -40,7 +40,7 @@ struct ProviderChecks: RouteGroup {
             throw Problem(.notFound, "the provider has no model with this name")
         }
         let tested = kind == .embeddings ? provider : model
-        let result = await router.check(kind, of: tested, for: call.spendingAccount, within: Self.timeout)
+        let result = await router.check(kind, of: tested, for: try account(of: call), within: Self.timeout)
         return .json { json in
             json.field("check", kind.rawValue)
             json.field("status", result.status.rawValue)

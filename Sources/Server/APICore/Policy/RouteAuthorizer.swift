@@ -1,5 +1,6 @@
 import Access
 package import ClusterState
+import Orchestration
 
 /// Applies teams, task ownership and the operator's policy to the requests that the roles allow.
 package struct RouteAuthorizer: RequestHandler {
@@ -15,7 +16,9 @@ package struct RouteAuthorizer: RequestHandler {
     /// Wraps the handler in the checks, so that no handler can omit them. They run before the idempotency key is looked
     /// up: a repeated request needs the same rights as the first.
     package func guarded(_ route: Route) -> Route {
-        guard route.isAboutTask, let permission = route.access.permissions.first else { return consented(route) }
+        guard route.isAboutTask, let permission = route.access.permissions.first else {
+            return closedToLimitedKeys(consented(route))
+        }
         var result = route
         result.handler = { call throws(Problem) in
             if context.objects.restricts(call.caller) || permission != .readTasks && !call.caller.reachesAllTasks {
@@ -23,6 +26,22 @@ package struct RouteAuthorizer: RequestHandler {
                 let request = ObjectAuthorizer.Request(
                     permission, on: key.id, of: try await owner(key), in: call.policyContext)
                 try await require(request, call, missing: notFound)
+            }
+            return try await route.handler(call)
+        }
+        return result
+    }
+
+    /// With `user:admin`, a key could lift its limits, leave its team, or pass its work to another user.
+    private func closedToLimitedKeys(_ route: Route) -> Route {
+        guard route.access.permissions.contains(.changeUsers) else { return route }
+        var result = route
+        result.handler = { call throws(Problem) in
+            if case .apiKey(let id) = call.caller.credential,
+                try await newest().isLimited(key: id, teams: call.caller.teams, tenant: call.tenant)
+            {
+                throw Problem(
+                    .forbidden, "an API key cannot use user:admin while it or its user's team has usage limits")
             }
             return try await route.handler(call)
         }

@@ -41,6 +41,7 @@ enum NodeFeatures {
         LearningFeature.self,
         WorkersFeature.self,
         JournalFeature.self,
+        UsageFeature.self,
         SandboxFeature.self,
         DatabaseFeature.self,
     ]

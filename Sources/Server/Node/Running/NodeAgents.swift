@@ -35,8 +35,8 @@ struct NodeAgents {
     ) -> StepRunner {
         StepRunner(
             catalog: catalog, workspace: workspace, tools: tools,
-            reasoner: { task, model in
-                router.providers.isEmpty ? nil : ProviderReasoner(router, for: task, model: model)
+            reasoner: { account, model in
+                router.providers.isEmpty ? nil : ProviderReasoner(router, for: account, model: model)
             }, redact: redact, inputs: inputs)
     }
 }

@@ -14,7 +14,8 @@ extension AccessControl {
     ///   outlive it; `loginTooOld`; `rejected(repeated)`, with the key's id, if the same request has made it before:
     ///   nobody can be told the key itself again.
     public func makeKey(
-        titled title: String, scopes: [Permission], queues: [String] = [], lifetimeSeconds: UInt64?, for principal: Principal, act: Act,
+        titled title: String, scopes: [Permission], queues: [String] = [], lifetimeSeconds: UInt64?,
+        for principal: Principal, act: Act,
         idempotency: IdempotencyKey? = nil
     ) async throws(AccessFailure) -> NewKey {
         guard case .login = principal.credential else {
@@ -72,15 +73,21 @@ extension AccessControl {
 
     /// - Parameter successor: another key of the same user, which continues this key's work; empty for none.
     /// - Throws: `rejected(unknownCredential)` also for somebody else's key.
-    public func removeKey(_ id: String, of owner: String, successor: String = "", act: Act) async throws(AccessFailure) {
-        try await catchUp()
-        guard let key = log.state.credential(tenant: tenant, id: id), key.isKey, key.record.spec.owner == owner
-        else { throw .rejected(.unknownCredential) }
-        if !successor.isEmpty { try checkSuccessor(successor, of: key) }
+    public func removeKey(_ id: String, of owner: String, successor: String = "", act: Act) async throws(AccessFailure)
+    {
+        try await checkRemoval(ofKey: id, of: owner, successor: successor)
         var command = CredentialsRemoved()
         command.ids = [id]
         command.successor = successor
         try await commit(.credentialsRemoved(command), act: act)
+    }
+
+    /// Throws what `removeKey` would, and changes nothing.
+    public func checkRemoval(ofKey id: String, of owner: String, successor: String) async throws(AccessFailure) {
+        try await catchUp()
+        guard let key = log.state.credential(tenant: tenant, id: id), key.isKey, key.record.spec.owner == owner
+        else { throw .rejected(.unknownCredential) }
+        if !successor.isEmpty { try checkSuccessor(successor, of: key) }
     }
 
     public func revokeExpiredKey(_ id: String, act: Act) async throws(AccessFailure) {
@@ -89,7 +96,8 @@ extension AccessControl {
 
     private func checkSuccessor(_ id: String, of key: CredentialView) throws(AccessFailure) {
         let old = key.record.spec
-        guard id != key.id, let new = log.state.credential(tenant: tenant, id: id), new.isKey, new.record.spec.owner == old.owner
+        guard id != key.id, let new = log.state.credential(tenant: tenant, id: id), new.isKey,
+            new.record.spec.owner == old.owner
         else { throw .invalid(field: "successor", reason: "must be the ID of another API key of \(old.owner)") }
         let scopes = new.record.spec.key.scopes
         guard scopes.isEmpty || !old.key.scopes.isEmpty && old.key.scopes.allSatisfy(scopes.contains) else {

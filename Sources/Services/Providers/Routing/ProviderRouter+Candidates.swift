@@ -6,6 +6,7 @@ extension ProviderRouter {
         let id: ProviderID
         let modelName: String
         let weight: Int?
+        let isAllowed: Bool
         let measure: RoutingMeasure
         let plan: CallPlan.Candidate
 
@@ -21,6 +22,8 @@ extension ProviderRouter {
             return (able, call.options.strategy ?? state.settings.strategy)
         }
         guard !found.isEmpty else { throw .noProvider }
+        found.removeAll { !$0.isAllowed }
+        guard !found.isEmpty else { throw call.modelRefusal }
         guard found.count > 1 else { return found }
         if call.options.keepsOrder, let chain = call.options.providers {
             found = chain.compactMap { id in found.first { $0.id == id } }
@@ -41,7 +44,7 @@ extension ProviderRouter {
             guard let name = call.kind == .embeddings ? provider.embeddingModel : provider.modelName else { return nil }
             let cost = provider.price(of: call.kind).cost(of: call.estimate)
             return Candidate(
-                id: id, modelName: name, weight: provider.weight,
+                id: id, modelName: name, weight: provider.weight, isAllowed: call.isAllowed(at: provider),
                 measure: RoutingMeasure(rank: rank, expectedTime: gate.expectedTime(call.kind), cost: cost),
                 plan: CallPlan.Candidate(
                     contextTokens: provider.contextTokens, hedgeAfter: gate.hedgeAfter(call.kind),

@@ -10,12 +10,13 @@ extension ProviderRouter {
         try check(request)
         let slot = options.cacheLifetime.map { lifetime in
             state.withLock { $0.cache }.slot(
-                for: request, options, providers: providers(allowedBy: options), lifetime: lifetime)
+                for: request, options, providers: permittedProviders(options), lifetime: lifetime)
         }
         if let slot {
             let kept = await slot.read(at: .system())
             hooks.observe(.cacheLookup(isHit: kept != nil))
             if var kept {
+                book(cached: kept, options)
                 if kept.changes.isRedacted {
                     kept.changes.redactedValues =
                         redacted(request, for: kept.provider, asForwarded: kept.changes.isForwarded)?.redactedValues
@@ -118,8 +119,11 @@ extension ProviderRouter {
         var call = RoutedCall(options: options, kind: kind, estimate: estimatedUsage(of: request))
         call.conversation = request.messages
         guard request.fileCount > 0 else { return call }
+        let allowed = permittedProviders(options)
+        // Routing reports why there is none.
+        guard !allowed.isEmpty else { return call }
         let images = request.images
-        let permitted = providers(allowedBy: options).filter { hooks.acceptsOpaqueContent($0.id) }
+        let permitted = allowed.filter { hooks.acceptsOpaqueContent($0.id) }
         let able = permitted.filter { provider in
             images.allSatisfy { $0.isReadable(in: provider.dialect, provider.quirks) }
         }

@@ -30,17 +30,36 @@ extension ProviderRouter {
         var deadlines = provider.deadlines
         (deadlines.firstByte, deadlines.idle, deadlines.total) = (time, time, time)
         let estimate = TokenUsage(input: limits.checkTokens, output: limits.checkTokens)
-        let call = RoutedCall(options: RoutingOptions(account: account), kind: .unary, estimate: estimate)
-        func booked<Value>(_ answer: ProviderCall.Answer<Value>, _ price: ProviderPrice) throws(ProviderFailure)
-            -> Value
-        {
-            var usage = answer.usage
+        let call = RoutedCall(
+            options: RoutingOptions(account: account), kind: kind == .embeddings ? .embeddings : .unary,
+            estimate: estimate)
+        var reserved: Spending?
+        defer { release(reserved, of: account) }
+        do throws(RoutingError) {
+            guard call.isAllowed(at: provider) else { throw call.modelRefusal }
+            if !account.quotas.isEmpty {
+                let cost = provider.price(of: call.kind).cost(of: estimate)
+                reserved = try reserve(cost, inputTokens: estimate.input, for: account)
+            }
+        } catch {
+            if case .quota(let refusal) = error { return CheckResult(status: .failed, detail: refusal.message) }
+            return CheckResult(status: .failed, detail: "a daily spending limit is reached")
+        }
+        let start = ContinuousClock.now
+        var wasCalled = false
+        var usage: TokenUsage?
+        var failure: ProviderFailure?
+        defer {
+            if wasCalled { book(usage, failure: failure, of: provider, kind: call.kind, since: start, for: account) }
+        }
+        func booked<Value>(_ answer: ProviderCall.Answer<Value>) throws(ProviderFailure) -> Value {
+            wasCalled = true
+            usage = answer.usage
             if case .failure(let failure) = answer.result { usage = billedUsage(of: answer, failure, call) }
-            book(usage, at: price, for: account)
             return try answer.result.get()
         }
         func complete(_ request: ChatRequest) async throws(ProviderFailure) -> ChatCompletion {
-            try booked(await ask(request, provider, key, deadlines), provider.price)
+            try booked(await ask(request, provider, key, deadlines))
         }
         var request = ChatRequest([ChatMessage(.user, "Say ok.")])
         request.answerTokens = limits.checkTokens
@@ -49,9 +68,9 @@ extension ProviderRouter {
             case .chat: _ = try await complete(request)
             case .stream:
                 let stream = try booked(
-                    await open(request, provider, key, deadlines, until: .now + time), provider.price)
+                    await open(request, provider, key, deadlines, until: .now + time))
                 var completion = ChatCompletion()
-                defer { book(completion.usage, at: provider.price, for: account) }
+                defer { usage = completion.usage }
                 while let events = try await stream.next() { for event in events { completion.append(event) } }
             case .tools:
                 guard provider.quirks.takesTools else {
@@ -76,10 +95,11 @@ extension ProviderRouter {
                 guard provider.embeddingModel != nil else {
                     return CheckResult(status: .unsupported, detail: "embedding_model is not set")
                 }
-                _ = try booked(await ask(EmbeddingRequest(["ok"]), provider, key, deadlines), provider.embeddingPrice)
+                _ = try booked(await ask(EmbeddingRequest(["ok"]), provider, key, deadlines))
             }
             return CheckResult(status: .ok)
         } catch {
+            failure = error
             return CheckResult(status: .failed, detail: error.detail, advice: Self.advice(error, kind, provider))
         }
     }

@@ -76,12 +76,6 @@ extension ProviderRouter {
         }
     }
 
-    /// Books a call that was made outside the routing of a request.
-    func book(_ usage: TokenUsage?, at price: ProviderPrice, for account: SpendingAccount) {
-        guard let usage else { return }
-        state.withLock { $0.ledger.book(account, usage, price.cost(of: usage)) }
-    }
-
     /// Of a call whose provider does not say. It bills those too that nobody waited for.
     func presumedUsage(of call: RoutedCall) -> TokenUsage {
         let output = call.kind == .stream ? 0 : min(call.estimate.output, limits.estimatedOutputTokens)
@@ -98,10 +92,11 @@ extension ProviderRouter {
         _ pass: ProviderGate.Pass, _ ending: ProviderGate.Ending, _ usage: TokenUsage?,
         of provider: ProviderConfiguration, for account: SpendingAccount
     ) {
-        let cost = usage.map(provider.price(of: pass.kind).cost) ?? .zero
+        let now = ContinuousClock.now
+        let record = UsageRecord(ending, usage, of: provider, kind: pass.kind, latency: now - pass.start, for: account)
         let notices = state.withLock { state in
-            if usage != nil { state.ledger.book(account, usage, cost) }
-            return state.board.ended(pass, ending, usage: usage, cost: cost, at: .now)
+            state.book(record)
+            return state.board.ended(pass, ending, usage: usage, cost: record.cost, at: .now)
         }
         tell(notices)
     }

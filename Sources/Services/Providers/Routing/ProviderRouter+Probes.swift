@@ -88,14 +88,16 @@ extension ProviderRouter {
         var deadlines = provider.deadlines
         deadlines.total = min(deadlines.total, policy.probeTime)
         let request = ChatRequest([ChatMessage(.user, "Say ok.")], maximumOutputTokens: limits.probeTokens)
+        let start = ContinuousClock.now
         let answer = await exchange { () throws(ProviderFailure) in
             try ProviderCall.chat(
                 request, to: provider, key: key, isStream: false, deadlines: deadlines, limits: limits)
         } read: {
             ProviderCall.completion($0, from: provider, key: key, limits: limits, now: Date())
         }
-        book(answer.usage, at: provider.price, for: SpendingAccount(principal: "(probe)"))
-        guard case .failure(let failure) = answer.result else { return nil }
+        var failure: ProviderFailure?
+        if case .failure(let error) = answer.result { failure = error }
+        book(answer.usage, failure: failure, of: provider, since: start, for: SpendingAccount(principal: "(probe)"))
         return failure
     }
 }

@@ -46,7 +46,7 @@ struct Won<Value: Sendable>: Sendable {
     var attempts: [ProviderAttempt]
     var changes: RequestChanges
     /// To be given back as well, see ``ProviderRouter/release(_:of:)``.
-    var reserved = MicroUSD.zero
+    var reserved: Spending?
 }
 
 extension ProviderRouter {
@@ -58,7 +58,8 @@ extension ProviderRouter {
         _ call: RoutedCall, _ ask: @escaping Ask<Value>
     ) async throws(RoutingError) -> Won<Value> {
         let candidates = try candidates(for: call)
-        let reserved = try reserve(candidates.first?.cost ?? .zero, for: call.options.account)
+        let reserved = try reserve(
+            candidates.first?.cost ?? .zero, inputTokens: call.estimate.input, for: call.options.account)
         let isOutage = state.withLock { $0.fruitlessRequests >= $0.settings.breaker.failuresInRow }
         var plan = CallPlan(
             candidates.map(\.plan), until: call.end, asksOnce: isOutage,

@@ -14,6 +14,8 @@ public final class ProviderRouter: Sendable {
         var cache: ResponseCache
         var learned: [DeploymentID: LearnedQuirks] = [:]
         var ledger = SpendingLedger()
+        var usage = UsageBuffer()
+        var tokenBuckets: [Quota.Holder: TokenBucket] = [:]
         var hedges = HedgeAllowance()
         /// Requests one after the other to which nobody had an answer. When providers fail alike no circuit opens, so that requests must
         /// not use up their time in vain.
@@ -28,6 +30,8 @@ public final class ProviderRouter: Sendable {
         public var acceptsOpaqueContent: @Sendable (ProviderID) -> Bool
         /// What the log says was spent today: by the account, and by its whole tenant.
         public var spentToday: @Sendable (SpendingAccount) -> (account: MicroUSD, tenant: MicroUSD)
+        /// What the log has counted for a key or team of a tenant.
+        public var used: @Sendable (String, Quota.Holder) -> Quota.Used
         /// Something that all nodes should know. Called on the thread that found out: must not wait.
         public var notice: @Sendable (ProviderNotice) -> Void
         /// Called wherever something is to be counted: must not wait.
@@ -41,12 +45,14 @@ public final class ProviderRouter: Sendable {
             spentToday: @escaping @Sendable (SpendingAccount) -> (account: MicroUSD, tenant: MicroUSD) = { _ in
                 (.zero, .zero)
             },
+            used: @escaping @Sendable (String, Quota.Holder) -> Quota.Used = { _, _ in Quota.Used() },
             notice: @escaping @Sendable (ProviderNotice) -> Void = { _ in },
             observe: @escaping @Sendable (RouterEvent) -> Void = { _ in }
         ) {
             self.outgoing = outgoing
             self.acceptsOpaqueContent = acceptsOpaqueContent
             self.spentToday = spentToday
+            self.used = used
             self.notice = notice
             self.observe = observe
         }

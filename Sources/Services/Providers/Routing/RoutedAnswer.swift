@@ -38,6 +38,8 @@ public enum RoutingError: Error, Sendable, Hashable {
     case overBudget([ProviderAttempt])
     /// The account or its tenant has spent what it may in a day.
     case spendingLimit(String)
+    /// The limits of a key or team do not admit the call.
+    case quota(QuotaRefusal)
     case cancelled([ProviderAttempt])
 
     public var attempts: [ProviderAttempt] {
@@ -45,7 +47,7 @@ public enum RoutingError: Error, Sendable, Hashable {
         case .refused(_, _, let attempts), .exhausted(let attempts), .overBudget(let attempts),
             .cancelled(let attempts):
             attempts
-        case .invalidRequest, .noProvider, .spendingLimit: []
+        case .invalidRequest, .noProvider, .spendingLimit, .quota: []
         }
     }
 

@@ -1,23 +1,3 @@
-/// Who pays: the unit of spending limits.
-public struct SpendingAccount: Sendable, Hashable {
-    public var tenant: String
-    public var principal: String
-    /// The ID of the API key that made the call, if one did.
-    public var keyID: String?
-
-    /// A key's spending is booked a second time, under a tenant of its own so that the cluster's total counts it once.
-    var ofKey: SpendingAccount? { keyID.map { SpendingAccount(tenant: "\(tenant).keys", principal: $0) } }
-    /// The accounts that a call is booked to.
-    var entries: [SpendingAccount] {
-        [SpendingAccount(tenant: tenant, principal: principal)] + (ofKey.map { [$0] } ?? [])
-    }
-
-    public init(tenant: String = "default", principal: String) {
-        self.tenant = tenant
-        self.principal = principal
-    }
-}
-
 /// What one account has used of providers.
 public struct Spending: Sendable, Hashable {
     public var calls = 0
@@ -26,6 +6,22 @@ public struct Spending: Sendable, Hashable {
     public var cost = MicroUSD.zero
 
     public init() {}
+
+    init(_ usage: TokenUsage, cost: MicroUSD) {
+        calls = 1
+        inputTokens = usage.input
+        outputTokens = usage.output
+        self.cost = cost
+    }
+
+    var tokens: Int { inputTokens + outputTokens }
+
+    mutating func subtract(_ other: Spending) {
+        calls -= other.calls
+        inputTokens -= other.inputTokens
+        outputTokens -= other.outputTokens
+        cost = cost - other.cost
+    }
 
     mutating func add(_ other: Spending) {
         calls += other.calls
@@ -47,54 +43,55 @@ public struct SpendingReport: Sendable, Hashable {
 /// What has been spent through this node and is not in the log yet, and what requests under way will have spent.
 struct SpendingLedger: Sendable {
     /// By estimate. Those who have none are left out.
-    private var reserved: [SpendingAccount: MicroUSD] = [:]
-    private var pending: [SpendingAccount: Spending] = [:]
+    private var reserved: [Payer: Spending] = [:]
+    private var pending: [Payer: Spending] = [:]
     /// The oldest first.
     private var reports: [SpendingReport] = []
     private var reportCount: UInt64 = 0
 
-    mutating func book(_ account: SpendingAccount, _ usage: TokenUsage?, _ cost: MicroUSD) {
-        var spending = Spending()
-        spending.calls = 1
-        spending.inputTokens = usage?.input ?? 0
-        spending.outputTokens = usage?.output ?? 0
-        spending.cost = cost
-        for entry in account.entries { pending[entry, default: Spending()].add(spending) }
+    mutating func book(_ spending: Spending, to payer: Payer) { pending[payer, default: Spending()].add(spending) }
+
+    mutating func reserve(_ estimate: Spending, for payer: Payer) { reserved[payer, default: Spending()].add(estimate) }
+
+    mutating func release(_ estimate: Spending, of payer: Payer) {
+        reserved[payer]?.subtract(estimate)
+        if reserved[payer]?.calls == 0 { reserved[payer] = nil }
     }
 
-    mutating func reserve(_ cost: MicroUSD, for account: SpendingAccount) {
-        guard cost != .zero else { return }
-        for entry in account.entries {
-            let sum = reserved[entry, default: .zero] + cost
-            reserved[entry] = sum == .zero ? nil : sum
+    /// What a counter of the log lacks so far.
+    func sums(of counter: SpendingCounter, tenant: String) -> (booked: Spending, reserved: Spending) {
+        func sum(_ amounts: [Payer: Spending]) -> Spending {
+            var sum = Spending()
+            for (payer, amount) in amounts where payer.tenant == tenant && payer.adds(to: counter) { sum.add(amount) }
+            return sum
         }
-    }
-
-    func pending(of account: SpendingAccount) -> MicroUSD {
-        reports.reduce((pending[account]?.cost ?? .zero) + (reserved[account] ?? .zero)) { sum, report in
-            report.tenant == account.tenant ? sum + (report.spending[account.principal]?.cost ?? .zero) : sum
+        var booked = sum(pending)
+        for report in reports where report.tenant == tenant + counter.tenantSuffix {
+            if let name = counter.name {
+                booked.add(report.spending[name] ?? Spending())
+            } else {
+                for amount in report.spending.values { booked.add(amount) }
+            }
         }
-    }
-
-    func pending(ofTenant tenant: String) -> MicroUSD {
-        let new = pending.reduce(MicroUSD.zero) { $1.key.tenant == tenant ? $0 + $1.value.cost : $0 }
-        let all = reserved.reduce(new) { $1.key.tenant == tenant ? $0 + $1.value : $0 }
-        return reports.reduce(all) { sum, report in
-            report.tenant == tenant ? report.spending.values.reduce(sum) { $0 + $1.cost } : sum
-        }
+        return (booked, sum(reserved))
     }
 
     /// What is to be written to the log, in this order. It counts as pending until `settle`, and comes again until then.
     mutating func report(accountsPerReport: Int) -> [SpendingReport] {
         guard reports.isEmpty else { return reports }
-        for (tenant, accounts) in Dictionary(grouping: pending, by: \.key.tenant) {
+        var tenants: [String: [String: Spending]] = [:]
+        for (payer, amount) in pending {
+            for counter in payer.counters {
+                guard let name = counter.name else { continue }
+                tenants[payer.tenant + counter.tenantSuffix, default: [:]][name, default: Spending()].add(amount)
+            }
+        }
+        for (tenant, amounts) in tenants {
+            let accounts = amounts.map { ($0.key, $0.value) }
             for start in stride(from: 0, to: accounts.count, by: accountsPerReport) {
-                let some = accounts[start..<min(start + accountsPerReport, accounts.count)]
+                let spending = Dictionary(uniqueKeysWithValues: accounts[start...].prefix(accountsPerReport))
                 reportCount += 1
-                reports.append(
-                    SpendingReport(
-                        number: reportCount, tenant: tenant,
-                        spending: Dictionary(uniqueKeysWithValues: some.map { ($0.key.principal, $0.value) })))
+                reports.append(SpendingReport(number: reportCount, tenant: tenant, spending: spending))
             }
         }
         pending = [:]

@@ -1,0 +1,87 @@
+import API
+import APICore
+import ClusterState
+import Orchestration
+import Providers
+import Storage
+import Telemetry
+
+/// The settings under `usage`.
+struct UsageSettings: SettingGroup {
+    static let all: [Setting] = [
+        Setting(
+            key: "usage.retention_days", kind: .integer(1...36_500), standard: "400",
+            meaning: "How long the usage ledger keeps a model call."),
+        Setting(
+            key: "usage.buffer_calls", kind: .integer(100...10_000_000), standard: "200000",
+            meaning: "Model calls that a node keeps for the usage ledger while PostgreSQL is unavailable."),
+    ]
+
+    let retentionDays: Int
+    let bufferCalls: Int
+
+    init(_ reader: inout SettingReader, files: SettingFiles) {
+        retentionDays = reader.integer("usage.retention_days")
+        bufferCalls = reader.integer("usage.buffer_calls")
+    }
+
+    var description: [String] { ["usage:", "  retention_days: \(retentionDays)", "  buffer_calls: \(bufferCalls)"] }
+}
+
+/// Writes and expires the usage ledger, and keeps the quotas of keys and teams current.
+struct UsageFeature: NodeFeature {
+    private static let cleanupInterval = Duration.seconds(600)
+    private static let samplingInterval = Duration.seconds(1)
+    private static let dayMicroseconds: Int64 = 86_400_000_000
+
+    let duties: [LeaderDuty]
+    let services: [BackgroundService]
+
+    init(_ settings: UsageSettings, on node: NodeParts, api: BaseAPI) {
+        let cluster = node.cluster
+        let router = node.providers.router
+        let store = node.stores?.history.usage
+        let recorder = UsageRecorder(
+            router: router, store: store, bufferCalls: settings.bufferCalls, state: { cluster.state },
+            registry: node.registry, logger: node.logger)
+        let sampling = BackgroundService(from: .beforeListening) {
+            while !Task.isCancelled {
+                let tenant = Cluster.defaultTenant
+                // Replaying the log would count old tokens as new ones.
+                let quotas = cluster.hasRecovered ? cluster.state.quotas(tenant: tenant) : []
+                router.sampleTokens(of: quotas, tenant: tenant)
+                try? await Task.sleep(for: Self.samplingInterval)
+            }
+        }
+        services = [BackgroundService(from: .beforeListening, recorder.run), sampling]
+        duties = [Self.quotaCleanup(on: cluster), Self.expiry(in: store, days: settings.retentionDays, on: cluster)]
+    }
+
+    private static func quotaCleanup(on cluster: Cluster) -> LeaderDuty {
+        LeaderDuty(
+            name: "remove the limits of revoked keys", wakesOn: LeaderDuty.timeOnly, timing: .paced(by: cleanupInterval)
+        ) { _ in
+            let tenant = Cluster.defaultTenant
+            for quota in cluster.state.quotas(tenant: tenant)
+            where cluster.state.isRevoked(quota.holder, tenant: tenant) {
+                _ = try await cluster.propose(cluster.state.storing(Quota(of: quota.holder), tenant: tenant))
+            }
+            return .sleep(cleanupInterval)
+        }
+    }
+
+    private static func expiry(in store: UsageStore?, days: Int, on cluster: Cluster) -> LeaderDuty {
+        LeaderDuty(
+            name: "delete expired usage in PostgreSQL", wakesOn: LeaderDuty.timeOnly,
+            timing: .paced(by: cleanupInterval)
+        ) { _ in
+            guard let store, cluster.state.keepsJournal, let identity = ClusterIdentity(cluster.state) else {
+                return .idle
+            }
+            var cutoff = WallTime.system()
+            cutoff.microsecondsSince1970 -= Int64(days) * dayMicroseconds
+            try await store.removeCalls(before: cutoff, of: identity)
+            return .sleep(cleanupInterval)
+        }
+    }
+}

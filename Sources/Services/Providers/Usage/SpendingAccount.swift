@@ -1,0 +1,52 @@
+/// Who pays for a call.
+public struct SpendingAccount: Sendable {
+    public var tenant: String
+    public var principal: String
+    /// The ID of the API key that made the call or started its task.
+    public var keyID: String?
+    public var attribution: Attribution?
+
+    public init(tenant: String = "default", principal: String) {
+        self.tenant = tenant
+        self.principal = principal
+    }
+
+    var quotas: [Quota] { attribution?.quotas ?? [] }
+
+    /// Whether the limits of the account's keys and team allow the model with this name.
+    public func allows(model: String) -> Bool { quotas.allSatisfy { $0.limits.allows(model: model) } }
+
+    /// The limits may list a chat model under either of its names.
+    public func allows(chatModelOf provider: ProviderConfiguration) -> Bool {
+        quotas.allSatisfy { $0.limits.allows(model: provider.model) || $0.limits.allows(model: provider.modelName) }
+    }
+}
+
+/// What else a call is booked to, and the limits that apply. A class, because a request copies its account often.
+public final class Attribution: Sendable {
+    /// The step of a task that makes the call.
+    public struct Step: Sendable {
+        public let taskID: String
+        public let agent: String
+        /// The key that has claimed the step.
+        public let workerKeyID: String?
+
+        public init(taskID: String, agent: String, workerKeyID: String?) {
+            self.taskID = taskID
+            self.agent = agent
+            self.workerKeyID = workerKeyID
+        }
+    }
+
+    public let team: String?
+    public let step: Step?
+    public let tags: [String]
+    let quotas: [Quota]
+
+    public init(team: String? = nil, step: Step? = nil, tags: [String] = [], quotas: [Quota] = []) {
+        self.team = team
+        self.step = step
+        self.tags = tags
+        self.quotas = quotas
+    }
+}

@@ -1,0 +1,85 @@
+import Digests
+public import Telemetry
+
+/// The attributes by which calls are grouped. An empty text stands for none.
+public struct UsageSeries: Sendable, Hashable {
+    public var tenant = ""
+    public var user = ""
+    public var key = ""
+    public var team = ""
+    public var agent = ""
+    public var model = ""
+    public var provider = ""
+    public var status = ""
+    /// Sorted, and without commas.
+    public var tags: [String] = []
+
+    public init() {}
+
+    /// In the order of the table's columns.
+    var texts: [String] {
+        [tenant, user, key, team, agent, model, provider, status, tags.joined(separator: ",")].map(\.storable)
+    }
+
+    /// Equal on all nodes, so that a write needs no lookup.
+    var id: Int64 {
+        Digest.sha256(Array(texts.joined(separator: "\0").utf8)).prefix(8).reduce(0) { $0 << 8 | Int64($1) }
+    }
+}
+
+/// The cost and the tokens of one call or of many.
+public struct UsageAmounts: Sendable, Equatable {
+    public var costMicroUSD: Int64 = 0
+    public var inputTokens: Int64 = 0
+    public var outputTokens: Int64 = 0
+    public var cachedInputTokens: Int64 = 0
+    public var cacheWriteTokens: Int64 = 0
+    public var reasoningTokens: Int64 = 0
+
+    public init() {}
+
+    static let columns = [
+        "cost_micro_usd", "input_tokens", "output_tokens", "cached_input_tokens", "cache_write_tokens",
+        "reasoning_tokens",
+    ]
+
+    mutating func add(_ other: UsageAmounts) {
+        costMicroUSD += other.costMicroUSD
+        inputTokens += other.inputTokens
+        outputTokens += other.outputTokens
+        cachedInputTokens += other.cachedInputTokens
+        cacheWriteTokens += other.cacheWriteTokens
+        reasoningTokens += other.reasoningTokens
+    }
+}
+
+/// A row of the usage ledger.
+public struct UsageCall: Sendable {
+    /// Unique, and the order of the ledger.
+    public struct Position: Sendable, Equatable {
+        public let ended: WallTime
+        public let id: Int64
+
+        public init(ended: WallTime, id: Int64) {
+            self.ended = ended
+            self.id = id
+        }
+    }
+
+    public let position: Position
+    public var series = UsageSeries()
+    public var amounts = UsageAmounts()
+    public var latencyMilliseconds: Int64 = 0
+    public var taskID: String?
+
+    public init(at position: Position) { self.position = position }
+}
+
+/// The sums of some calls.
+public struct UsageGroup: Sendable {
+    /// Nil for the calls that lack the attribute, and for the total.
+    public var name: String?
+    public var calls: Int64 = 0
+    public var failedCalls: Int64 = 0
+    public var amounts = UsageAmounts()
+}

@@ -1,0 +1,36 @@
+"""The ledger while PostgreSQL or a node fails. The last test leaves a node down."""
+
+import re
+
+from callers import BUFFER_CALLS, COST
+from harness import eventually
+
+
+def metric(cluster, name):
+    text = cluster.send("GET", "/metrics", url=cluster.node_url("node1")).text
+    return float(re.search(rf"^amas_usage_{name} (\S+)", text, re.M)[1])
+
+
+def test_calls_wait_for_postgresql_and_an_overflow_is_counted(cluster, alice):
+    eventually(lambda: metric(cluster, "buffered_calls") == 0, "earlier calls")
+    made = BUFFER_CALLS + 10
+    cluster.psql("-c", "ALTER TABLE usage_rollups RENAME TO unavailable")
+    try:
+        assert alice.chat().status == 200
+        eventually(lambda: metric(cluster, "buffered_calls"), "a failed write")
+        for _ in range(made - 1):
+            assert alice.chat().status == 200
+        eventually(lambda: metric(cluster, "buffered_calls") + metric(cluster, "dropped_total") >= made, "the counts")
+    finally:
+        cluster.psql("-c", "ALTER TABLE unavailable RENAME TO usage_rollups")
+    eventually(lambda: metric(cluster, "buffered_calls") == 0, "the writes")
+    kept = made - metric(cluster, "dropped_total")
+    assert BUFFER_CALLS <= kept < made
+    assert alice.groups("user") == {alice.name: (kept, kept * COST)}
+
+
+def test_usage_outlives_a_node(cluster, alice):
+    assert alice.chat(node="node3").status == 200
+    alice.calls()
+    cluster.script("kill", "node3", "KILL")
+    assert alice.send("GET", "/api/v1/usage").json["totals"]["cost_usd"] == COST
