@@ -84,11 +84,11 @@ struct ModelChoice {
 
 extension ProviderConfiguration {
     var chatModels: [String] {
-        var names = [model]
-        if modelName != model { names.append(modelName) }
-        for other in otherModels { names += other.chatModels }
+        var names = [self.model]
+        if self.modelName != self.model { names.append(self.modelName) }
+        for other in self.otherModels { names += other.chatModels }
         return names
     }
 
-    var embeddingModels: [String] { embeddingModel.map { [$0] } ?? [] }
+    var embeddingModels: [String] { self.embeddingModel.map { [$0] } ?? [] }
 }

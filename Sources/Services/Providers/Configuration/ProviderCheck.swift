@@ -55,7 +55,7 @@ struct ProviderCheck {
         let quirks = checkedQuirks(dialect)
         let trust = checkedTrust(urls)
         guard problems.isEmpty, let id, let tier, let dialect, let urls, let model else { return nil }
-        return ProviderConfiguration(
+        let fields = ProviderConfiguration.Fields(
             id: id, tier: tier, dialect: dialect, baseURL: settings.baseURL ?? "", urls: urls, model: model,
             modelName: modelName ?? model, weight: weight, access: access,
             embeddingModel: embeddingModel, keys: keys, keyFiles: settings.apiKeyFile ?? [], price: price,
@@ -65,6 +65,7 @@ struct ProviderCheck {
             limits: rates,
             contextTokens: contextTokens, maximumOutputTokens: outputTokens, deprecatedAfter: deprecation,
             quirks: quirks, trust: trust)
+        return ProviderConfiguration(fields)
     }
 
     private mutating func checkedID() -> ProviderID? {

@@ -6,11 +6,11 @@ struct DeploymentID: Sendable, Hashable {
 
 extension ProviderConfiguration {
     /// One configuration for each model, the default first.
-    public var allModels: [ProviderConfiguration] { [self] + otherModels }
+    public var allModels: [ProviderConfiguration] { [self] + self.otherModels }
 
-    var deploymentID: DeploymentID { DeploymentID(provider: id, model: model) }
+    var deploymentID: DeploymentID { DeploymentID(provider: self.id, model: self.model) }
 
-    public func isNamed(_ name: String) -> Bool { model == name || modelName == name }
+    public func isNamed(_ name: String) -> Bool { self.model == name || self.modelName == name }
 
     /// Returns the configuration of the named model, or of the default model if there is no name.
     public func serving(_ name: String?) -> ProviderConfiguration? {
@@ -20,12 +20,14 @@ extension ProviderConfiguration {
     /// Reads from what `serving` would return, without copying the configuration.
     func withModel<Value>(_ name: String?, _ read: (ProviderConfiguration) -> Value?) -> Value? {
         guard let name, !isNamed(name) else { return read(self) }
-        return otherModels.firstIndex { $0.isNamed(name) }.flatMap { read(otherModels[$0]) }
+        return self.otherModels.firstIndex { $0.isNamed(name) }.flatMap { read(self.otherModels[$0]) }
     }
 
     /// All models of a provider use the same keys.
     mutating func replaceKey(at position: Int, with key: ProviderKey) {
-        keys[position] = key
-        for index in otherModels.indices { otherModels[index].keys = keys }
+        update { fields in
+            fields.keys[position] = key
+            for index in fields.otherModels.indices { fields.otherModels[index].replaceKey(at: position, with: key) }
+        }
     }
 }

@@ -17,7 +17,7 @@ extension ProviderSettings {
             let path = "providers[\(index)]"
             let models = settings.checkedModels(at: path, limits: limits, secret: secret, problems: &problems)
             if var provider = models.first {
-                provider.otherModels = Array(models.dropFirst())
+                provider.update { $0.otherModels = Array(models.dropFirst()) }
                 providers.append(provider)
             }
             if let id = settings.id, !seen.insert(id).inserted {

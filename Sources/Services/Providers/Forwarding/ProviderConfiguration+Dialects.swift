@@ -9,25 +9,31 @@ extension ProviderConfiguration {
 
     /// The limit for a request without one. Anthropic's dialect requires it.
     var defaultOutputTokens: Int? {
-        guard maximumOutputTokens == nil, dialect == .anthropicMessages else { return maximumOutputTokens }
-        return model.contains("claude") ? Self.claudeOutputTokens : Self.assumedOutputTokens
+        guard self.maximumOutputTokens == nil, self.dialect == .anthropicMessages else {
+            return self.maximumOutputTokens
+        }
+        return self.model.contains("claude") ? Self.claudeOutputTokens : Self.assumedOutputTokens
     }
 
-    func speaks(_ other: Dialect) -> Bool { dialect == other || other == .openAIResponses && urls.responses != nil }
+    func speaks(_ other: Dialect) -> Bool {
+        self.dialect == other || other == .openAIResponses && self.urls.responses != nil
+    }
 
     /// Returns this provider with the Responses dialect, if it has both and the request gains from that one.
     func withResponsesDialect(for request: ChatRequest) -> ProviderConfiguration? {
-        guard let url = urls.responses else { return nil }
-        var losesReasoning = !request.tools.isEmpty && quirks.reasoningEffortWithTools != nil
+        guard let url = self.urls.responses else { return nil }
+        var losesReasoning = !request.tools.isEmpty && self.quirks.reasoningEffortWithTools != nil
         if let original = request.original, original.dialect == .openAIChat {
-            let effort = original.body["reasoning_effort"]?.stringValue ?? quirks.reasoningEffortWithTools
+            let effort = original.body["reasoning_effort"]?.stringValue ?? self.quirks.reasoningEffortWithTools
             losesReasoning =
-                losesReasoning && effort != quirks.reasoningEffortWithTools && original.essentialParameters.isEmpty
+                losesReasoning && effort != self.quirks.reasoningEffortWithTools && original.essentialParameters.isEmpty
         }
         guard losesReasoning || request.original?.dialect == .openAIResponses else { return nil }
         var provider = self
-        provider.dialect = .openAIResponses
-        provider.urls = ProviderURLs(chat: url, chatStream: url, embeddings: nil)
+        provider.update { fields in
+            fields.dialect = .openAIResponses
+            fields.urls = ProviderURLs(chat: url, chatStream: url, embeddings: nil)
+        }
         return provider
     }
 }

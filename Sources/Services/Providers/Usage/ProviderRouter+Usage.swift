@@ -60,5 +60,7 @@ extension UsageRecord {
 }
 
 extension ProviderConfiguration {
-    func model(of kind: ProviderGate.CallKind) -> String { kind == .embeddings ? embeddingModel ?? model : model }
+    func model(of kind: ProviderGate.CallKind) -> String {
+        kind == .embeddings ? self.embeddingModel ?? self.model : self.model
+    }
 }
