@@ -84,7 +84,6 @@ def pages(cluster):
             "agents/hostile",
             "agents/hostile/edit",
             "providers",
-            "usage",
         ),
         *(f"tasks/{done}?tab={tab}" for tab in ("report", "findings", "prediction", "input", "events")),
         *(f"graph?query={query}&task_id={done}" for query in ("dependencies", "execution-path")),
@@ -92,7 +91,7 @@ def pages(cluster):
     ]
     others = ["system", "models", "graph", "access?tab=roles", "access?tab=audit", "tasks/task_missing", "nowhere"]
     others += ["access?tab=teams", "access?tab=held"]
-    others += ["mcp", "agents/-/new?runner=workers"]
+    others += ["mcp", "usage", "agents/-/new?runner=workers"]
     yield dict.fromkeys(hostile, True) | dict.fromkeys(others, False)
     cluster.api("POST", "/agents/ai-providers/openai/breaker/reset")
     for task in requesting, leased:
