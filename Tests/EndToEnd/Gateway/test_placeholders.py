@@ -100,3 +100,21 @@ def test_a_cached_response_is_restored(post, vendor, cluster, provider):
         exchange = post("chat", body, {"X-Amas-Cache": "max-age=600"}, url=cluster.node_url("node1"))
         assert exchange.turn() == (FILE, [{"text": FILE}])
     assert len(vendor.requests) == 1
+
+
+@pytest.mark.parametrize("password", ["Xk29fjq0Zp", "sunshine", "Ab\\c9xyzQ1", "Grüße9xyzQ1"])
+@pytest.mark.parametrize("provider", ["messages", "chat"])
+def test_a_value_from_a_later_field_is_hidden_in_any_spelling(post, vendor, provider, password):
+    call = {"type": "tool_use", "id": "call_1", "name": "write", "input": {"command": f"mysql -p{password}"}}
+    body = request_for("messages", "Hi", model=provider, future={"card": int(CARD)})
+    body["messages"].append({"role": "assistant", "content": [call]})
+    assert post("messages", body | {"system": f"Use mysql://app:{password}@db/x"}).status == 200
+    assert password[-6:] not in vendor.requests[0].text
+    assert len(set(re.findall("<URL_PASSWORD:.*?>", vendor.requests[0].text))) == 1
+    assert_hidden(vendor)
+
+
+def test_a_signed_image_url_stays_usable(post, vendor):
+    content = [{"type": "image_url", "image_url": {"url": "https://example.org/a.png?key=AKIA" + "MADEUP23" * 2}}]
+    assert post("chat", request_for("chat", content, model="chat")).status == 200
+    assert vendor.requests[0].body["messages"][0]["content"] == content

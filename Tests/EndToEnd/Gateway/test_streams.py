@@ -90,3 +90,14 @@ def test_a_stream_without_a_finish_reason_ends_with_an_error(post, vendor, clust
         return any("model stream interrupted" in line and exchange.headers["X-Request-Id"] in line for line in lines)
 
     eventually(is_logged, "the log line")
+
+
+def test_the_finish_reason_waits_for_the_token_counts(post, vendor):
+    """A client may disconnect at the finish reason, and the call must be booked by then."""
+    release = threading.Event()
+    _, events = RENDERERS["chat"](Turn("ok"))
+    vendor.respond = lambda _: (None, [*events[:-2], release, *events[-2:]])
+    exchange = post("chat", request_for("chat", "Hi", model="chat", stream=True))
+    threading.Timer(0.5, release.set).start()
+    next(event for event in exchange.events() if event["choices"][0]["finish_reason"])
+    assert release.is_set()

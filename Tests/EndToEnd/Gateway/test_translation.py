@@ -77,3 +77,23 @@ def test_conversations_and_agents_get_cache_markers(post, vendor, cluster):
     cluster.wait_for(cluster.submit("cached", task_type="cached"))
     assert "cache_control" in vendor.requests[1].body["messages"][-1]["content"][-1]
     assert "cache_control" in vendor.requests[2].body["system"][-1]
+
+
+def test_our_own_output_limit_causes_no_context_error(post, vendor):
+    def respond(request):
+        if (asked := request.body["max_tokens"]) > 10_000:
+            raise Rejection(f"input length and `max_tokens` exceed context limit: 190000 + {asked} > 200000")
+        return Turn("ok")
+
+    vendor.respond = respond
+    assert post("chat", request_for("chat", "Hi", model="messages")).turn() == ("ok", [])
+
+
+def test_the_client_learns_why_its_pdf_was_rejected(post, vendor):
+    def respond(request):
+        if PDF["source"]["data"] in request.text:
+            raise Rejection("the PDF is damaged")
+        return Turn("ok")
+
+    vendor.respond = respond
+    assert "the PDF is damaged" in post("messages", request_for("messages", [PDF], model="messages")).json()["detail"]

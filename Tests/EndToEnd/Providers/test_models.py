@@ -36,7 +36,8 @@ def test_images_budgets_and_the_cache_use_the_chosen_model(gateway, vendor, prov
     budget = {"X-Amas-Budget-USD": "0.01"}
     assert [gateway.chat(model, headers=budget).status_code for model in ("small", "large")] == [200, 400]
     image = [{"type": "image_url", "image_url": {"url": "data:image/png;base64,AAAA"}}]
-    assert [gateway.chat(model, image).status_code for model in ("small", "large")] == [400, 200]
+    dropped = [gateway.chat(model, image).headers.get("X-Amas-Dropped-Parameters") for model in ("small", "large")]
+    assert dropped == ["content.image", None]
 
 
 def test_models_share_the_limits_of_their_keys(gateway, vendor, provider):

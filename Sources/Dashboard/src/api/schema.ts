@@ -178,7 +178,7 @@ export interface Schemas {
     "audio"?: never | null;
     "function_call"?: never | null;
     "functions"?: never | null;
-    "logprobs"?: false | null;
+    "logprobs"?: boolean | null;
     "max_completion_tokens"?: number | null;
     "max_tokens"?: number | null;
     "messages": Array<{
@@ -188,6 +188,8 @@ export interface Schemas {
         "image_url": {
           "url": string;
         };
+      } | {
+        "type": string;
       }>;
       "role": "system" | "developer" | "user" | "assistant";
     } | {
@@ -197,6 +199,8 @@ export interface Schemas {
         "image_url": {
           "url": string;
         };
+      } | {
+        "type": string;
       }> | null;
       "role": "assistant";
       "tool_calls": Array<{
@@ -213,6 +217,8 @@ export interface Schemas {
         "image_url": {
           "url": string;
         };
+      } | {
+        "type": string;
       }>;
       "role": "tool";
       "tool_call_id": string;
@@ -258,7 +264,7 @@ export interface Schemas {
       "type": "function";
     }> | null;
     "top_p"?: number | null;
-    "web_search_options"?: never | null;
+    "web_search_options"?: unknown | null;
   };
   "Checkpoint": {
     "name": string;

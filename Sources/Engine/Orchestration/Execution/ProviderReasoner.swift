@@ -85,6 +85,7 @@ public struct ProviderReasoner: Reasoner {
         var options = options
         while let account = account() {
             options.account = account
+            if self.options.providers == nil { router.chooseAllowedModels(&options) }
             do throws(RoutingError) {
                 return try await router.complete(request.chat, options) { request.chat(fitting: $0) }
             } catch {

@@ -100,6 +100,8 @@ extension ChatCompletionsFormat {
         private var hasArguments: [Int: Bool] = [:]
         private var hasRole = false
         private var hasUsage = false
+        /// The chunks from the finish reason on. A client may disconnect at that one, before the token counts arrive.
+        private var ending: [UInt8] = []
         /// Once a text chunk has needed no repair, later ones are not parsed again.
         private var isTextStandard = false
 
@@ -122,7 +124,13 @@ extension ChatCompletionsFormat {
                 case .model(let name): model = name
                 case .refusal: break
                 case .original(let source):
-                    if let chunk = repaired(source) { output.appendEvent(nil, data: chunk) }
+                    if let chunk = repaired(source) {
+                        if finish == nil, ending.isEmpty {
+                            output.appendEvent(nil, data: chunk)
+                        } else {
+                            ending.appendEvent(nil, data: chunk)
+                        }
+                    }
                     content = ChatCompletion()
                     pieces = []
                     finish = nil
@@ -132,7 +140,9 @@ extension ChatCompletionsFormat {
         }
 
         mutating func end(usage: TokenUsage) -> [UInt8] {
-            ChatCompletionsFormat.streamEnd(format.includesUsage && !hasUsage ? usage : nil, model: model, identity)
+            ending
+                + ChatCompletionsFormat.streamEnd(
+                    format.includesUsage && !hasUsage ? usage : nil, model: model, identity)
         }
 
         func fail(_ problem: Problem) -> [UInt8] { ChatCompletionsFormat.errorEvent(problem) }

@@ -15,6 +15,7 @@ extension GatewayRoutes {
         }
         var options = try RoutingOptions(call, choice, limits, account: account(of: call))
         options.affinity = request.affinity
+        if choice.providers == nil { router.chooseAllowedModels(&options) }
         try requireEssentialParameters(of: request, options)
         let meter = try await TaskMeter(call, on: cluster, journal: journal, prompt: request.chat.messages, &options) {
             router.estimatedCosts(of: request.chat, $0)

@@ -6,11 +6,12 @@ extension GatewayRoutes {
     /// `GET /v1/models`: the names that a request may give, as long as somebody is behind them.
     func listModels(_ call: Call) async throws(Problem) -> Answer {
         let models = try allowedModels(call)
+        let aliases = try allowedAliases(call)
         return .json { json in
             json.field("object", "list")
             json.name("data")
             json.array(
-                of: ModelChoice.names(of: usableProviders, aliases: router.settings.aliases, models: models)
+                of: ModelChoice.names(of: usableProviders, aliases: aliases, models: models)
             ) { json, model in
                 json.object { Self.model(model.name, of: model.owner, &$0) }
             }
@@ -22,7 +23,7 @@ extension GatewayRoutes {
         let (name, providers) = (call.parameters[0], usableProviders)
         guard !providers.isEmpty else { throw Problem(.modelNotFound, "no provider is available") }
         let choice = try ModelChoice(
-            name, among: providers, aliases: router.settings.aliases, models: allowedModels(call))
+            name, among: providers, aliases: allowedAliases(call), models: allowedModels(call))
         let owner = choice.providers?.count == 1 ? choice.providers?.first?.text : nil
         return .json { Self.model(name, of: owner ?? "amas", &$0) }
     }
@@ -34,6 +35,17 @@ extension GatewayRoutes {
                 && (keys.isEmpty || keys.contains { standing.keys[$0.fingerprint]?.isDisabled != true })
         }
         return usable.map(\.configuration)
+    }
+
+    private func allowedAliases(_ call: Call) throws(Problem) -> [String: ModelAlias] {
+        let account = try account(of: call)
+        return router.settings.aliases.filter { _, alias in
+            router.providers.contains { provider in
+                alias.providers.contains(provider.id)
+                    && (provider.serving(alias.models[provider.id]).map(account.allows(chatModelOf:)) == true
+                        || provider.embeddingModels.contains(where: account.allows(model:)))
+            }
+        }
     }
 
     private func allowedModels(_ call: Call) throws(Problem) -> (ProviderConfiguration) -> [String] {

@@ -14,12 +14,12 @@ extension GatewayRoutes {
             let restorer = PlaceholderRestorer(stream.changes, of: format.request.chat)
             if stream.hasOriginalMessages {
                 var relay = format.relay(model: stream.model, identity, restorer: restorer)
-                try await send(stream, through: &relay, identity, meter, to: write)
+                try await send(stream, through: &relay, of: Format.dialect, identity, meter, to: write)
             } else {
                 var translation = Translation(
                     encoder: format.stream(model: stream.model, identity), restorer: restorer,
                     takesOneToolCall: format.request.takesOneToolCall)
-                try await send(stream, through: &translation, identity, meter, to: write)
+                try await send(stream, through: &translation, of: Format.dialect, identity, meter, to: write)
             }
         }
         head.keepAlive = Format.dialect == .anthropicMessages ? Self.ping : Self.comment
@@ -32,7 +32,8 @@ extension GatewayRoutes {
     }
 
     private func send(
-        _ stream: RoutedStream, through encoder: inout some StreamEncoder, _ identity: ResponseIdentity,
+        _ stream: RoutedStream, through encoder: inout some StreamEncoder, of dialect: Dialect,
+        _ identity: ResponseIdentity,
         _ meter: TaskMeter?,
         to write: ([UInt8]) async throws -> Void
     ) async throws {
@@ -51,8 +52,11 @@ extension GatewayRoutes {
             let failure = (error as? ProviderFailure).map { failure in
                 let cause =
                     failure == .cancelled && context.condition.isLeaving ? "the node is shutting down" : failure.detail
+                // Anthropic's clients repeat a request after this kind of error.
+                var code = ProblemCode.providersFailed
+                if dialect == .anthropicMessages, case .limited(.capacity, _, _) = failure { code = .overloaded }
                 return meter?.endOfLease
-                    ?? Problem(.providersFailed, "the stream from \(stream.provider) was interrupted: \(cause)")
+                    ?? Problem(code, "the stream from \(stream.provider) was interrupted: \(cause)")
             }
             let problem = Task.isCancelled ? nil : failure ?? error as? Problem
             let reason = problem?.detail ?? "the client closed the stream"

@@ -37,7 +37,10 @@ extension MessagesFormat {
         var output: [UInt8] = []
         output.appendEvent("error") { json in
             json.name("error")
-            json.value(["type": "api_error", "message": .string(problem.detail ?? problem.code.title)])
+            json.value([
+                "type": problem.code == .overloaded ? "overloaded_error" : "api_error",
+                "message": .string(problem.detail ?? problem.code.title),
+            ])
         }
         return output
     }

@@ -63,6 +63,14 @@ extension ChatRequest {
             request.original?.rewrite(text: redact, arguments: arguments)
             return request
         }
+
+        for place in request.tools.indices {
+            request.tools[place].description = redact(tools[place].description)
+            request.tools[place].parameters = tools[place].parameters.redacted(by: redact)
+        }
+        if case .jsonSchema(let name, let schema, let isStrict) = format {
+            request.format = .jsonSchema(name: name, schema: schema.redacted(by: redact), isStrict: isStrict)
+        }
         request.messages = messages.map { message in
             var message = message
             message.parts = message.parts.map { part in part.text.map { .text(redact($0)) } ?? part
@@ -72,13 +80,6 @@ extension ChatRequest {
                 ToolCall(id: call.id, name: call.name, arguments: arguments(call.arguments))
             }
             return message
-        }
-        for place in request.tools.indices {
-            request.tools[place].description = redact(tools[place].description)
-            request.tools[place].parameters = tools[place].parameters.redacted(by: redact)
-        }
-        if case .jsonSchema(let name, let schema, let isStrict) = format {
-            request.format = .jsonSchema(name: name, schema: schema.redacted(by: redact), isStrict: isStrict)
         }
         request.extras?.members =
             extras?.members.map { .init(name: $0.name, value: $0.value.redacted(by: redact)) } ?? []

@@ -5,9 +5,12 @@ import TextEncoding
 /// that the response can be restored. A placeholder depends only on the key, the owner and the value.
 public final class ReversibleRedactor {
     private static let hashBytes = 8
-    /// Shorter values, and short words such as `postgres`, occur in ordinary text too.
+    /// Shorter values, and the passwords of examples, occur in ordinary text too.
     private static let distinctiveBytes = 6
-    private static let distinctiveWordBytes = 12
+    private static let commonWords: Set<String> = [
+        "database", "default", "development", "docker", "elastic", "example", "mariadb", "mongodb", "passwd",
+        "password", "postgres", "postgresql", "rabbitmq", "secret", "testing", "username",
+    ]
     private static let lineNumberDigits = 6
     private static let armorWords: Set<String> = [
         "BEGIN", "BLOCK", "DSA", "EC", "ENCRYPTED", "END", "KEY", "OPENSSH", "PGP", "PRIVATE", "RSA",
@@ -22,6 +25,8 @@ public final class ReversibleRedactor {
     private var knownKinds: [ArraySlice<UInt8>: PIIKind] = [:]
     /// The lengths of the known values, by their first bytes.
     private var knownLengths: [ArraySlice<UInt8>: Set<Int>] = [:]
+    /// Marks the first two bytes of the known values, so that most positions need no lookup.
+    private var knownStarts: [Bool] = []
 
     public init(_ redactor: Redactor, key: [UInt8], owner: String) {
         self.redactor = redactor
@@ -30,7 +35,7 @@ public final class ReversibleRedactor {
     }
 
     public func redact(_ text: String) -> String {
-        let findings = findings(in: text)
+        let findings = findings(in: text, isJSON: false)
         guard !findings.isEmpty else { return text }
         return String(
             decoding: Redactor.replacing(findings, in: Array(text.utf8)[...], with: placeholder), as: UTF8.self)
@@ -38,7 +43,9 @@ public final class ReversibleRedactor {
 
     /// - Parameter unescape: decodes a part of a JSON string.
     public func redactJSON(_ text: String, unescape: (ArraySlice<UInt8>) -> ArraySlice<UInt8>) -> String {
-        Redactor.replacing(findings(in: text), inJSON: text) { kind, found in placeholder(for: kind, unescape(found)) }
+        Redactor.replacing(findings(in: text, isJSON: true), inJSON: text) { kind, found in
+            placeholder(for: kind, unescape(found))
+        }
     }
 
     private func placeholder(for kind: PIIKind, _ value: ArraySlice<UInt8>) -> String {
@@ -50,55 +57,72 @@ public final class ReversibleRedactor {
             let code = KeyedHash.code(key: key, Array(owner.utf8) + [0] + value)
             text = "<\(kind.placeholder):\(Hexadecimal.text(code.prefix(Self.hashBytes)))>"
         }
-        values[text] = String(decoding: value, as: UTF8.self)
-        let isWord = value.allSatisfy { (UInt8(ascii: "a")...UInt8(ascii: "z")).contains($0) }
-        if value.count >= (isWord ? Self.distinctiveWordBytes : Self.distinctiveBytes) {
-            let copy = Array(value)[...]
-            knownKinds[copy] = kind
-            knownLengths[copy.prefix(Self.distinctiveBytes), default: []].insert(copy.count)
-        }
+        let plain = String(decoding: value, as: UTF8.self)
+        if values.updateValue(plain, forKey: text) == nil { remember(plain, as: kind) }
         return text
     }
 
-    private func findings(in text: String) -> [PIIFinding] {
+    private func remember(_ value: String, as kind: PIIKind) {
+        guard value.utf8.count >= Self.distinctiveBytes, !Self.commonWords.contains(value.lowercased()) else { return }
+        if knownStarts.isEmpty { knownStarts = Array(repeating: false, count: 1 << 16) }
+        let escaped = value.map { "\\\"".contains($0) ? "\\\($0)" : "\($0)" }.joined()
+        let ascii = escaped.utf16.map { unit in
+            unit < 0x80
+                ? String(UnicodeScalar(UInt8(unit))) : "\\u" + Hexadecimal.text([UInt8(unit >> 8), UInt8(unit & 0xFF)])
+        }
+        for spelling in [value, escaped, ascii.joined()] {
+            let bytes = Array(spelling.utf8)[...]
+            knownKinds[bytes] = kind
+            knownLengths[bytes.prefix(Self.distinctiveBytes), default: []].insert(bytes.count)
+            knownStarts[Int(bytes[0]) << 8 | Int(bytes[1])] = true
+        }
+    }
+
+    private func findings(in text: String, isJSON: Bool) -> [PIIFinding] {
         let detected = redactor.findings(in: text)
         guard !detected.isEmpty || !knownKinds.isEmpty else { return [] }
         let bytes = Array(text.utf8)
         var findings: [PIIFinding] = []
         var position = 0
         for finding in detected {
-            findings += knownValues(in: bytes[position..<finding.start])
+            findings += knownValues(in: bytes[position..<finding.start], isJSON: isJSON)
             findings +=
                 finding.kind == .privateKey
                 ? Self.lines(ofKey: bytes[finding.range], after: bytes[..<finding.start].last) : [finding]
             position = finding.end
         }
-        return findings + knownValues(in: bytes[position...])
+        return findings + knownValues(in: bytes[position...], isJSON: isJSON)
     }
 
-    private func knownValues(in bytes: ArraySlice<UInt8>) -> [PIIFinding] {
+    private func knownValues(in bytes: ArraySlice<UInt8>, isJSON: Bool) -> [PIIFinding] {
         guard !knownKinds.isEmpty else { return [] }
         var findings: [PIIFinding] = []
         var start = bytes.startIndex
         while start + Self.distinctiveBytes <= bytes.endIndex {
-            if let finding = knownValue(atStartOf: bytes[start...]) {
+            if knownStarts[Int(bytes[start]) << 8 | Int(bytes[start + 1])],
+                let finding = knownValue(at: start, in: bytes)
+            {
                 findings.append(finding)
                 start = finding.end
             } else {
-                start += max(
-                    Self.escapeLength(bytes[start...]), bytes[start...].prefix(while: Self.isAlphanumeric).count, 1)
+                start += isJSON && bytes[start] == UInt8(ascii: "\\") ? max(Self.escapeLength(bytes[start...]), 2) : 1
             }
         }
         return findings
     }
 
-    private func knownValue(atStartOf bytes: ArraySlice<UInt8>) -> PIIFinding? {
-        guard let lengths = knownLengths[bytes.prefix(Self.distinctiveBytes)] else { return nil }
-        for length in lengths.sorted(by: >) where length <= bytes.count {
-            guard let kind = knownKinds[bytes.prefix(length)],
-                bytes.dropFirst(length).first.map(Self.isAlphanumeric) != true
-            else { continue }
-            return PIIFinding(kind: kind, start: bytes.startIndex, end: bytes.startIndex + length, score: 1)
+    private func knownValue(at start: Int, in bytes: ArraySlice<UInt8>) -> PIIFinding? {
+        func splitsNumber(at position: Int) -> Bool {
+            position > bytes.startIndex && position < bytes.endIndex
+                && bytes[position - 1...position].allSatisfy { "0123456789".utf8.contains($0) }
+        }
+        guard let lengths = knownLengths[bytes[start...].prefix(Self.distinctiveBytes)], !splitsNumber(at: start) else {
+            return nil
+        }
+        for end in lengths.sorted(by: >).map({ start + $0 }) where end <= bytes.endIndex && !splitsNumber(at: end) {
+            if let kind = knownKinds[bytes[start..<end]] {
+                return PIIFinding(kind: kind, start: start, end: end, score: 1)
+            }
         }
         return nil
     }

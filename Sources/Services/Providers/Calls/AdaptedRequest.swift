@@ -54,7 +54,7 @@ struct AdaptedRequest: Sendable {
     private mutating func adaptContent(_ dialect: Dialect, _ quirks: ProviderQuirks) {
         if isTranslated, dialect != .openAIResponses { request.mergeSystemMessages() }
         guard request.fileCount > 0 else { return }
-        let readsPDFs = dialect.readsPDFs && quirks.takesImages != false && !request.isMinimal
+        let readsPDFs = dialect.readsPDFs && quirks.takesImages != false
         for position in request.messages.indices {
             for (index, part) in request.messages[position].parts.enumerated() {
                 let omitted: String? =
@@ -167,17 +167,18 @@ struct AdaptedRequest: Sendable {
             throw .refused(
                 .contextLength, "the prompt has about \(request.estimatedTokens) tokens; context_tokens is \(context)")
         }
-        if let asked = request.maximumOutputTokens {
+        let hasOwnLimit = request.answerTokens != nil || request.affordableTokens != nil
+        if let asked = request.maximumOutputTokens ?? (hasOwnLimit ? nil : provider.defaultOutputTokens) {
             var limit = min(asked, provider.maximumOutputTokens ?? .max)
             // Servers reject a limit that does not fit into the context beside the prompt.
             if isTranslated, let context = provider.contextTokens, limit + request.estimatedTokens > context {
                 limit = min(limit, outputTokens(fitting: context))
             }
-            if limit < asked { dropped.append("max_tokens") }
+            if limit < request.maximumOutputTokens ?? 0 { dropped.append("max_tokens") }
             request.maximumOutputTokens = limit
             return
         }
-        guard request.answerTokens != nil || request.affordableTokens != nil else {
+        guard hasOwnLimit else {
             return
         }
         let needed = request.answerTokens.map { $0 + (quirks.reasoningTokens ?? Self.defaultReasoningTokens) }

@@ -57,6 +57,15 @@ struct RequestVariants {
         return true
     }
 
+    /// The limit that the router chose may be what did not fit into the context.
+    mutating func lowerDefaultLimit(of sent: ChatRequest) -> Bool {
+        guard request.maximumOutputTokens == nil, request.answerTokens == nil,
+            sent.maximumOutputTokens ?? 0 > Self.universalOutputTokens
+        else { return false }
+        request.maximumOutputTokens = Self.universalOutputTokens
+        return true
+    }
+
     /// Moves to the next variant, and returns false if there is none.
     mutating func simplify() -> Bool {
         guard !request.isMinimal, request.original?.essentialParameters.isEmpty != false else { return false }

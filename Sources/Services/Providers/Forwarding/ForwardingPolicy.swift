@@ -129,7 +129,7 @@ struct ForwardingPolicy {
             case "audio" where child["id"] != nil: refuse("audio.id")
             default:
                 if Self.storedObjectFields.contains(name), !child.isNull { refuse(name) }
-                if parent.isBinaryData(name, child) { hasOpaqueContent = true }
+                if parent.isBinaryData(name, child) || name == "images" { hasOpaqueContent = true }
                 let namesFile = name.hasSuffix("_url") || isFile && name == "url"
                 if namesFile, let url = child.stringValue { checkFile(url) }
                 checkContent(&child, isFile: namesFile || name == "source")

@@ -1,17 +1,23 @@
 import JSON
 
 extension OriginalRequest {
-    /// Rewrites every string, in unknown fields too, except for signed blocks, binary data and the IDs of calls.
+    private static let openingFields = [
+        "tools", "system", "instructions", "response_format", "output_config", "output_format", "text",
+    ]
+
+    /// Rewrites every string, in unknown fields too, except for signed blocks, files and the IDs of calls.
     /// - Parameter arguments: rewrites the JSON text of a tool call's arguments.
     public mutating func rewrite(text: @escaping (String) -> String, arguments: @escaping (String) -> String) {
         let rewriter = TextRewriter(source: source, text: text, arguments: arguments)
         let conversationField = conversationField
+        // A value is also redacted where it recurs, so the order is that in which the model reads.
         body.editChildren { name, value in
-            if name == conversationField {
-                rewriter.rewriteConversation(&value)
-            } else if name != "model" {
-                rewriter.rewriteAll(&value)
-            }
+            if Self.openingFields.contains(name) { rewriter.rewriteAll(&value) }
+        }
+        body.edit(conversationField) { rewriter.rewriteConversation(&$0) }
+        body.editChildren { name, value in
+            guard name != "model", name != conversationField, !Self.openingFields.contains(name) else { return }
+            if value.objectMembers.isEmpty { rewriter.rewriteAll(&value) } else { rewriter.rewriteArguments(&value) }
         }
         for position in headers.indices { headers[position].value = text(headers[position].value) }
     }
@@ -35,7 +41,7 @@ private struct TextRewriter {
         node.editChildren { _, child in rewriteAll(&child) }
     }
 
-    func rewriteConversation(_ node: inout JSONNode) {
+    func rewriteConversation(_ node: inout JSONNode, isFile: Bool = false) {
         guard !node.isSigned else { return }
         node.editText(text)
         let parent = node
@@ -48,13 +54,17 @@ private struct TextRewriter {
             case "id" where isText && !parent.blockType.isEmpty: break
             case "arguments" where isText: child.editText(arguments)
             case "input" where !isText: rewriteArguments(&child)
-            default: if !parent.isBinaryData(name, child) { rewriteConversation(&child) }
+            default:
+                // The provider fetches a file's URL, which may be signed.
+                let namesFile = name.hasSuffix("_url") || isFile && name == "url"
+                guard !(namesFile && isText), !parent.isBinaryData(name, child) else { return }
+                rewriteConversation(&child, isFile: namesFile || name == "source")
             }
         }
     }
 
     /// As text, the member names give the detector its context, and numbers are checked too.
-    private func rewriteArguments(_ node: inout JSONNode) {
+    func rewriteArguments(_ node: inout JSONNode) {
         let before = String(decoding: node.written(from: source), as: UTF8.self)
         let after = arguments(before)
         if after != before { node = JSONNode(JSONValue.read(Array(after.utf8)) ?? ["input": .string(after)]) }

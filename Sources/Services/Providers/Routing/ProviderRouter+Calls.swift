@@ -74,6 +74,12 @@ extension ProviderRouter {
                     metadata: ["provider": "\(provider.id)", "error": "\(text)"])
                 answer = await call(sent.adapted)
             }
+            if !answer.wasAccepted, case .failure(.refused(.contextLength, _)) = answer.result,
+                variants.lowerDefaultLimit(of: sent.adapted.request)
+            {
+                sent = try variants.prepare(for: provider, learned: learned, hooks: hooks)
+                answer = await call(sent.adapted)
+            }
             answer.changes = RequestChanges(
                 dropped: sent.adapted.dropped + variants.dropped, isRedacted: sent.isRedacted,
                 isForwarded: !sent.adapted.isTranslated, redactedValues: sent.adapted.request.redactedValues)

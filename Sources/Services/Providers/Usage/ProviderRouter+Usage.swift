@@ -20,6 +20,16 @@ extension ProviderRouter {
         state.withLock { $0.book(record) }
     }
 
+    /// For a caller who has left the model open: replaces each model that it may not use by the provider's first that it may.
+    public func chooseAllowedModels(_ options: inout RoutingOptions) {
+        guard !options.account.quotas.isEmpty else { return }
+        let account = options.account
+        for provider in providers
+        where provider.serving(options.models[provider.id]).map(account.allows(chatModelOf:)) != true {
+            options.models[provider.id] = provider.allModels.first(where: account.allows(chatModelOf:))?.model
+        }
+    }
+
     /// The providers that the options choose and the account's limits allow.
     func permittedProviders(_ options: RoutingOptions) -> [ProviderConfiguration] {
         providers(allowedBy: options).filter { options.account.allows(chatModelOf: $0) }
