@@ -1,7 +1,7 @@
 """Several models of one provider, and several deployments of one model."""
 
 from gateway import HELLO, prices
-from harness import NODES, unique
+from harness import NODES, eventually, unique
 
 MODELS = [
     {"model": "small", "images": False, **prices(1, 2)},
@@ -123,3 +123,23 @@ def test_each_configuration_error_is_reported_once_at_its_field(gateway, provide
     assert result.returncode != 0
     for index, (_, field) in enumerate(cases):
         assert result.stderr.count(f"providers[{index}].{field}") == 1, result.stderr
+
+
+def test_a_key_that_may_use_only_a_further_model_gets_that_one(gateway, vendor, provider):
+    settings = provider(models=MODELS)
+    gateway.configure(settings, router={"model_aliases": [f"usual={settings['id']}"]})
+    cluster, user = gateway.cluster, unique("user")
+    cluster.create_user(user, "admin")
+    key = cluster.api("POST", "/auth/api-keys", {"title": "program"}, cluster.token(user))
+    cluster.api("PATCH", f"/usage/limits/keys/{key['key_id']}", {"models": ["large"]})
+
+    def listed(node):
+        return cluster.send("GET", "/v1/models", token=key["key"], url=cluster.node_url(node)).text
+
+    eventually(lambda: not any("usual" in listed(node) for node in NODES), "the limits on every node")
+    headers = {"Authorization": f"Bearer {key['key']}"}
+    statuses = [gateway.chat(model, headers=headers).status_code for model in ("auto", "large", "small", "usual")]
+    assert statuses == [200, 200, 403, 403]
+    cluster.wait_for(cluster.submit("limited", key["key"]))
+    assert len(vendor.calls) > 2
+    assert {call.body["model"] for call in vendor.calls} == {"vendor/large-v1"}
