@@ -57,8 +57,9 @@ struct HeadParser {
     }
 
     private static func parse(statusLine: String) -> ResponseHead? {
-        let parts = statusLine.dropFirst("HTTP/".count).split(separator: " ", maxSplits: 2)
-        guard parts.count >= 2, let version = HTTPVersion(rawValue: String(parts[0])), let status = Int(parts[1]),
+        let parts = statusLine.utf8.dropFirst("HTTP/".utf8.count).split(separator: UInt8(ascii: " "), maxSplits: 2).map
+        { String(Substring($0)) }
+        guard parts.count >= 2, let version = HTTPVersion(rawValue: parts[0]), let status = Int(parts[1]),
             (100...999).contains(status)
         else { return nil }
         return ResponseHead(version: version, status: status, headers: [])

@@ -11,7 +11,7 @@ extension Transfer {
         try easy.set(CURLOPT_PROTOCOLS_STR, "http,https")
         try easy.set(CURLOPT_TCP_KEEPALIVE, 1)
         try configureRoute(easy)
-        try configureTLS(easy)
+        if plan.request.url.endpoint.scheme == .https { try configureTLS(easy) }
         try configureProtocol(easy)
         try configureMethod(easy)
         try configureHeaders(easy)

@@ -7,8 +7,13 @@ public enum Hexadecimal {
 
     /// 16 small digits.
     public static func text(_ value: UInt64) -> String {
-        let digits = String(value, radix: 16)
-        return String(repeating: "0", count: 16 - digits.utf8.count) + digits
+        String(unsafeUninitializedCapacity: 16) { text in
+            for position in 0..<16 {
+                let digit = UInt8(value >> (60 - 4 * position) & 15)
+                text[position] = digit < 10 ? UInt8(ascii: "0") + digit : UInt8(ascii: "a") + digit - 10
+            }
+            return 16
+        }
     }
 
     /// Nil for what is not two digits, small or large, for each of some bytes.

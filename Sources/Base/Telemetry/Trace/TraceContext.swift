@@ -63,7 +63,15 @@ public struct TraceContext: Hashable, Sendable {
 
     /// The `traceparent` header to send, 55 characters.
     public var traceparent: String {
-        "00-\(traceID)-\(spanID)-\(Hexadecimal.text([flags.rawValue]))"
+        var text = "00-"
+        text.reserveCapacity(55)
+        text += Hexadecimal.text(traceID.high)
+        text += Hexadecimal.text(traceID.low)
+        text += "-"
+        text += spanID.description
+        text += flags.rawValue < 0x10 ? "-0" : "-"
+        text += String(flags.rawValue, radix: 16)
+        return text
     }
 
     /// The `tracestate` header to send, nil when there is nothing to say.

@@ -67,6 +67,12 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
 
     package func triggerUserOutboundEvent(context: ChannelHandlerContext, event: Any, promise: EventLoopPromise<Void>?)
     {
+        if let watch = event as? ClientWatch {
+            self.watch = watch
+            if isClientGone { clientIsGone() }
+            promise?.succeed()
+            return
+        }
         if let refusal = event as? Problem { return finish(context, refusal) }
         if let event = event as? StreamedBody.Event {
             isBodyStreamed = event == .began && isReading
@@ -78,12 +84,7 @@ package final class RequestGuard: ChannelDuplexHandler, RemovableChannelHandler 
             promise?.succeed()
             return
         }
-        guard let watch = event as? ClientWatch else {
-            return context.triggerUserOutboundEvent(event, promise: promise)
-        }
-        self.watch = watch
-        if isClientGone { clientIsGone() }
-        promise?.succeed()
+        context.triggerUserOutboundEvent(event, promise: promise)
     }
 
     package func userInboundEventTriggered(context: ChannelHandlerContext, event: Any) {

@@ -76,7 +76,7 @@ struct Responder: RequestHandler {
     }
 
     private func makeCall(_ head: HTTPRequest, _ channel: any Channel) -> Call {
-        var random = SystemRandomNumberGenerator()
+        var random = BatchedRandom()
         let requestID = RequestID.accepting(head.headerFields[.requestID], using: &random)
         let path = head.path ?? "/"
         return Call(

@@ -32,7 +32,7 @@ public struct LeaseToken: Sendable, CustomReflectable {
     }
 
     public init?(_ text: Substring) {
-        guard text.hasPrefix(Self.prefix) else { return nil }
+        guard text.utf8.starts(with: Self.prefix.utf8) else { return nil }
         let parts = text.dropFirst(Self.prefix.count).split(
             separator: "_", maxSplits: 3, omittingEmptySubsequences: false)
         guard parts.count == 4, let revision = UInt64(parts[1], radix: 16), let step = UInt32(parts[2]) else {

@@ -63,7 +63,7 @@ extension ProviderRouter {
         let isOutage = state.withLock { $0.fruitlessRequests >= $0.settings.breaker.failuresInRow }
         var plan = CallPlan(
             candidates.map(\.plan), until: call.end, asksOnce: isOutage,
-            retryTime: call.options.retryTime.map { (.now, $0) }, seed: .random(in: 0 ... .max))
+            retryTime: call.options.retryTime.map { (.now, $0) }, seed: UInt64(truncatingIfNeeded: call.end.hashValue))
         var log = AttemptLog()
         var blame = Blame()
         var asked: [AskedProvider] = []
