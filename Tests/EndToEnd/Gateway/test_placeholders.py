@@ -118,3 +118,14 @@ def test_a_signed_image_url_stays_usable(post, vendor):
     content = [{"type": "image_url", "image_url": {"url": "https://example.org/a.png?key=AKIA" + "MADEUP23" * 2}}]
     assert post("chat", request_for("chat", content, model="chat")).status == 200
     assert vendor.requests[0].body["messages"][0]["content"] == content
+
+
+@pytest.mark.parametrize("stream", [False, True])
+@pytest.mark.parametrize("provider", ["messages", "chat"])
+def test_json_stays_valid_and_a_number_comes_back_as_a_number(post, vendor, provider, stream):
+    text = json.dumps({"card": int(CARD), "as_text": CARD, "quote": '"<'})
+    vendor.respond = lambda request: copy(request, piece_length=1)
+    exchange = post("messages", request_for("messages", text, model=provider, stream=stream))
+    assert exchange.turn() == (text, [{"text": text}])
+    assert json.loads(prompt_of(vendor.requests[0]))["card"].startswith("<CREDIT_CARD:")
+    assert_hidden(vendor)

@@ -38,7 +38,12 @@ def test_system_messages_are_merged_without_changing_the_cached_prefix(post, ven
     items = [{"role": role, "content": text} for role, text in turns]
     assert post("responses", {"model": "chat", "instructions": "A", "input": items}).status == 200
     sent = [(message["role"], message["content"]) for message in vendor.requests[0].body["messages"]]
-    assert sent == [("system", "A\n\nB\n\nC"), ("user", "1"), ("assistant", "2"), ("user", "3\n\n<system>\nD\n</system>")]
+    assert sent == [
+        ("system", "A\n\nB\n\nC"),
+        ("user", "1"),
+        ("assistant", "2"),
+        ("user", "3\n\n<system>\nD\n</system>"),
+    ]
 
 
 def test_what_a_provider_cannot_take_is_adapted_and_named(post, vendor):

@@ -103,5 +103,7 @@ def running_cluster(amas: Path, simulator: Path | None, port: int, *flags: str, 
         cluster.up()
         eventually(lambda: cluster.api("GET", "/users")["users"], "the first user")
         eventually(cluster.has_newest_version, "the state machine version to rise")
-        eventually(lambda: cluster.psql("-c", "SELECT cluster_id FROM projection"), "the migrations", ignoring=(Failure,))
+        eventually(
+            lambda: cluster.psql("-c", "SELECT cluster_id FROM projection"), "the migrations", ignoring=(Failure,)
+        )
         yield cluster

@@ -16,9 +16,12 @@ struct PlaceholderRestorer {
     private static let closings: [[UInt8]] = [">", #"\u003e"#, #"\u003E"#].map { Array($0.utf8) }
     private static let nameBytes = Set("ABCDEFGHIJKLMNOPQRSTUVWXYZ_:0123456789abcdef".utf8)
     private static let longestName = 40
+    /// Marks the placeholder of a JSON number, which was quoted to keep the JSON valid.
+    private static let numberSuffix = ":N>"
 
     private let values: [String: String]
     private let isTextJSON: Bool
+    private let hasNumbers: Bool
     /// The end of each channel, which may be the start of a placeholder.
     private var held: [Channel: [UInt8]] = [:]
 
@@ -27,6 +30,7 @@ struct PlaceholderRestorer {
         guard !changes.redactedValues.isEmpty else { return nil }
         values = changes.redactedValues
         isTextJSON = request.format != .text
+        hasNumbers = values.keys.contains { $0.hasSuffix(Self.numberSuffix) }
     }
 
     /// Returns the text that is now certain. The concatenated results do not depend on the pieces.
@@ -96,7 +100,7 @@ struct PlaceholderRestorer {
     private enum Match {
         case none
         case incomplete
-        case value(String, end: Int)
+        case value(String, end: Int, isNumber: Bool)
     }
 
     private func scan(_ bytes: [UInt8], in channel: Channel) -> (text: String, rest: [UInt8]) {
@@ -109,9 +113,9 @@ struct PlaceholderRestorer {
         var output: [UInt8] = []
         var position = 0
         scanning: while position < bytes.count {
-            switch match(bytes[position...]) {
+            switch matchNumber(bytes[position...], quote: isJSON ? #"\""# : "\"") ?? match(bytes[position...]) {
             case .incomplete: break scanning
-            case .value(let value, let end):
+            case .value(let value, let end, _):
                 output += isJSON ? Array(JSONValue.string(value).written().dropFirst().dropLast()) : Array(value.utf8)
                 position = end
             case .none:
@@ -124,6 +128,22 @@ struct PlaceholderRestorer {
         return (String(decoding: output, as: UTF8.self), Array(bytes[position...]))
     }
 
+    /// Matches the placeholder of a number together with its quotes.
+    private func matchNumber(_ bytes: ArraySlice<UInt8>, quote: String) -> Match? {
+        guard hasNumbers, bytes.starts(with: quote.utf8) else { return nil }
+        let inner = bytes.dropFirst(quote.utf8.count)
+        guard !inner.isEmpty else { return .incomplete }
+        switch match(inner) {
+        case .none, .value(_, _, isNumber: false): return nil
+        case .incomplete: return .incomplete
+        case .value(let value, let end, isNumber: true):
+            if bytes[end...].starts(with: quote.utf8) {
+                return .value(value, end: end + quote.utf8.count, isNumber: true)
+            }
+            return quote.utf8.starts(with: bytes[end...]) ? .incomplete : nil
+        }
+    }
+
     private func match(_ bytes: ArraySlice<UInt8>) -> Match {
         guard bytes.first == UInt8(ascii: "<") || bytes.first == UInt8(ascii: "\\") else { return .none }
         guard let opening = Self.openings.first(where: { bytes.starts(with: $0) }) else {
@@ -134,7 +154,8 @@ struct PlaceholderRestorer {
         guard let closing = Self.closings.first(where: { rest.starts(with: $0) }) else {
             return Self.closings.contains { $0.starts(with: rest) } ? .incomplete : .none
         }
-        guard let value = values["<\(String(decoding: name, as: UTF8.self))>"] else { return .none }
-        return .value(value, end: name.endIndex + closing.count)
+        let placeholder = "<\(String(decoding: name, as: UTF8.self))>"
+        guard let value = values[placeholder] else { return .none }
+        return .value(value, end: name.endIndex + closing.count, isNumber: placeholder.hasSuffix(Self.numberSuffix))
     }
 }

@@ -18,10 +18,17 @@ extension PrivacyPolicy {
                 return request.redacted(text: redactor.redactText(orJSON:), arguments: redactor.redactJSON)
             }
             let reversible = ReversibleRedactor(redactor, key: placeholderKey, owner: owner)
-            var redacted = request.redacted(text: reversible.redact) {
+            var numbers: [String: String] = [:]
+            func redactText(_ text: String) -> String {
+                let redacted = reversible.redact(text)
+                guard redacted != text, Self.isJSON(text), !Self.isJSON(redacted) else { return redacted }
+                let quoted = Self.quotingPlaceholders(in: redacted) { numbers[$1] = reversible.values[$0] }
+                return Self.isJSON(quoted) ? quoted : reversible.redactJSON(text) { $0 }
+            }
+            var redacted = request.redacted(text: redactText) {
                 reversible.redactJSON($0, unescape: Self.unescaped)
             }
-            redacted.redactedValues = reversible.values
+            redacted.redactedValues = reversible.values.merging(numbers) { $1 }
             // A trusted provider has seen the values, and may have quoted them in its reasoning.
             if !trustedProviders.isEmpty {
                 redacted.original?.removeSignedReasoning { !redactor.findings(in: $0).isEmpty }
@@ -32,6 +39,33 @@ extension PrivacyPolicy {
 }
 
 extension PrivacyPolicy {
+    private static func isJSON(_ text: String) -> Bool {
+        text.contains { "{[".contains($0) } && JSONValue.read(Array(text.utf8)) != nil
+    }
+
+    /// Turns each placeholder that has replaced a number into a string. Its suffix `:N` lets the gateway remove the
+    /// quotes again.
+    private static func quotingPlaceholders(in json: String, renamed: (_ old: String, _ new: String) -> Void) -> String
+    {
+        var output: [UInt8] = []
+        var rest = Array(json.utf8)[...]
+        var isInString = false
+        while let byte = rest.first {
+            if !isInString, byte == UInt8(ascii: "<"), let end = rest.firstIndex(of: UInt8(ascii: ">")) {
+                let opening = String(decoding: rest[..<end], as: UTF8.self)
+                renamed("\(opening)>", "\(opening):N>")
+                output += "\"\(opening):N>\"".utf8
+                rest = rest[(end + 1)...]
+                continue
+            }
+            if byte == UInt8(ascii: "\"") { isInString.toggle() }
+            let count = byte == UInt8(ascii: "\\") ? 2 : 1
+            output += rest.prefix(count)
+            rest = rest.dropFirst(count)
+        }
+        return String(decoding: output, as: UTF8.self)
+    }
+
     private static func unescaped(_ part: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         let quote = [UInt8(ascii: "\"")]
         return JSONValue.read(quote + part + quote)?.stringValue.map { Array($0.utf8)[...] } ?? part

@@ -38,8 +38,8 @@ struct PrivacyTests {
                 #expect(try await nodes.post(1, "/v1/chat/completions", body).status == 200)
                 let sent = try await model.lastRequest()
                 #expect(sent["stream"] == .bool(isStream))
-                #expect(
-                    sent["messages"]?.arrayValue?.last?["content"] == "Charge <CREDIT_CARD> of john@example.com.")
+                let content = sent["messages"]?.arrayValue?.last?["content"]?.stringValue
+                #expect(content?.replacing(/:[0-9a-f]{16}>/, with: ">") == "Charge <CREDIT_CARD> of john@example.com.")
                 #expect(try !text(sent).contains(Self.card))
             }
         }
@@ -55,7 +55,9 @@ struct PrivacyTests {
             let reply = try await connection.request("POST", "/v1/responses", body: body, key: TestNodes.key)
             #expect(reply.headers["x-amas-redacted"] == "true")
             let sent = try await model.lastRequest()["messages"]?.arrayValue?.last?["content"]
-            #expect(sent?.stringValue == #"{"id":\#(Self.card),"paid_with":"<CREDIT_CARD>"}"#)
+            #expect(
+                sent?.stringValue?.replacing(/:[0-9a-f]{16}:N>/, with: ">")
+                    == #"{"id":\#(Self.card),"paid_with":"<CREDIT_CARD>"}"#)
         }
     }
 
