@@ -334,11 +334,18 @@ struct ProjectionTests {
 
     @Test("a statement waits for a migration that is due")
     func migrationIsDue() async throws {
-        try await Database.with(machineVersion: 1) { database in
+        try await Database.with { database in
             let cluster = try #require(ClusterIdentity(try LoggedState().state))
             let files = PostgresFiles(pool: database.pool) { cluster }
+            // Renaming imitates a migration, whose duration would depend on the machine's load.
+            for table in ["schema_migrations", "files"] {
+                _ = try await database.writer.query("ALTER TABLE \(table) RENAME TO due_\(table)")
+            }
             async let uploads = files.uploads(tenant: "default", owner: "olga")
-            try await StorageSchema.migrate(database.writer)
+            try await Task.sleep(for: .milliseconds(200))
+            for table in ["files", "schema_migrations"] {
+                _ = try await database.writer.query("ALTER TABLE due_\(table) RENAME TO \(table)")
+            }
             #expect(try await uploads.isEmpty)
         }
     }
