@@ -23,7 +23,7 @@ public struct RoutingOptions: Sendable {
     public var maximumCost: MicroUSD?
     /// A request without an output limit gets one if its longest response would cost more than this.
     public var hardCostLimit: MicroUSD?
-    /// How old an answer to the same request may be; nil: it is asked anew, and not kept.
+    /// The maximum age of a cached response to the same request. Nil bypasses the cache.
     public var cacheLifetime: Duration?
 
     public init(account: SpendingAccount, budget: Duration = .seconds(60)) {
