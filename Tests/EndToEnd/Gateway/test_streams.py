@@ -2,6 +2,7 @@
 
 import itertools
 import threading
+import uuid
 
 import pytest
 from dialects import PATHS, RENDERERS, Turn, deltas_of, read_stream, request_for
@@ -101,3 +102,21 @@ def test_the_finish_reason_waits_for_the_token_counts(post, vendor):
     threading.Timer(0.5, release.set).start()
     next(event for event in exchange.events() if event["choices"][0]["finish_reason"])
     assert release.is_set()
+
+
+@pytest.mark.parametrize("has_output", [False, True])
+def test_a_failed_stream_is_booked_at_its_reported_input(post, vendor, cluster, has_output):
+    _, events = RENDERERS["messages"](Turn("Half of it"))
+    events[0]["message"]["usage"] = {"input_tokens": 77, "output_tokens": 1}
+    release = threading.Event()
+    error = {"type": "error", "error": {"type": "api_error", "message": "Internal error"}}
+    failures = [(None, [*events[:3], release, error] if has_output else [events[0], error])]
+    vendor.respond = lambda _: failures.pop() if failures else Turn("ok")
+    tag = uuid.uuid4().hex
+    body = request_for("messages", "A long prompt. " * 200, model="messages", stream=True)
+    exchange = post("messages", body, {"X-Amas-Tags": tag})
+    release.set()
+    exchange.response.read()
+    path = f"/usage/calls?tag={tag}&status=server_error"
+    calls = eventually(lambda: cluster.api("GET", path)["calls"], "the row in the ledger")
+    assert [call["input_tokens"] for call in calls] == [77]

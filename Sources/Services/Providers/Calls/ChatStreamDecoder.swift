@@ -21,6 +21,8 @@ public struct ChatStreamDecoder: Sendable {
     /// The calls for which no argument text has arrived.
     private var callsWithoutArguments: [Int] = []
     private var hasContent = false
+    /// The last counts that the provider has reported.
+    private(set) var usage: TokenUsage?
     private var finish = FinishReason.missing
     /// The end mark has come, or the body was one whole answer.
     private var hasEnded = false
@@ -144,7 +146,8 @@ public struct ChatStreamDecoder: Sendable {
         case .finish(let reason):
             finish = reason
             if let failure = ProviderFailure(reason, hasContent: true, mayBeEmpty: mayBeEmpty) { throw failure }
-        case .text, .reasoning, .refusal, .model, .usage, .original: break
+        case .usage(let counts): usage = counts
+        case .text, .reasoning, .refusal, .model, .original: break
         }
         return event
     }

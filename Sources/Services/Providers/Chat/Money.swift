@@ -59,10 +59,10 @@ public struct TokenUsage: Sendable, Hashable {
 
     private static let greatestCount = 1_000_000_000
 
-    /// With at least the counts of an estimate.
+    /// With at least the output of an estimate. Its input replaces only a placeholder, which is 0 or 1.
     func raised(to estimate: TokenUsage) -> TokenUsage {
         TokenUsage(
-            input: max(input, estimate.input), output: max(output, estimate.output), cachedInput: cachedInput,
+            input: input > 1 ? input : estimate.input, output: max(output, estimate.output), cachedInput: cachedInput,
             reasoning: reasoning, cacheWrite: cacheWrite, longCacheWrite: longCacheWrite)
     }
 

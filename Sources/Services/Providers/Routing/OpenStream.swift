@@ -24,34 +24,34 @@ final class OpenStream: Sendable {
     /// The provider's time begins when it is asked, not while the request waits for its turn here.
     /// - Parameters:
     ///   - mayBeEmpty: see ``ProviderFailure/init(_:hasContent:mayBeEmpty:)``.
-    ///   - accepted: called when the provider has responded with a 2xx status.
     ///   - end: when nobody waits for a word any more, however soon the answer began.
     static func open(
         _ request: EgressRequest, _ provider: ProviderConfiguration, _ key: ProviderKey?, mayBeEmpty: EmptyEndings,
         stops: [String] = [], isForwarded: Bool = false,
-        client: EgressClient, limits: ProviderLimits, until end: ContinuousClock.Instant, accepted: () -> Void = {}
-    ) async throws(ProviderFailure) -> OpenStream {
+        client: EgressClient, limits: ProviderLimits, until end: ContinuousClock.Instant
+    ) async -> ProviderCall.Answer<OpenStream> {
         let response: EgressResponse
         do {
             response = try await client.send(request)
         } catch {
-            throw ProviderFailure(error)
+            return ProviderCall.Answer(result: .failure(ProviderFailure(error)))
         }
         guard (200..<300).contains(response.status) else {
-            throw await failure(response, provider, key, limits)
+
+            return await ProviderCall.Answer(result: .failure(failure(response, provider, key, limits)))
         }
-        accepted()
         let decoder = ChatStreamDecoder(
             provider, mayBeEmpty: mayBeEmpty, stops: stops, isForwarded: isForwarded, limits: limits)
         let body = response.body
         // Comments that keep the connection alive are no words.
         let last = min(ContinuousClock.now + request.deadlines.firstByte, end)
-        let result = await withTaskGroup(of: Result<OpenStream, ProviderFailure>?.self) { group in
+        return await withTaskGroup(of: ProviderCall.Answer<OpenStream>?.self) { group in
             group.addTask {
+                var decoder = decoder
                 do throws(ProviderFailure) {
-                    return .success(try await begin(body, decoder))
+                    return try await ProviderCall.Answer(result: .success(begin(body, &decoder)), wasAccepted: true)
                 } catch {
-                    return .failure(error)
+                    return ProviderCall.Answer(result: .failure(error), usage: decoder.usage, wasAccepted: true)
                 }
             }
             group.addTask {
@@ -60,15 +60,17 @@ final class OpenStream: Sendable {
             }
             let first = await group.next() ?? nil
             group.cancelAll()
-            return first ?? .failure(.retryable(.timeout(.firstByte), "timed out (first token)"))
+            if let first { return first }
+            let interrupted = await group.next() ?? nil
+            return ProviderCall.Answer(
+                result: .failure(.retryable(.timeout(.firstByte), "timed out (first token)")),
+                usage: interrupted?.usage, wasAccepted: true)
         }
-        return try result.get()
     }
 
     private static func begin(
-        _ body: EgressBody, _ decoder: ChatStreamDecoder
+        _ body: EgressBody, _ decoder: inout ChatStreamDecoder
     ) async throws(ProviderFailure) -> OpenStream {
-        var decoder = decoder
         var events: [ChatEvent] = []
         // The decoder says what is wrong with an answer that ends without a word.
         while !decoder.hasHiddenOutput, !events.contains(where: \.isWord), let more = try await next(body, &decoder) {

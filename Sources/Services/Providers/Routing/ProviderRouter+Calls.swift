@@ -35,17 +35,15 @@ extension ProviderRouter {
     ) async -> ProviderCall.Answer<OpenStream> {
         let provider = provider.withResponsesDialect(for: request) ?? provider
         return await send(request, to: provider, isStream: true) { adapted in
-            var wasAccepted = false
             do throws(ProviderFailure) {
                 let call = try ProviderCall.chat(
                     adapted.request, to: provider, key: key, isStream: true, deadlines: deadlines, limits: limits)
-                let stream = try await OpenStream.open(
+                return await OpenStream.open(
                     call, provider, key, mayBeEmpty: adapted.emptyEndings(of: request), stops: adapted.ownStops,
                     isForwarded: !adapted.isTranslated, client: client,
-                    limits: limits, until: end, accepted: { wasAccepted = true })
-                return ProviderCall.Answer(result: .success(stream), wasAccepted: true)
+                    limits: limits, until: end)
             } catch {
-                return ProviderCall.Answer(result: .failure(error), wasAccepted: wasAccepted)
+                return ProviderCall.Answer(result: .failure(error))
             }
         }
     }

@@ -61,8 +61,8 @@ extension ProviderRouter {
     /// By which a deadline may be early or late.
     private static let timerSlack: Duration = .milliseconds(50)
 
-    /// What a failed call is booked at: nothing if the provider rejected it or never received it, else the greater of
-    /// its reported counts and our estimate.
+    /// What a failed call is booked at: nothing if the provider rejected it or never received it, else its reported
+    /// counts, or our estimate.
     func billedUsage<Value>(
         of answer: ProviderCall.Answer<Value>, _ failure: ProviderFailure, _ call: RoutedCall
     ) -> TokenUsage? {
