@@ -16,6 +16,10 @@ package struct ModelCall: Sendable {
     package var cost = MicroUSD.zero
     package var error: String?
     package var response: ChatMessage?
+    /// The call got a stored response.
+    package var isReplayed = false
+    /// An earlier attempt made a different request at this point.
+    package var isChanged = false
 
     package init(_ attempts: [Providers.ProviderAttempt], since start: ContinuousClock.Instant) {
         duration = ContinuousClock.now - start

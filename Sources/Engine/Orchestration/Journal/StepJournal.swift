@@ -35,10 +35,12 @@ public struct StepJournal: Sendable {
                     json.field("output", call.usage.output)
                 })
             json.field("cost_usd", decimal: UInt64(clamping: call.cost.amount), digits: 6)
+            if call.isReplayed { json.field("replayed", true) }
+            if call.isChanged { json.field("changed", true) }
             json.field("provider_attempts", raw: try? AgentJSON.encode(attempts))
             json.field("error", call.error.map { policy.redacted($0, cutTo: Self.errorBytes) })
         }
-        if recordsPrompts {
+        if recordsPrompts, !call.isReplayed {
             let messages = prompt().map(id(of:))
             entry.setContent { json in
                 json.field("prompt", strings: messages)

@@ -10,8 +10,7 @@ extension ClientDialect {
         ClientDialect(
             pathPrefix: "/v1/",
             authorization: { call in
-                // Anthropic's SDKs send the key in a header of its own.
-                let credential = call.header(.authorization) ?? call.header(.apiKey).map { "Bearer \($0)" }
+                let credential = call.modelCredential
                 // A worker may use its lease here before this node has applied the claim.
                 if let lease = LeaseToken(authorization: credential) {
                     _ = try? await cluster.read(.session(lease.revision))
@@ -19,6 +18,11 @@ extension ClientDialect {
                 return credential
             }, writeError: { problem, json in problem.openAIError(&json) })
     }
+}
+
+extension Call {
+    /// Anthropic's SDKs send the key in a header of its own.
+    var modelCredential: String? { header(.authorization) ?? header(.apiKey).map { "Bearer \($0)" } }
 }
 
 extension RouteTraits {
@@ -62,5 +66,8 @@ extension HTTPField.Name {
     static let amasCost = known("X-Amas-Cost-USD")
     static let amasDropped = known("X-Amas-Dropped-Parameters")
     static let amasRedacted = known("X-Amas-Redacted")
+    static let amasCheckpoint = known("X-Amas-Checkpoint")
+    static let amasBranch = known("X-Amas-Branch")
+    static let amasReplayed = known("X-Amas-Replayed")
     static let apiKey = known("X-Api-Key")
 }

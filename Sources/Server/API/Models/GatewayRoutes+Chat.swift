@@ -5,10 +5,16 @@ import JSON
 import Providers
 import Telemetry
 
-// The cluster as one model, for clients of the OpenAI API. Nothing here touches the log: it works without a quorum.
+// The cluster as one model, for clients of the OpenAI API. Only calls with a lease need a quorum.
 extension GatewayRoutes {
     /// `POST /v1/chat/completions`, `/v1/responses` and `/v1/messages`
     func chat<Format: ClientFormat>(_ call: Call, as type: Format.Type) async throws(Problem) -> Answer {
+        try await replaying(call) { replayable async throws(Problem) in try await complete(call, as: type, replayable) }
+    }
+
+    private func complete<Format: ClientFormat>(_ call: Call, as type: Format.Type, _ replayable: ReplayableCall?)
+        async throws(Problem) -> Answer
+    {
         let (format, request) = try await read(call, as: type)
         let choice = try ModelChoice(request.model, among: router.providers, aliases: router.settings.aliases) {
             $0.chatModels
@@ -17,10 +23,13 @@ extension GatewayRoutes {
         options.affinity = request.affinity
         if choice.providers == nil { router.chooseAllowedModels(&options) }
         try requireEssentialParameters(of: request, options)
-        let meter = try await TaskMeter(call, on: cluster, journal: journal, prompt: request.chat.messages, &options) {
+        let meter = try await TaskMeter(
+            call, on: cluster, journal: journal, prompt: request.chat.messages, replayable: replayable, &options
+        ) {
             router.estimatedCosts(of: request.chat, $0)
         }
         let identity = ResponseIdentity(id: call.requestID.rawValue, created: clock().microsecondsSince1970 / 1_000_000)
+        var completion: RoutedAnswer<ChatCompletion>
         do throws(RoutingError) {
             if request.isStream {
                 let opened = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
@@ -28,17 +37,19 @@ extension GatewayRoutes {
                 }
                 return stream(opened, format, identity, redacting(meter, request, opened.provider, opened.changes))
             }
-            var completion = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
+            completion = try await meter.whileLeased { [router, options] () async throws(RoutingError) in
                 try await router.complete(request.chat, options)
             }
-            await redacting(meter, request, completion.provider, completion.changes)?.book(
-                completion, model: completion.value.model, response: completion.value)
-            if request.takesOneToolCall { completion.value.toolCalls = Array(completion.value.toolCalls.prefix(1)) }
-            if !completion.changes.isForwarded { completion.changes.dropped += request.dropped }
-            return described(.json(format.body(of: completion, identity)), completion)
         } catch {
             throw await meter?.book(error) ?? Problem(error, of: router)
         }
+        await redacting(meter, request, completion.provider, completion.changes)?.book(
+            completion, model: completion.value.model, response: completion.value)
+        if request.takesOneToolCall { completion.value.toolCalls = Array(completion.value.toolCalls.prefix(1)) }
+        if !completion.changes.isForwarded { completion.changes.dropped += request.dropped }
+        let body = format.body(of: completion, identity)
+        try await replayable?.store(body, isStream: false, provider: completion.provider, model: completion.value.model)
+        return described(.json(body), completion)
     }
 
     /// `POST /v1/messages/count_tokens`

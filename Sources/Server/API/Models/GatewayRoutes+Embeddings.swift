@@ -6,6 +6,10 @@ import Providers
 extension GatewayRoutes {
     /// `POST /v1/embeddings`
     func embed(_ call: Call) async throws(Problem) -> Answer {
+        try await replaying(call) { replayable async throws(Problem) in try await createEmbeddings(call, replayable) }
+    }
+
+    private func createEmbeddings(_ call: Call, _ replayable: ReplayableCall?) async throws(Problem) -> Answer {
         var model = ModelChoice.automatic
         var request = EmbeddingRequest([])
         var isBase64 = false
@@ -30,16 +34,16 @@ extension GatewayRoutes {
         let configured = router.providers
         let named = options.providers?.compactMap { id in configured.first { $0.id == id } }
         options.providers = Self.makersOfEqualVectors(among: named ?? configured)
-        let meter = try await TaskMeter(call, on: cluster, journal: journal, prompt: [], &options) {
+        let meter = try await TaskMeter(
+            call, on: cluster, journal: journal, prompt: [], replayable: replayable, &options
+        ) {
             router.estimatedCosts(of: request, $0)
         }
+        var routed: RoutedAnswer<Embeddings>
         do throws(RoutingError) {
-            var routed = try await meter.whileLeased { [router, request, options] () async throws(RoutingError) in
+            routed = try await meter.whileLeased { [router, request, options] () async throws(RoutingError) in
                 try await router.embed(request, options)
             }
-            await meter?.book(routed, model: routed.value.model, response: nil)
-            routed.changes.dropped = dropped
-            return described(.json(Self.document(routed.value, isBase64: isBase64)), routed)
         } catch {
             let refusal = await meter?.book(error)
             if case .invalidRequest(let text) = error, !request.tokens.isEmpty {
@@ -47,6 +51,11 @@ extension GatewayRoutes {
             }
             throw refusal ?? Problem(error, of: router)
         }
+        await meter?.book(routed, model: routed.value.model, response: nil)
+        routed.changes.dropped = dropped
+        let body = Self.document(routed.value, isBase64: isBase64)
+        try await replayable?.store(body, isStream: false, provider: routed.provider, model: routed.value.model)
+        return described(.json(body), routed)
     }
 
     /// A text, an array of token IDs, or an array of either.

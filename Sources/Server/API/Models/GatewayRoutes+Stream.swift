@@ -38,6 +38,8 @@ extension GatewayRoutes {
         to write: ([UInt8]) async throws -> Void
     ) async throws {
         var response = meter?.recordsResponse == true ? ChatCompletion() : nil
+        let replayable = meter?.replayable
+        var sent: [UInt8] = []
         let ending: [UInt8]
         do {
             while let events = try await meter.whileLeased({ () async throws(ProviderFailure) in
@@ -45,6 +47,7 @@ extension GatewayRoutes {
             }) {
                 for event in events { response?.append(event) }
                 let text = encoder.encode(events)
+                if replayable != nil, sent.count <= ReplayableCall.responseBytes { sent += text }
                 if !text.isEmpty { try await write(text) }
             }
             ending = try encoder.end(usage: stream.usage)
@@ -68,6 +71,11 @@ extension GatewayRoutes {
             return try await write(encoder.fail(problem))
         }
         await meter?.book(stream, response: response, interruption: nil)
+        do throws(Problem) {
+            try await replayable?.store(sent + ending, isStream: true, provider: stream.provider, model: stream.model)
+        } catch {
+            return try await write(encoder.fail(error))
+        }
         try await write(ending)
     }
 }

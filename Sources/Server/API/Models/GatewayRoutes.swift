@@ -3,12 +3,28 @@ import Access
 import HTTPTypes
 import Orchestration
 import Providers
+import Storage
+import Telemetry
+import Workers
 
 /// The cluster as one model provider, for clients of the OpenAI and Anthropic APIs.
 struct GatewayRoutes: RouteGroup, RequestHandler {
     let context: APIContext
     let router: ProviderRouter
     let journal: JournalRecorder
+    let values: ValueStore?
+    let replayOutcomes: CounterFamily
+
+    init(_ context: APIContext, router: ProviderRouter, journal: JournalRecorder, files: FileStore?) {
+        self.context = context
+        self.router = router
+        self.journal = journal
+        values = files.map { ValueStore(files: $0, vault: journal.policy.vault) }
+        replayOutcomes = context.registry.counters(
+            "amas_worker_model_calls_total",
+            help: "Finished model calls of agents with replay_model_calls through this node, by outcome.",
+            labels: [.known("outcome", ["stored", "replayed", "changed"])])
+    }
 
     var parameters: [ParameterDescription] {
         [
@@ -21,6 +37,14 @@ struct GatewayRoutes: RouteGroup, RequestHandler {
                 "X-Amas-Timeout",
                 "Total timeout in seconds for all attempts. Default: \(Schemas.limits.modelDefaultSeconds).",
                 Schemas.whole(1...Int(Schemas.limits.modelSeconds))),
+            .init(
+                "X-Amas-Checkpoint",
+                "With `replay_model_calls`: the percent-encoded name of the checkpoint whose function makes the call.",
+                Schemas.string),
+            .init(
+                "X-Amas-Branch",
+                "With `replay_model_calls`: identifies one of several parallel callers in every attempt.",
+                Schemas.string),
         ] + UsageHeaders.descriptions
     }
 
@@ -31,7 +55,10 @@ struct GatewayRoutes: RouteGroup, RequestHandler {
     var schemas: [NamedSchema] { Schemas.models }
 
     var routes: [Route] {
-        let options = ["X-Amas-Cache", "X-Amas-Budget-USD", "X-Amas-Timeout", "X-Amas-Tags", "X-Amas-Team"]
+        let options = [
+            "X-Amas-Cache", "X-Amas-Budget-USD", "X-Amas-Timeout", "X-Amas-Tags", "X-Amas-Team", "X-Amas-Checkpoint",
+            "X-Amas-Branch",
+        ]
         let lookup = RouteTraits(dialect: .modelClients(of: cluster))
         var modelCall = RouteTraits.modelCall(limits)
         modelCall.dialect = lookup.dialect

@@ -23,6 +23,8 @@ struct TaskMeter: Sendable {
     private let holder: StepHolder
     private let journal: StepJournal?
     var prompt: [ChatMessage]
+    /// Nil unless the response must be stored.
+    let replayable: ReplayableCall?
     private var start = ContinuousClock.now
     /// 0 without one.
     private var reservation: UInt64 = 0
@@ -36,13 +38,13 @@ struct TaskMeter: Sendable {
         return problem
     }
 
-    private static let ended = Problem(.unauthenticated, "the lease has ended, so its model call was closed")
+    static let ended = Problem(.unauthenticated, "the lease has ended, so its model call was closed")
 
     /// Nil for every other credential. A meter must be booked, which frees its reservation.
     /// - Parameter costs: what the call would cost at each provider that may get it.
     init?(
         _ call: Call, on cluster: any ClusterService, journal: JournalRecorder, prompt: [ChatMessage],
-        _ options: inout RoutingOptions, costs: (RoutingOptions) -> [CostEstimate]
+        replayable: ReplayableCall?, _ options: inout RoutingOptions, costs: (RoutingOptions) -> [CostEstimate]
     ) async throws(Problem) {
         guard case .lease(let id, let step) = call.caller.credential, let key = TaskKey(tenant: call.tenant, id: id)
         else {
@@ -54,6 +56,7 @@ struct TaskMeter: Sendable {
         self.cluster = cluster
         self.key = key
         self.prompt = prompt
+        self.replayable = replayable
         self.journal = journal.journal(ofStep: step, attempt: job.claims, of: key)
         holder = .with { holder in
             holder.taskID = id
@@ -201,6 +204,7 @@ struct TaskMeter: Sendable {
     private func book(_ call: ModelCall, response: ChatCompletion?) async {
         var call = call
         call.response = response.map { ChatMessage(.assistant, $0.refusal ?? $0.text, toolCalls: $0.toolCalls) }
+        call.isChanged = replayable?.superseded != nil
         journal?.record(call, prompt: prompt)
         guard call.usage.input + call.usage.output > 0 || call.cost > .zero || reservation != 0 else { return }
         var command = UsageReported()

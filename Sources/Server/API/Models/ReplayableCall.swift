@@ -1,0 +1,184 @@
+import APICore
+import ClusterState
+import Digests
+import FoundationEssentials
+import HTTPTypes
+import Orchestration
+import Providers
+import RaftServer
+import SwiftProtobuf
+import Telemetry
+import Workers
+
+/// A model call of an agent with `replay_model_calls`: it gets a stored response, or stores the one that it pays for.
+struct ReplayableCall: Sendable {
+    static let responseBytes = 128 << 20
+    /// How long a call leaves a response to the branch that had it. Branches that share a queue never come for theirs.
+    private static let firstBranchWait = Duration.seconds(2)
+    private static let laterBranchWait = Duration.milliseconds(100)
+    private static let branchPoll = Duration.milliseconds(25)
+    /// A response has been paid for, so it waits this long for a leader or the file store.
+    private static let storeTimeout = Duration.seconds(120)
+    private static let storeBackoff = Duration.milliseconds(500)
+
+    let cluster: any ClusterService
+    let values: ValueStore?
+    let journal: StepJournal?
+    let outcomes: CounterFamily
+    let key: TaskKey
+    let holder: StepHolder
+    let identity: ModelCallIdentity
+    /// The response that an earlier attempt got at this point, to a different request.
+    var superseded: String?
+
+    // MARK: Replaying
+
+    /// Returns nil if the call must go to a provider.
+    func replay() async throws(Problem) -> Answer? {
+        let start = ContinuousClock.now
+        guard let occurrence = try await take() else { return nil }
+        let bytes = try await content(of: try row(at: occurrence))
+        guard let stored = try? StoredModelResponse(serializedBytes: bytes), let body = try? stored.body.decoded()
+        else {
+            throw Problem(.valueLost, "the stored response to this model call is damaged")
+        }
+        var entry = ModelCall([], since: start)
+        entry.provider = stored.provider
+        entry.model = stored.model
+        entry.isReplayed = true
+        journal?.record(entry, prompt: [])
+        outcomes.with("replayed").increment()
+
+        var answer = Answer.json(body)
+        if stored.isStream { answer.headers[.contentType] = "text/event-stream" }
+        answer.headers[.amasProvider] = stored.provider
+        answer.headers[.amasAttempts] = "0"
+        answer.headers[.amasCost] = "0"
+        answer.headers[.amasReplayed] = "true"
+        return answer
+    }
+
+    /// Returns the occurrence that the log has given to this call.
+    private func take() async throws(Problem) -> UInt64? {
+        // Another node may have stored the response to this very call a moment ago.
+        let lease = try await cluster.newest().task(key)?.record.job(ofStep: holder.step)?.lease
+        let wait = lease?.hasMovedModelCalls == true ? Self.laterBranchWait : Self.firstBranchWait
+        let deadline = ContinuousClock.now + wait
+        var command = ModelResponseTaken()
+        command.holder = holder
+        command.request = identity.request
+        command.caller = identity.caller
+        while let match = cluster.state.modelResponse(
+            to: identity.request, for: identity.caller, of: key, step: holder.step)
+        {
+            command.acceptsOtherBranch = ContinuousClock.now >= deadline
+            if match.kind != .otherBranch || command.acceptsOtherBranch {
+                let occurrence = try await commit(.modelResponseTaken(command))
+                if occurrence > 0 { return occurrence }
+            }
+            try? await Task.sleep(for: Self.branchPoll)
+        }
+        return nil
+    }
+
+    private func content(of row: CheckpointRecord) async throws(Problem) -> [UInt8] {
+        guard row.details.hasFile else { return try await cluster.state.bytes(of: row.value) }
+        guard let values else { throw Problem(.storeUnavailable, "this node has no file store") }
+        return try await values.offLoop { try await $0.checkpoint(row.details.file, of: key) }
+    }
+
+    // MARK: Storing
+
+    /// Finishes even if the client has gone. After an error, the client must not get the end of the response.
+    func store(_ body: [UInt8], isStream: Bool, provider: ProviderID, model: String) async throws(Problem) {
+        guard body.count <= Self.responseBytes else { throw Self.overLimit }
+        try await Problem.offLoop {
+            var response = StoredModelResponse()
+            response.body = Payload(bytes: body)
+            response.isStream = isStream
+            response.provider = provider.text
+            response.model = model
+            let bytes: [UInt8] = try response.serializedBytes()
+            try await storeRetrying(bytes)
+        }
+        outcomes.with(superseded == nil ? "stored" : "changed").increment()
+    }
+
+    private func storeRetrying(_ bytes: [UInt8]) async throws(Problem) {
+        guard bytes.count <= Limits.version1.valueBytes else { throw Self.overLimit }
+        let deadline = ContinuousClock.now + Self.storeTimeout
+        var file: ValueFile?
+        var isLogFull = false
+        var stored: CheckpointRecord?
+        while stored == nil {
+            do throws(Problem) {
+                if file == nil { file = try await fileIfNeeded(for: bytes, isLogFull: isLogFull) }
+                stored = try await save(bytes, in: file)
+            } catch {
+                if error.code == .tooLarge, file == nil, !isLogFull {
+                    isLogFull = true
+                    continue
+                }
+                // A file that no row names goes with its task.
+                guard error.code.status >= 500, ContinuousClock.now < deadline else { throw error }
+                try? await Task.sleep(for: Self.storeBackoff)
+            }
+        }
+        let digest = Data(Digest.sha256(bytes))
+        guard stored?.value.sha256 == digest || stored?.details.file.sha256 == digest else {
+            throw Problem(
+                .outcomeUnknown, "a call with the same Idempotency-Key finished first; repeat it for its response")
+        }
+    }
+
+    private func fileIfNeeded(for bytes: [UInt8], isLogFull: Bool) async throws(Problem) -> ValueFile? {
+        guard let task = cluster.state.task(key) else { throw TaskMeter.ended }
+        guard let values, isLogFull || ValueStore.needsFile(checkpointOf: bytes.count, in: task.record) else {
+            return nil
+        }
+        return try await values.file(forCheckpoint: bytes, of: task)
+    }
+
+    private func save(_ bytes: [UInt8], in file: ValueFile?) async throws(Problem) -> CheckpointRecord {
+        var command = ModelResponseSaved()
+        command.supersedes = superseded ?? ""
+        command.checkpoint.holder = holder
+        command.checkpoint.name = identity.request
+        command.checkpoint.details.modelCaller = identity.caller
+        if let file {
+            command.checkpoint.details.file = file
+        } else {
+            command.checkpoint.value = Payload(bytes: bytes)
+        }
+        return try row(at: try await commit(.modelResponseSaved(command)))
+    }
+
+    // MARK: The log
+
+    private static let overLimit = Problem(
+        .tooLarge,
+        "replay_model_calls cannot store the response: it exceeds the limits on the task's checkpoints; "
+            + "split the work into child tasks")
+
+    private func row(at occurrence: UInt64) throws(Problem) -> CheckpointRecord {
+        let name = ModelResponseMatch.name(of: identity.request, occurrence: occurrence)
+        guard let row = cluster.state.checkpoint(name, of: key, step: holder.step) else { throw TaskMeter.ended }
+        return row
+    }
+
+    private func commit(_ body: Command.OneOf_Body) async throws(Problem) -> UInt64 {
+        let outcome: Outcome
+        do throws(RequestError) {
+            outcome = try await cluster.propose(body, tenant: key.tenant, act: nil)
+        } catch {
+            throw Problem(write: error)
+        }
+        switch outcome {
+        case .done(let count): return count
+        case .rejected(.fenced): throw TaskMeter.ended
+        case .rejected(.tooLarge), .rejected(.tooMany): throw Self.overLimit
+        case .rejected(let rejection): throw Problem(rejection)
+        case .task, .replayed: throw Problem(.internal)
+        }
+    }
+}
