@@ -41,7 +41,7 @@ package struct BaseAPI: Sendable {
             FindingRoutes(context: context, tasks: tasks, files: services.files),
             DeadLetterRoutes(context: context, commands: commands),
             ErrorGroupRoutes(context: context, store: services.history?.tasks),
-            GatewayRoutes(context: context, router: services.router, journal: services.journal),
+            GatewayRoutes(context, router: services.router, journal: services.journal, files: services.files),
             ProviderRoutes(context: context, router: services.router, catalogue: services.catalogue),
             ProviderChecks(context: context, router: services.router),
             AgentRoutes(

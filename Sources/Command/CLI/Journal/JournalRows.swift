@@ -86,6 +86,8 @@ struct JournalRows {
         var what = "model call \(entry["name"])"
         if !entry["provider"].isEmpty { what += " at \(entry["provider"])" }
         what += " \(entry["status"])\(entry.after)\(Self.usage(entry.value))"
+        if entry.value["replayed"]?.boolValue == true { what += ", replayed" }
+        if entry.value["changed"]?.boolValue == true { what += ", request changed and paid again" }
         // One successful attempt would only repeat the headline.
         let attempts = entry.value["provider_attempts"]?.arrayValue ?? []
         let isPlain = attempts.count == 1 && entry["status"] == "completed"

@@ -143,6 +143,8 @@ extension ClusterState {
         case .jobsClaimed(let command): return apply(command)
         case .jobReported(let command): return apply(command)
         case .leasesExpired(let command): return apply(command)
+        case .modelResponseSaved(let command): return apply(command)
+        case .modelResponseTaken(let command): return apply(command)
         case .checkpointSaved(let command): return apply(command)
         case .budgetReserved(let command): return apply(command)
         case .checkpointsRestored(let command): return apply(command)

@@ -206,7 +206,7 @@ extension ClusterState {
 extension CheckpointDetails {
     /// A worker of protocol 1 knows neither errors nor files, and may number repeated names differently.
     func needsProtocolTwo(under name: String) -> Bool {
-        contentCode == .error || hasFile || !call.isEmpty && name.utf8.contains(UInt8(ascii: "#"))
+        contentCode == .error || hasFile && !hasModelCaller || !call.isEmpty && name.utf8.contains(UInt8(ascii: "#"))
     }
 }
 

@@ -67,7 +67,10 @@ extension ClusterState {
         guard let first = firstDiscarded(by: resumption, key, record) else { return [] }
         let inner = Array("\(resumption.from)/".utf8)
         return checkpointRows(of: key, step: resumption.step)
-            .filter { $0.value.record.sequence >= first.sequence || $0.key.name.utf8.starts(with: inner) }.map(\.key)
+            .filter {
+                $0.value.record.sequence >= first.sequence || $0.key.name.utf8.starts(with: inner)
+                    || $0.value.record.isModelResponse(inside: resumption.from)
+            }.map(\.key)
     }
 
     // MARK: Restoring

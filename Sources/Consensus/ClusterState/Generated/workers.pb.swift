@@ -322,6 +322,9 @@ public nonisolated struct Lease: Sendable {
   /// Clears the value of `grant`. Subsequent reads from it will return its default value.
   public mutating func clearGrant() {self._grant = nil}
 
+  /// A model call has got the stored response of another branch.
+  public var hasMovedModelCalls_p: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -521,6 +524,16 @@ public nonisolated struct CheckpointDetails: Sendable {
   /// How the worker recognises the call in a replay.
   public var call: String = String()
 
+  /// Set if the value is the response to a model call.
+  public var modelCaller: ModelCaller {
+    get {_modelCaller ?? ModelCaller()}
+    set {_modelCaller = newValue}
+  }
+  /// Returns true if `modelCaller` has been explicitly set.
+  public var hasModelCaller: Bool {self._modelCaller != nil}
+  /// Clears the value of `modelCaller`. Subsequent reads from it will return its default value.
+  public mutating func clearModelCaller() {self._modelCaller = nil}
+
   /// When its function ran; 0 if unknown.
   public var startedWall: UInt64 = 0
 
@@ -540,6 +553,7 @@ public nonisolated struct CheckpointDetails: Sendable {
 
   public init() {}
 
+  fileprivate var _modelCaller: ModelCaller? = nil
   fileprivate var _file: ValueFile? = nil
 }
 
@@ -558,6 +572,31 @@ public nonisolated struct ValueFile: Sendable {
 
   /// The key that sealed it; empty if it is not sealed.
   public var keyID: String = String()
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+}
+
+/// The last model call that got a stored response (since 12).
+public nonisolated struct ModelCaller: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var leaseSha256: Data = Data()
+
+  /// The same when the client repeats the call.
+  public var callID: String = String()
+
+  /// The checkpoint whose function made the call; empty for none.
+  public var checkpoint: String = String()
+
+  /// Tells parallel callers with the same request apart.
+  public var branch: String = String()
+
+  /// A later attempt has made a different request in its place.
+  public var isSuperseded: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -946,7 +985,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Lease"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0\u{4}R\u{1}has_moved_model_calls\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -962,6 +1001,7 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.reservations) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isOverBudget) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._grant) }()
+      case 90: try { try decoder.decodeSingularBoolField(value: &self.hasMovedModelCalls_p) }()
       default: break
       }
     }
@@ -996,6 +1036,9 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     try { if let v = self._grant {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
+    if self.hasMovedModelCalls_p != false {
+      try visitor.visitSingularBoolField(value: self.hasMovedModelCalls_p, fieldNumber: 90)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1008,6 +1051,7 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if lhs.reservations != rhs.reservations {return false}
     if lhs.isOverBudget != rhs.isOverBudget {return false}
     if lhs._grant != rhs._grant {return false}
+    if lhs.hasMovedModelCalls_p != rhs.hasMovedModelCalls_p {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1361,7 +1405,7 @@ nonisolated extension CheckpointSaved: SwiftProtobuf.Message, SwiftProtobuf._Mes
 
 nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointDetails"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}content_code\0\u{1}call\0\u{3}started_wall\0\u{3}ended_wall\0\u{1}file\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}content_code\0\u{1}call\0\u{3}started_wall\0\u{3}ended_wall\0\u{1}file\0\u{4}U\u{1}model_caller\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1374,6 +1418,7 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
       case 3: try { try decoder.decodeSingularUInt64Field(value: &self.startedWall) }()
       case 4: try { try decoder.decodeSingularUInt64Field(value: &self.endedWall) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._file) }()
+      case 90: try { try decoder.decodeSingularMessageField(value: &self._modelCaller) }()
       default: break
       }
     }
@@ -1399,12 +1444,16 @@ nonisolated extension CheckpointDetails: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._file {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._modelCaller {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 90)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
   public static func ==(lhs: CheckpointDetails, rhs: CheckpointDetails) -> Bool {
     if lhs.contentCode != rhs.contentCode {return false}
     if lhs.call != rhs.call {return false}
+    if lhs._modelCaller != rhs._modelCaller {return false}
     if lhs.startedWall != rhs.startedWall {return false}
     if lhs.endedWall != rhs.endedWall {return false}
     if lhs._file != rhs._file {return false}
@@ -1453,6 +1502,56 @@ nonisolated extension ValueFile: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.length != rhs.length {return false}
     if lhs.sha256 != rhs.sha256 {return false}
     if lhs.keyID != rhs.keyID {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ModelCaller: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ModelCaller"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}lease_sha256\0\u{3}call_id\0\u{1}checkpoint\0\u{1}branch\0\u{3}is_superseded\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularBytesField(value: &self.leaseSha256) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.callID) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.checkpoint) }()
+      case 4: try { try decoder.decodeSingularStringField(value: &self.branch) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isSuperseded) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    if !self.leaseSha256.isEmpty {
+      try visitor.visitSingularBytesField(value: self.leaseSha256, fieldNumber: 1)
+    }
+    if !self.callID.isEmpty {
+      try visitor.visitSingularStringField(value: self.callID, fieldNumber: 2)
+    }
+    if !self.checkpoint.isEmpty {
+      try visitor.visitSingularStringField(value: self.checkpoint, fieldNumber: 3)
+    }
+    if !self.branch.isEmpty {
+      try visitor.visitSingularStringField(value: self.branch, fieldNumber: 4)
+    }
+    if self.isSuperseded != false {
+      try visitor.visitSingularBoolField(value: self.isSuperseded, fieldNumber: 5)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ModelCaller, rhs: ModelCaller) -> Bool {
+    if lhs.leaseSha256 != rhs.leaseSha256 {return false}
+    if lhs.callID != rhs.callID {return false}
+    if lhs.checkpoint != rhs.checkpoint {return false}
+    if lhs.branch != rhs.branch {return false}
+    if lhs.isSuperseded != rhs.isSuperseded {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -60,12 +60,12 @@ extension ClusterState {
         }
     }
 
-    /// The step's checkpoints without its approval requests, sorted by name, from the one after `name`.
+    /// The step's checkpoints without its approval requests and model responses, sorted by name, from the one after `name`.
     public func checkpoints(of key: TaskKey, step: UInt32, after name: String) -> some Sequence<CheckpointView> {
         let start = CheckpointKey(key, step: step, name: name)
         return tables.checkpoints.rows.from(start).lazy
             .prefix { $0.key.task == key && $0.key.step == step && !$0.key.isApproval }
-            .filter { $0.key != start }
+            .filter { $0.key != start && !$0.value.record.isModelResponse }
             .map { CheckpointView(name: $0.key.name, isApproval: false, record: $0.value.record) }
     }
 
@@ -78,7 +78,7 @@ extension ClusterState {
 
     /// Whether the step has a checkpoint or an approval request.
     public func hasCheckpoints(_ key: TaskKey, step: UInt32) -> Bool {
-        checkpointRows(of: key, step: step).contains { _ in true }
+        checkpointRows(of: key, step: step).contains { !$0.value.record.isModelResponse }
     }
 
     /// The task's history, oldest first.

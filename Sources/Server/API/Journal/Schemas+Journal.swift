@@ -37,6 +37,7 @@ extension Schemas {
             "subject": nullable(string), "decided_by": nullable(string), "reason": nullable(string),
             "details": ["type": "object"],
             "provider": nullable(string), "tokens": record(["input": integer, "output": integer]), "cost_usd": number,
+            "changed": boolean,
             "provider_attempts": list(
                 of: record(
                     ["provider": string, "outcome": string, "elapsed_ms": integer],

@@ -36,7 +36,8 @@ extension TaskRoutes {
             let keyed = state.task(key).map(\.spec).flatMap { $0.concurrencyKey.isEmpty ? nil : $0 }
             json.field("concurrency_key", keyed?.concurrencyKey)
             json.field("concurrency_limit", keyed?.concurrencyLimit)
-            json.waiting(state.task(key).flatMap { WaitingReason($0, in: state, now: moment(in: state), workers: workers) })
+            json.waiting(
+                state.task(key).flatMap { WaitingReason($0, in: state, now: moment(in: state), workers: workers) })
             json.field("elapsed_seconds", decimal: elapsed, digits: 3)
             json.field("estimated_remaining_seconds", decimal: remaining(document, percent, elapsed), digits: 3)
             json.field("node", document.execution.node)
@@ -117,7 +118,7 @@ extension StoredTask.PlannedStep {
             let isWaiting = approval?.code == .awaited
             let status = job?.hasLease == false ? nil : execution?.status.name
             json.field("status", isWaiting ? TaskStatus.waitingApproval.name : status ?? "pending")
-            json.field("checkpoints", checkpoints.count { !$0.isApproval })
+            json.field("checkpoints", checkpoints.count { !$0.isApproval && !$0.record.isModelResponse })
             json.name("job")
             if let job {
                 json.object { json in

@@ -59,6 +59,7 @@ struct JobDocument {
         guard hasCheckpoints, !job.record.lease.isProtocolTwo else { return }
         for view in state.checkpoints(of: job.task.key, step: job.record.step)
         where view.isApproval ? !view.record.approvedBy.isEmpty : view.record.details.contentCode == .value {
+            guard !view.record.isModelResponse else { continue }
             checkpoints.append((view, try await state.bytes(of: view.record.value)))
         }
     }

@@ -111,7 +111,7 @@ extension WorkRoutes {
             }
         }
         return try await commit(
-            content, in: try await file(for: content, of: job.task), as: command, of: job, token, call)
+            content, in: try await values.file(forCheckpoint: content, of: job.task), as: command, of: job, token, call)
     }
 
     /// - Parameter file: nil if the content goes into the log.
@@ -148,17 +148,6 @@ extension WorkRoutes {
         let digest = stored.details.hasFile ? stored.details.file.sha256 : stored.value.sha256
         return stored.details.contentCode == command.details.contentCode
             && digest == (file?.sha256 ?? command.value.sha256)
-    }
-
-    /// Nil if the cluster has no file store, and the value may fit in the log.
-    private func file(for value: [UInt8], of task: TaskView) async throws(Problem) -> ValueFile? {
-        try await values.offLoop { store -> ValueFile? in
-            do {
-                return try await store.store(checkpoint: value, of: task)
-            } catch ValueStore.Failure.store(.noSharedStore) where value.count <= Limits.version1.checkpointBytes {
-                return nil
-            }
-        }
     }
 
     /// - Returns: false if the name was taken.
@@ -215,7 +204,7 @@ extension WorkRoutes {
         // Another node may have stored it a moment ago.
         let state = try await newest()
         guard let stored = state.checkpoint(name, of: job.task.key, step: token.step),
-            stored.details.contentCode == .value
+            stored.details.contentCode == .value, !stored.isModelResponse
         else {
             guard token.job(in: state) != nil else { throw stale(token, call) }
             throw Problem(.notFound, "the step has no value under this name")

@@ -36,6 +36,17 @@ extension JobView {
 }
 
 extension ValueStore {
+    /// Nil if the cluster has no file store, and the value may fit in the log.
+    func file(forCheckpoint value: [UInt8], of task: TaskView) async throws(Problem) -> ValueFile? {
+        try await offLoop { store -> ValueFile? in
+            do {
+                return try await store.store(checkpoint: value, of: task)
+            } catch ValueStore.Failure.store(.noSharedStore) where value.count <= Limits.version1.checkpointBytes {
+                return nil
+            }
+        }
+    }
+
     /// Runs a call to the store in a task of its own, which leaves the event loop.
     func offLoop<Value: Sendable>(_ body: @escaping @Sendable (ValueStore) async throws -> Value) async throws(Problem)
         -> Value

@@ -108,6 +108,7 @@ extension CommandGenerator {
         let holder = StepHolder.with {
             ($0.taskID, $0.step, $0.leaseSha256) = (job.task.key.id, job.record.step, job.record.lease.sha256)
         }
+        if random.chance(20) { return modelCall(under: holder, request: name) }
         switch random.below(4) {
         case 0:
             let (id, amount) = (UInt64(random.below(3)), UInt64(random.below(10)))
@@ -126,6 +127,28 @@ extension CommandGenerator {
             if command.details.contentCode == .error { command.value = payload(40) }
             return .checkpointSaved(command)
         }
+    }
+
+    private mutating func modelCall(under holder: StepHolder, request: String) -> Command.OneOf_Body {
+        var caller = ModelCaller()
+        caller.leaseSha256 = holder.leaseSha256
+        caller.callID = "call \(random.below(3))"
+        caller.branch = "branch \(random.below(2))"
+        if random.chance(50) {
+            var command = ModelResponseTaken()
+            command.holder = holder
+            command.request = request
+            command.caller = caller
+            command.acceptsOtherBranch = random.chance(50)
+            return .modelResponseTaken(command)
+        }
+        var command = ModelResponseSaved()
+        command.checkpoint.holder = holder
+        command.checkpoint.name = request
+        command.checkpoint.value = payload(40)
+        command.checkpoint.details.modelCaller = caller
+        command.supersedes = "\(request)#\(random.below(3))"
+        return .modelResponseSaved(command)
     }
 
     private func lease(_ number: Int) -> Data { Data(repeating: UInt8(number), count: 32) }
