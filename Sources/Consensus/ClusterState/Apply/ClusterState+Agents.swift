@@ -73,6 +73,12 @@ extension ClusterState {
         if spec.mcpTools.count > limits.mcpTools || !spec.mcpTools.allSatisfy({ isName($0, limits.mcpToolNameBytes) }) {
             return "spec.mcp_tools"
         }
+        if spec.childTaskTypes.count > limits.childTaskTypes
+            || !spec.childTaskTypes.allSatisfy({ isName($0, limits.taskTypeBytes) })
+        {
+            return "spec.child_task_types"
+        }
+        if spec.cancelGraceSeconds > limits.cancelGraceSeconds { return "spec.cancel_grace_seconds" }
         if spec.model.utf8.count > limits.nameBytes { return "spec.model" }
         if spec.tools.count > limits.agentTools || (spec.tools + spec.mcpTools).isEmpty == spec.queue.isEmpty
             || !spec.tools.allSatisfy({ isName($0, limits.identifierBytes) })

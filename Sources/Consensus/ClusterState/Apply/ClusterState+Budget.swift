@@ -1,48 +1,76 @@
 import Raft
 import SwiftProtobuf
 
-/// Model calls that workers make in parallel, through any nodes, share one budget (`design/state.md` 34).
+/// What a task may still spend, in micro-dollars, under its own budget and those of its ancestors.
+public struct RemainingBudget: Sendable {
+    public var left = UInt64.max
+    /// The part that no running model call has reserved.
+    public var unreserved = UInt64.max
+    /// The most distant of these tasks. Every cost that is booked against the budget changes it.
+    public var owner: TaskKey
+}
+
+/// Model calls that a task and its descendants make in parallel, through any nodes, share one budget (`design/state.md` 34).
 extension ClusterState {
     mutating func apply(_ command: BudgetReserved) -> Outcome {
-        let holder = command.holder
-        guard let place = leasedJob(holder.leaseSha256, task: holder.taskID, step: holder.step) else {
+        guard case .valid(let key, var record, _) = claim(command.holder) else {
             return .rejected(.fenced(current: Epoch(0)))
         }
         guard command.id != 0, let session = entry.session else { return .rejected(.invalid(field: "id")) }
-        var (record, job) = job(at: place)
-        var lease = record.jobs[job].lease
-        if lease.reservations.contains(where: { $0.id == command.id }) { return .done(count: 1) }
-        let budget = spec(of: place.task).budgetMicroUsd
-        let left = budget - min(budget, record.costMicroUsd)
-        let isCovered = command.microUsd <= left
-        if isCovered {
-            lease.reservations.removeAll { !isCurrent($0) }
-            let amount = min(left, max(command.microUsd, command.worstCaseMicroUsd))
-            guard reservedBudget(of: record) <= left - amount,
-                lease.reservations.count < limits.reservationsPerLease
-            else { return .rejected(.stale) }
-            var reservation = BudgetReservation()
-            reservation.id = command.id
-            reservation.microUsd = amount
-            reservation.expiresAt = position.now.adding(milliseconds: UInt64(command.timeoutMilliseconds)).microseconds
-            reservation.nodeID = session.node.rawValue
-            reservation.bootID = session.boot.rawValue
-            lease.reservations.append(reservation)
-        } else {
-            lease.isOverBudget = true
+        let job = record.jobs.firstIndex { $0.step == command.holder.step }
+        var reservations = job.map { record.jobs[$0].lease.reservations } ?? record.reservations
+        if reservations.contains(where: { $0.id == command.id }) { return .done(count: 1) }
+        guard let budget = remainingBudget(of: key), command.microUsd <= budget.left else {
+            if let job { record.jobs[job].lease.isOverBudget = true }
+            putTask(record, at: key)
+            return .done(count: 0)
         }
-        record.jobs[job].lease = lease
-        putTask(record, at: place.task)
-        return .done(count: isCovered ? 1 : 0)
+        reservations.removeAll { !isCurrent($0) }
+        var reservation = BudgetReservation()
+        reservation.id = command.id
+        reservation.microUsd = command.amount(within: budget)
+        reservation.expiresAt = position.now.adding(milliseconds: UInt64(command.timeoutMilliseconds)).microseconds
+        reservation.nodeID = session.node.rawValue
+        reservation.bootID = session.boot.rawValue
+        guard reservation.microUsd <= budget.unreserved, reservations.count < limits.reservationsPerLease else {
+            return .rejected(.stale)
+        }
+        reservations.append(reservation)
+        if let job { record.jobs[job].lease.reservations = reservations } else { record.reservations = reservations }
+        putTask(record, at: key)
+        return .done(count: 1)
+    }
+
+    /// Nil without a budget. A child has one whenever its parent does.
+    public func remainingBudget(of key: TaskKey) -> RemainingBudget? {
+        guard let record = tables.tasks[key], spec(of: key).budgetMicroUsd > 0 else { return nil }
+        var remaining = RemainingBudget(owner: key)
+        for task in ([key] + record.ancestors(of: key)).compactMap({ task($0) }) {
+            let budget = task.spec.budgetMicroUsd
+            guard budget > 0 else { break }
+            let left =
+                budget - min(budget, task.record.costMicroUsd.addingSaturated(task.record.descendantCostMicroUsd))
+            let callers = [task.record] + indexes.waits.reserving.tasks(under: task.key).compactMap { tables.tasks[$0] }
+            let reserved = callers.reduce(UInt64(0)) { $0.addingSaturated(reservedBudget(of: $1)) }
+            remaining.left = min(remaining.left, left)
+            remaining.unreserved = min(remaining.unreserved, left - min(left, reserved))
+            remaining.owner = task.key
+        }
+        return remaining
     }
 
     /// What the running model calls of a task have reserved, in micro-dollars.
     public func reservedBudget(of record: TaskRecord) -> UInt64 {
-        record.jobs.flatMap(\.lease.reservations).filter(isCurrent).reduce(0) { $0.addingSaturated($1.microUsd) }
+        record.allReservations.filter(isCurrent).reduce(0) { $0.addingSaturated($1.microUsd) }
     }
 
     private func isCurrent(_ reservation: BudgetReservation) -> Bool {
         let session = SessionKey(node: NodeID(reservation.nodeID), boot: BootID(reservation.bootID))
         return reservation.expiresAt > position.now.microseconds && tables.sessions[session] != nil
     }
+}
+
+extension BudgetReserved {
+    /// What the command reserves.
+    public func amount(within budget: RemainingBudget) -> UInt64 { min(budget.left, max(microUsd, worstCaseMicroUsd)) }
 }

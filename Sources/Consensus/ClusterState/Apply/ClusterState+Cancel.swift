@@ -1,4 +1,5 @@
 import Raft
+import SwiftProtobuf
 
 /// Cancelling (`design/state.md` 19): at once where no node has the task, otherwise in two steps; a result that commits in
 /// between wins.
@@ -31,17 +32,63 @@ extension ClusterState {
         return .task(key, Revision(rawValue: record.revision))
     }
 
-    private mutating func cancel(_ record: inout TaskRecord, at key: TaskKey) {
+    mutating func cancel(_ record: inout TaskRecord, at key: TaskKey) {
+        cancelDescendants(of: key)
+        if beginCompensation(&record, at: key) { return }
         guard record.isOnNode else {
             terminate(&record, at: key, as: .cancelled)
             return
         }
         record.status = .cancelling
         dropJobs(of: key, &record)
+        record.suspensions = []
         record.cancelAt = position.now.adding(milliseconds: settings.cancelTimeoutMilliseconds).microseconds
         touch(&record)
         putTask(record, at: key)
         entry.assignments.append(.cancelRequested(key, Assignment(record)))
+    }
+
+    /// Leaves a task with the workers of its started steps whose agents have a grace period. False if it has none.
+    private mutating func beginCompensation(_ record: inout TaskRecord, at key: TaskKey) -> Bool {
+        guard keepsJournal, record.revocation.isEmpty, let task = task(key) else { return false }
+        var compensating: [UInt32] = []
+        var seconds: UInt32 = 0
+        for step in steps(of: key) where step.status == .running && !step.plan.queue.isEmpty {
+            guard let grace = agent(tenant: key.tenant, id: step.plan.agent)?.record.spec.cancelGraceSeconds, grace > 0,
+                !isDeleted(agent: step.plan.agent, for: task),
+                // A worker of protocol 1 would not learn of the cancellation.
+                record.job(ofStep: step.ordinal).map({ !$0.hasLease || $0.lease.isProtocolTwo }) ?? true
+            else { continue }
+            compensating.append(step.ordinal)
+            seconds = max(seconds, grace)
+        }
+        guard !compensating.isEmpty else { return false }
+        if record.isOnNode {
+            announceRelease(of: key, record)
+            interruptSteps(of: key, &record, onlyOfNode: true)
+            removeUploads(of: key)
+        }
+        let spec = task.spec
+        let jobs = compensating.map { step in
+            var job = record.job(ofStep: step) ?? newJob(forStep: step, key, record, spec)
+            job.resumeAt = 0
+            job.needsProtocolTwo = true
+            return job
+        }
+        record.jobs.removeAll { compensating.contains($0.step) }
+        dropJobs(of: key, &record)
+        record.jobs = jobs
+        record.suspensions = []
+        record.status = .cancelling
+        record.routeCode = .withWorkers
+        record.nodeID = 0
+        record.bootID = 0
+        record.resumeAt = 0
+        record.awaitedPermit = ""
+        record.cancelAt = position.now.adding(milliseconds: UInt64(seconds) * 1_000).microseconds
+        touch(&record)
+        putTask(record, at: key)
+        return true
     }
 
     mutating func apply(_ command: CancelAcknowledged) -> Outcome {

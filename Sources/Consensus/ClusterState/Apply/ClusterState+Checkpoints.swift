@@ -30,6 +30,8 @@ extension ClusterState {
             }
             var checkpoint = CheckpointRecord()
             checkpoint.value = keep(command.value)
+            // An interrupted wait keeps its timeout, in case that a later attempt forgets the error.
+            if let known, known.hasWait, command.details.contentCode == .error { checkpoint.wait = known.wait }
             if keepsJournal {
                 checkpoint.details = command.details
                 if checkpoint.details.endedWall == 0, !isPending { checkpoint.details.endedWall = entry.wallTime }
@@ -64,6 +66,18 @@ extension ClusterState {
             guard (1...limits.messageBytes).contains(command.subject.utf8.count) else {
                 return .rejected(.invalid(field: "subject"))
             }
+            let job = record.jobs.firstIndex { $0.step == step }
+            guard command.timeoutMilliseconds <= limits.waitMilliseconds,
+                job != nil || command.timeoutMilliseconds == 0 && !command.returnsRejection
+            else {
+                return .rejected(.invalid(field: "timeout_seconds"))
+            }
+            if record.status == .cancelling, let job {
+                // No user can decide any more. The next claim shows the worker that the task was cancelled.
+                endLease(ofJob: job, key, &record, spec, as: .attemptReleased)
+                putTask(record, at: key)
+                return .task(key, currentRevision)
+            }
             if let rejection = makeRoom(for: command.details, fileBytes: 0, isNew: true, key, &record) {
                 return .rejected(rejection)
             }
@@ -77,7 +91,11 @@ extension ClusterState {
             touch(&record)
             askForApproval(
                 ofStep: step, key, &record, spec, subject: command.subject, request: (command.name, request.repeats))
-            if let job = record.jobs.firstIndex(where: { $0.step == step }) {
+            if let job, let asked = record.approvals.indices.last {
+                record.approvals[asked].returnsRejection = command.returnsRejection
+                if command.timeoutMilliseconds > 0 {
+                    record.approvals[asked].dueWall = wall(after: command.timeoutMilliseconds)
+                }
                 endLease(ofJob: job, key, &record, spec, as: .attemptWaiting)
                 record.jobs.remove(at: job)
                 continuePlan(key, &record, spec)
@@ -87,19 +105,24 @@ extension ClusterState {
         }
     }
 
-    /// Notes a user's approval in the request that the step made.
-    mutating func grant(_ approval: ApprovalRecord, by command: StepDecided, _ key: TaskKey, _ record: inout TaskRecord)
-    {
+    /// Notes a decision in the request that the step made, unless the step fails with it.
+    mutating func recordDecision(
+        on approval: ApprovalRecord, by command: StepDecided, hasTimedOut: Bool, _ key: TaskKey,
+        _ record: inout TaskRecord
+    ) {
+        guard command.isApproved || approval.returnsRejection else { return }
         let place = CheckpointKey(key, step: approval.step, isApproval: true, name: approval.request)
         guard var request = tables.checkpoints[place] else { return }
-        (request.approvedBy, request.reason) = (command.decidedBy, command.reason)
+        if command.isApproved { request.approvedBy = command.decidedBy } else { request.rejectedBy = command.decidedBy }
+        request.reason = command.reason
+        request.isExpired = hasTimedOut
         putCheckpoint(request, at: place, of: &record)
     }
 
     /// Whether the worker or the executor still runs the step.
-    private mutating func claim(_ holder: StepHolder) -> Claim {
+    mutating func claim(_ holder: StepHolder) -> Claim {
         guard holder.leaseSha256.isEmpty else {
-            guard let place = leasedJob(holder.leaseSha256, task: holder.taskID, step: holder.step) else {
+            guard let place = leasedJob(of: holder) else {
                 return .refused(.rejected(.fenced(current: Epoch(0))))
             }
             return .valid(place.task, job(at: place).record, spec(of: place.task))
@@ -131,7 +154,7 @@ extension ClusterState {
     }
 
     /// Checks a row against the task's limits. The checkpoints of completed steps give way, since only the journal needs them.
-    private mutating func makeRoom(
+    mutating func makeRoom(
         for value: Payload, fileBytes: UInt64, isNew: Bool, _ key: TaskKey, _ record: inout TaskRecord
     ) -> Rejection? {
         switch value.problem(limit: limits.checkpointBytes) {
@@ -170,13 +193,19 @@ extension ClusterState {
 
     /// A call that the worker can recognise keeps its name, and so its idempotency key.
     mutating func discardContent(at place: CheckpointKey, of record: inout TaskRecord) {
-        guard let known = tables.checkpoints[place], !known.details.call.isEmpty else {
+        guard let known = tables.checkpoints[place] else { return }
+        if known.hasMessage { enqueue(known.message, value: known.value, place.task, &record) }
+        guard !known.details.call.isEmpty else {
             return removeCheckpoint(place, of: &record)
         }
         var pending = CheckpointRecord()
         pending.sequence = known.sequence
         pending.details.contentCode = .pending
         pending.details.call = known.details.call
+        if known.hasWait, known.wait.outcomeCode == .undecided {
+            pending.wait = known.wait
+            pending.details.startedWall = known.details.startedWall
+        }
         putCheckpoint(pending, at: place, of: &record)
     }
 
@@ -195,7 +224,7 @@ extension ClusterState {
     }
 
     func checkpointRows(of key: TaskKey, step: UInt32?) -> some Sequence<
-        (key: CheckpointKey, value: Row<CheckpointRecord>)
+        (key: CheckpointKey, value: PackedRow<CheckpointRecord>)
     > {
         tables.checkpoints.rows.from(CheckpointKey(key, step: step ?? 0)).lazy.prefix {
             $0.key.task == key && (step == nil || $0.key.step == step)

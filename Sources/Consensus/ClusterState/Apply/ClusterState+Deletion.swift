@@ -11,7 +11,9 @@ extension ClusterState {
         guard command.requestedBy.utf8.count <= limits.principalBytes else {
             return .rejected(.invalid(field: "requested_by"))
         }
-        if let task = tables.tasks[key], !task.status.isTerminal { return .rejected(.wrongState(task.status)) }
+        if let task = tables.tasks[key], !task.status.isTerminal || hasUnfinishedDescendants(key) {
+            return .rejected(.wrongState(task.status))
+        }
         guard makeRoomForDeletion() else {
             return .rejected(.overloaded(retryAfterSeconds: limits.overloadRetrySeconds))
         }
@@ -111,7 +113,9 @@ extension ClusterState {
         }
         for key in command.taskIds.compactMap({ TaskKey(tenant: entry.tenant, id: $0) }) {
             if let task = tables.tasks[key] {
-                guard task.isRetained, task.completedWall < tasksExpiredWall else { continue }
+                guard task.isRetained, task.completedWall < tasksExpiredWall, !hasUnfinishedDescendants(key) else {
+                    continue
+                }
                 evict(key)
             }
             removeReferences(to: key)

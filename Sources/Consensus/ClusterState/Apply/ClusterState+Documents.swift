@@ -8,7 +8,8 @@ extension ClusterState {
 
     mutating func apply(_ command: DocumentsChanged) -> Outcome {
         if let rejection = rejection(of: command) { return .rejected(rejection) }
-        // First, because it is the only part that can still be rejected.
+        // These come first, because only they can still be rejected. A command has at most one of them.
+        if command.hasMessage, case .rejected(let rejection) = apply(command.message) { return .rejected(rejection) }
         if let key = TaskKey(tenant: entry.tenant, id: command.releasedTaskID), let task = tables.tasks[key],
             task.status == .pending, task.held,
             case .rejected(let rejection) = apply(ExecuteTask.with { $0.taskID = key.id })
@@ -37,7 +38,7 @@ extension ClusterState {
 
     private func rejection(of command: DocumentsChanged) -> Rejection? {
         guard command.changes.count <= limits.changesPerTransaction, command.changes.allSatisfy(isBounded),
-            !command.hasIdempotency || !command.changes.isEmpty
+            !command.hasIdempotency || !command.changes.isEmpty, !command.hasMessage || command.releasedTaskID.isEmpty
         else { return .invalid(field: "changes") }
         for change in command.changes where change.isConditional {
             let known = tables.documents[documentKey(entry.tenant, change.collection, change.id)]

@@ -73,6 +73,8 @@ extension ClusterState {
         record.outputTokens = archive.outputTokens
         record.costMicroUsd = archive.costMicroUsd
         record.lateCostMicroUsd = archive.lateCostMicroUsd
+        record.descendantCostMicroUsd = archive.descendantCostMicroUsd
+        if archive.spec.hasLineage { record.lineage = archive.spec.lineage }
         return record
     }
 

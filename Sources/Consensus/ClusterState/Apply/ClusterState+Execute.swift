@@ -74,6 +74,7 @@ extension ClusterState {
         record.approvals = []
         record.effects = []
         record.pins = []
+        record.children = 0
         record.stepsCompleted = 0
         record.startedWall = 0
     }

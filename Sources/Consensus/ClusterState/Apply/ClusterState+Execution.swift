@@ -218,7 +218,9 @@ extension ClusterState {
             emitStep(.agentFailed, key, record, spec, ordinal: command.step, step)
         case .interrupted:
             // A step that stops to wait for the approval that it has requested has not failed.
-            let awaitsApproval = record.approval(ofStep: command.step).map { $0.code == .awaited && !$0.request.isEmpty }
+            let awaitsApproval = record.approval(ofStep: command.step).map {
+                $0.code == .awaited && !$0.request.isEmpty
+            }
             if awaitsApproval != true { emitStep(.agentFailed, key, record, spec, ordinal: command.step, step) }
             if command.sparesAttempt, record.usedAttempts > 0 { record.sparedAttempts += 1 }
             let pause = min(command.retryMilliseconds, limits.retryMilliseconds)
@@ -249,9 +251,11 @@ extension ClusterState {
             return .rejected(rejection)
         }
         guard command.step < spec(of: key).steps.count else { return .rejected(.unknownStep) }
-        if command.reservation != 0, let job = record.jobs.firstIndex(where: { $0.step == command.step && $0.hasLease }) {
+        if command.reservation != 0, let job = record.jobs.firstIndex(where: { $0.step == command.step && $0.hasLease })
+        {
             record.jobs[job].lease.reservations.removeAll { $0.id == command.reservation }
         }
+        if !record.reservations.isEmpty { record.reservations.removeAll { $0.id == command.reservation } }
         if command.isCurrent, currentStep(command.step, of: key, record)?.step.status == .running {
             book(command.usage, onStep: command.step, of: key, &record)
         } else {

@@ -62,6 +62,7 @@ extension ClusterState {
     ) {
         var row = error
         row.details.call = ""
+        row.clearWait()
         row.note.code = .retriedError
         row.note.step = step
         row.note.name = name

@@ -75,7 +75,7 @@ extension ClusterState {
             lease.timeoutMilliseconds, afterExpiries: record.jobs[job].expiries)
         record.jobs[job].claims &+= 1
         if keepsJournal { record.jobs[job].agent = spec.steps[Int(place.step)].agent }
-        if record.routeCode == .withWorkers { record.status = .executing }
+        if record.routeCode == .withWorkers, record.status != .cancelling { record.status = .executing }
         touch(&record)
         if record.startedWall == 0 {
             record.startedWall = entry.wallTime
@@ -110,6 +110,10 @@ extension ClusterState {
         return place
     }
 
+    func leasedJob(of holder: StepHolder) -> JobIndex.Place? {
+        leasedJob(holder.leaseSha256, task: holder.taskID, step: holder.step)
+    }
+
     mutating func apply(_ command: JobReported) -> Outcome {
         var report = command.report
         guard let place = leasedJob(command.leaseSha256, task: report.taskID, step: report.step) else {
@@ -120,7 +124,7 @@ extension ClusterState {
         guard [.completed, .failed, .retry].contains(report.outcomeCode) else {
             return .rejected(.invalid(field: "outcome_code"))
         }
-        if report.outcomeCode == .retry
+        if report.outcomeCode == .retry || record.status == .cancelling && report.outcomeCode != .completed
             || steps(of: key).contains(where: { $0.ordinal != place.step && $0.status?.isSettled != true })
         {
             report.clearFinish()

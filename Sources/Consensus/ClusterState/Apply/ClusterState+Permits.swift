@@ -16,8 +16,7 @@ extension ClusterState {
     mutating func takePermits(_ record: inout TaskRecord, at key: TaskKey) -> Bool {
         let spec = spec(of: key)
         if holdIfRevoked(&record, at: key, spec) { return false }
-        let space = spec.separatesConcurrency ? "\(spec.team)\0\(spec.team.isEmpty ? spec.createdBy : "")\0" : ""
-        let keys = spec.concurrencyKey.isEmpty ? [] : ["key:\(space)\(spec.concurrencyKey)"]
+        let keys = spec.concurrencyKey.isEmpty ? [] : [spec.keyPermit]
         guard settings.limitsConcurrency || !indexes.permitWaits.isEmpty || !keys.isEmpty else { return true }
         for name in keys + ["user:\(spec.createdBy)", "type:\(spec.taskType)"]
         where !record.permits.contains(where: { Bytes.equal($0, name) }) {
@@ -66,5 +65,13 @@ extension TaskRecord {
     mutating func forgetPermits() {
         permits.removeAll { [isOver = status.isTerminal] in isOver || !$0.utf8.starts(with: "key:".utf8) }
         awaitedPermit = ""
+    }
+}
+
+extension TaskSpec {
+    /// The name of the permit for its concurrency key.
+    var keyPermit: String {
+        let space = separatesConcurrency ? "\(team)\0\(team.isEmpty ? createdBy : "")\0" : ""
+        return "key:\(space)\(concurrencyKey)"
     }
 }

@@ -10,9 +10,12 @@ extension ClusterState {
             return .rejected(.invalid(field: "through_revision"))
         }
         var removed: UInt64 = 0
-        var retained: [TaskKey] = []
-        for item in command.tasks where markPersisted(item, &retained) || markDeletionPersisted(item) { removed += 1 }
-        packRows(of: retained)
+        var dormant: [TaskKey] = []
+        for item in command.tasks where markPersisted(item, &dormant) || markDeletionPersisted(item) { removed += 1 }
+        // A block lives as long as any of its rows, and suspended tasks outlive finished ones.
+        let split = dormant.partition { tables.tasks[$0]?.isSuspended == true }
+        packRows(of: Array(dormant[..<split]))
+        packRows(of: Array(dormant[split...]))
         if command.throughRevision > projectedThrough.rawValue {
             changeCluster { $0.projectedThrough = command.throughRevision }
         }
@@ -21,7 +24,7 @@ extension ClusterState {
     }
 
     /// True if the task has left the outbox.
-    private mutating func markPersisted(_ item: PersistedTask, _ retained: inout [TaskKey]) -> Bool {
+    private mutating func markPersisted(_ item: PersistedTask, _ dormant: inout [TaskKey]) -> Bool {
         guard let named = TaskKey(tenant: item.tenant, id: item.taskID),
             case (let key, var record)? = tables.tasks.find(named),
             item.revision > record.persistedRevision, item.revision <= record.revision
@@ -31,11 +34,13 @@ extension ClusterState {
             forgetSupersededSteps(of: key, &record)
             if record.status.isTerminal {
                 if !record.isResumable { removeCheckpoints(of: key, &record) }
-                record.evictAt = position.now.adding(milliseconds: settings.evictionGraceMilliseconds).microseconds
+                if !hasUnfinishedDescendants(key) {
+                    record.evictAt = position.now.adding(milliseconds: settings.evictionGraceMilliseconds).microseconds
+                }
             }
         }
         putTask(record, at: key)
-        if record.isRetained { retained.append(key) }
+        if record.isDormant { dormant.append(key) }
         return record.isProjected
     }
 

@@ -39,6 +39,7 @@ extension ClusterState {
             if current.step.status == .completed {
                 record.stepsCompleted += 1
             } else {
+                forgetFinalRejection(ofStep: ordinal, key, &record)
                 current.step.status = .interrupted
                 putStep(current.step, at: current.key, of: &record)
             }
@@ -52,6 +53,19 @@ extension ClusterState {
         row.note.actor = request.requestedBy
         row.note.count = UInt32(clamping: discarded.count)
         note(row, key, &record)
+    }
+
+    /// A rejection that the agent did not go on from has failed the step, so the request is made again.
+    private mutating func forgetFinalRejection(ofStep step: UInt32, _ key: TaskKey, _ record: inout TaskRecord) {
+        let rejected = approvalRequests(of: key, step: step).filter { !$0.record.rejectedBy.isEmpty }
+        guard !rejected.isEmpty else { return }
+        let stored = checkpoints(of: key, step: step).map(\.record).filter { $0.details.contentCode == .value }
+        let last = stored.map(\.sequence).max()
+        for request in rejected where request.record.sequence == last {
+            var row = request.record
+            row.rejectedBy = ""
+            putCheckpoint(row, at: CheckpointKey(key, step: step, isApproval: true, name: request.name), of: &record)
+        }
     }
 
     /// Nil also for a checkpoint from before `journalSince`, because its place in the order is unknown.
@@ -105,7 +119,10 @@ extension ClusterState {
     private func isValid(_ part: ResumePart, _ record: TaskRecord, _ spec: TaskSpec) -> Bool {
         let head = part.head
         let named = head.approvals.map(\.step) + head.effects.map(\.step) + part.steps.map(\.step)
-        guard (named + part.checkpoints.map(\.step)).allSatisfy({ $0 < spec.steps.count }),
+        guard
+            (named + part.checkpoints.map(\.step).filter { $0 != CheckpointKey.mailboxStep }).allSatisfy({
+                $0 < spec.steps.count
+            }),
             !part.hasHead || head.runAttempt > 0 && head.runAttempt < record.attempt
         else { return false }
         let areStepsValid = part.steps.allSatisfy { step in
@@ -128,6 +145,7 @@ extension ClusterState {
             record.approvals = part.head.approvals.filter { $0.code == .approved }
             record.effects = part.head.effects
             record.pins = part.head.pins
+            record.children = part.head.children
         }
         for step in part.steps {
             var row = step.record

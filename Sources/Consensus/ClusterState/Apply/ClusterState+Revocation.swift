@@ -117,7 +117,7 @@ extension ClusterState {
             guard !command.user.isEmpty else {
                 record.cancelledBy = command.requestedBy
                 record.cancelReason = record.revocation
-                terminate(&record, at: key, as: .cancelled)
+                cancel(&record, at: key)
                 continue
             }
             record.revocation = ""

@@ -28,13 +28,27 @@ extension ClusterState {
         if record.routeCode == .node { offerJobs(key, &record, spec) }
     }
 
+    /// Like `continuePlan`, but a task that has only waited first takes its permits again.
+    mutating func continueAfterWait(_ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec) {
+        guard record.status == .waitingApproval || record.isSuspended else { return continuePlan(key, &record, spec) }
+        record.status = .pending
+        if spec.hasWorkerSteps { record.routeCode = .toWorkers }
+    }
+
     /// Decides where a task goes that no node has.
     mutating func route(_ key: TaskKey, _ record: inout TaskRecord, _ spec: TaskSpec) {
+        guard record.status != .cancelling else {
+            // Its timer ends the task once no step compensates any more.
+            if record.jobs.isEmpty { record.cancelAt = max(1, position.now.microseconds) }
+            return
+        }
         askForApprovals(key, &record, spec)
         offerJobs(key, &record, spec)
         if needsNode(key, record, spec) {
             (record.status, record.routeCode) = (.pending, .node)
-        } else if record.jobs.isEmpty {
+        } else if record.jobs.isEmpty,
+            record.suspensions.isEmpty || record.approvals.contains(where: { $0.code == .awaited })
+        {
             (record.status, record.routeCode) = (.waitingApproval, .node)
         } else {
             (record.status, record.routeCode) = (
@@ -61,24 +75,30 @@ extension ClusterState {
         guard spec.hasWorkerSteps, record.status != .cancelling, record.revocation.isEmpty else { return }
         for step in stepsWhoseTurnItIs(key, record)
         where !spec.steps[Int(step)].queue.isEmpty && isAllowed(step, spec, record) {
-            var job = JobRecord()
-            (job.step, job.queue, job.offeredWall) = (step, spec.steps[Int(step)].queue, entry.wallTime)
-            job.dueAt =
-                ClusterTime(microseconds: record.queuedAt)
-                .adding(milliseconds: UInt64(record.priority) * limits.priorityStepMilliseconds).microseconds
-            if keepsJournal {
-                job.agent = spec.steps[Int(step)].agent
-                job.user = record.grant(of: spec).user
-                job.claims = currentStep(step, of: key, record)?.step.claims ?? 0
-                job.needsProtocolTwo = checkpointRows(of: key, step: step).contains {
-                    $0.value.record.details.needsProtocolTwo(under: $0.key.name)
-                }
-            }
-            record.jobs.append(job)
+            record.jobs.append(newJob(forStep: step, key, record, spec))
+
         }
         guard failJobsOfDeletedAgents(key, &record, spec) else { return }
         askForApprovals(key, &record, spec)
         offerJobs(key, &record, spec)
+    }
+
+    func newJob(forStep step: UInt32, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> JobRecord {
+        var job = JobRecord()
+        (job.step, job.queue, job.offeredWall) = (step, spec.steps[Int(step)].queue, entry.wallTime)
+        job.dueAt =
+            ClusterTime(microseconds: record.queuedAt)
+            .adding(milliseconds: UInt64(record.priority) * limits.priorityStepMilliseconds).microseconds
+        if keepsJournal {
+            job.agent = spec.steps[Int(step)].agent
+            job.user = record.grant(of: spec).user
+            job.claims = currentStep(step, of: key, record)?.step.claims ?? 0
+            job.needsProtocolTwo = checkpointRows(of: key, step: step).contains {
+                let row = $0.value.record
+                return row.hasWait || !row.rejectedBy.isEmpty || row.details.needsProtocolTwo(under: $0.key.name)
+            }
+        }
+        return job
     }
 
     /// The row that a report on a step goes to. A worker's step keeps one row, however often its task changes nodes.

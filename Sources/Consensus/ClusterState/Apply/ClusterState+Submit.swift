@@ -18,7 +18,9 @@ extension ClusterState {
         if case .refused(let rejection) = dependencies { return .rejected(rejection) }
         let reservation = command.spec.autoExecute ? reservation(for: command.spec) : 0
         let needed = reservation + entry.bodyBytes + Indexes.taskOverheadBytes
-        if let rejection = admissionRejection(reserving: needed, for: command.spec.createdBy) { return .rejected(rejection) }
+        if let rejection = admissionRejection(reserving: needed, for: command.spec.createdBy) {
+            return .rejected(rejection)
+        }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
         let revision = accept(withTrace(command.spec), as: key, dependencies)
         remember(idempotency, key, revision)
@@ -38,7 +40,9 @@ extension ClusterState {
         return spec
     }
 
-    mutating func accept(_ spec: TaskSpec, as key: TaskKey, _ dependencies: Dependencies) -> Revision {
+    mutating func accept(_ spec: TaskSpec, as key: TaskKey, _ dependencies: Dependencies, under grant: Grant? = nil)
+        -> Revision
+    {
         var record = TaskRecord()
         record.status = .pending
         record.held = !spec.autoExecute
@@ -48,7 +52,8 @@ extension ClusterState {
         record.createdRevision = currentRevision.rawValue
         record.createdAt = position.now.microseconds
         record.createdWall = entry.wallTime
-        if supportsTeams { record.grant = Grant(user: spec.createdBy, apiKey: spec.apiKey) }
+        if supportsTeams { record.grant = grant ?? Grant(user: spec.createdBy, apiKey: spec.apiKey) }
+        if spec.hasLineage { record.lineage = spec.lineage }
         let spec = keepPayloads(of: spec)
         putSpec(spec, at: key, of: &record)
         touch(&record)

@@ -6,13 +6,17 @@ extension ClusterState {
         precondition(record.reservedBytes == 0 || !record.status.isTerminal, "a task that ended holds no reservation")
         precondition(record.hasValidNode || record.status.isTerminal)
         var record = record
-        if !record.isOnNode && !record.isReady && record.routeCode != .withWorkers { record.forgetPermits() }
+        if !record.isOnNode && !record.isReady && record.routeCode != .withWorkers || record.isSuspended {
+            record.forgetPermits()
+        }
+        if !record.reservations.isEmpty, !record.isOnNode { record.reservations = [] }
         let old = tables.tasks[key]
         if supportsTeams { record.reservedBytes = runningReservation(of: record, at: key, replacing: old) }
         indexes.taskChanged(key, from: old, to: record)
         tables.tasks.put(record, at: key, &entry.changes)
         if old?.revision != record.revision { entry.changedTasks.append(key) }
         if let old, !old.permits.isEmpty { handOn(old.permits, notIn: record.permits, of: key) }
+        if record.hasLineage, let old { updateAncestors(of: key, from: old, to: record) }
     }
 
     /// Marks a change that the world sees: the task goes into the outbox under a new revision.
@@ -68,6 +72,7 @@ extension ClusterState {
         record.held = false
         record.revocation = ""
         record.unmet = []
+        record.suspensions = []
         record.deadlineAt = 0
         record.cancelAt = 0
         record.resumeAt = 0

@@ -10,6 +10,11 @@ extension ClusterState {
             fire(next.timer)
             fired += 1
         }
+        while fired < UInt64(limits.timersPerEntry), let next = indexes.waits.timeouts.first, next.key <= entry.wallTime
+        {
+            timeOut(next.task)
+            fired += 1
+        }
         if fired > 0 { count { $0.timersFired += fired } }
         return .done(count: fired)
     }
@@ -24,7 +29,7 @@ extension ClusterState {
             terminate(&record, at: key, as: .failed, failure: Failure(.deadline))
         case .cancelTimeout(let key):
             var record = task(of: timer, key)
-            announceRelease(of: key, record)
+            if record.isOnNode { announceRelease(of: key, record) }
             terminate(&record, at: key, as: .cancelled)
         case .idempotencyExpiry(let key):
             removeIdempotency(key)
@@ -41,7 +46,9 @@ extension ClusterState {
         case .jobResumption(let key):
             var record = task(of: timer, key)
             let due = record.jobResumeAt
-            for place in record.jobs.indices where record.jobs[place].resumeAt == due { record.jobs[place].resumeAt = 0 }
+            for place in record.jobs.indices where record.jobs[place].resumeAt == due {
+                record.jobs[place].resumeAt = 0
+            }
             putTask(record, at: key)
         case .queueResumption(let key):
             changeQueue(key) { $0.resumeAt = 0 }

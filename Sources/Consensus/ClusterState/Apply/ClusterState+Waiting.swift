@@ -13,7 +13,8 @@ extension ClusterState {
         case .refused(let outcome): return outcome
         case .valid(let key, var record, let spec):
             let steps = steps(of: key)
-            guard record.status == .executing, !steps.contains(where: { $0.status == .running && $0.plan.queue.isEmpty })
+            guard record.status == .executing,
+                !steps.contains(where: { $0.status == .running && $0.plan.queue.isEmpty })
             else {
                 return .rejected(.wrongState(record.status))
             }
@@ -43,7 +44,7 @@ extension ClusterState {
 
     func isAllowed(_ step: UInt32, _ spec: TaskSpec, _ record: TaskRecord) -> Bool {
         guard let approval = record.approval(ofStep: step) else { return !spec.steps[Int(step)].requiresApproval }
-        return approval.code == .approved
+        return approval.code == .approved || approval.code == .rejected && approval.returnsRejection
     }
 
     /// Asks for each step as soon as its turn has come, while others still run. The caller writes the record.
@@ -95,7 +96,20 @@ extension ClusterState {
             return .rejected(.stale)
         }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
-        if command.isApproved { grant(record.approvals[place], by: command, key, &record) }
+
+        decide(approvalAt: place, by: command, hasTimedOut: false, key, &record, spec)
+        putTask(record, at: key)
+        remember(idempotency, key, currentRevision)
+        return .task(key, currentRevision)
+    }
+
+    /// The caller writes the record.
+    mutating func decide(
+        approvalAt place: Int, by command: StepDecided, hasTimedOut: Bool, _ key: TaskKey, _ record: inout TaskRecord,
+        _ spec: TaskSpec
+    ) {
+        let step = record.approvals[place].step
+        recordDecision(on: record.approvals[place], by: command, hasTimedOut: hasTimedOut, key, &record)
         record.approvals[place].code = command.isApproved ? .approved : .rejected
         record.approvals[place].decidedBy = command.decidedBy
         record.approvals[place].reason = command.reason
@@ -105,21 +119,13 @@ extension ClusterState {
         record.effects.removeAll { $0.step == step && $0.stateCode == .uncertain }
         touch(&record)
         if !command.isApproved {
-            refuse(UInt32(step), of: key, &record, spec, command)
+            if !record.approvals[place].returnsRejection { refuse(step, of: key, &record, spec, command) }
         } else if machineVersion >= Self.approvalEventsSince {
             emitStep(
-                .approvalGiven, key, record, spec, ordinal: UInt32(step), .with { $0.summary = command.reason },
+                .approvalGiven, key, record, spec, ordinal: step, .with { $0.summary = command.reason },
                 decidedBy: command.decidedBy)
         }
-        if record.status == .waitingApproval {
-            record.status = .pending
-            if spec.hasWorkerSteps { record.routeCode = .toWorkers }
-        } else {
-            continuePlan(key, &record, spec)
-        }
-        putTask(record, at: key)
-        remember(idempotency, key, currentRevision)
-        return .task(key, currentRevision)
+        continueAfterWait(key, &record, spec)
     }
 
     /// What was rejected has failed. Whoever runs the task next skips what needed it.

@@ -29,6 +29,7 @@ extension ClusterState {
         case .forget(let session): forgetOutcomes(of: session, below: .max)
         case .rewind: continueRewind(record)
         case .review: continueReview(record)
+        case .cancelDescendants(let task): continueCancelling(descendantsOf: task, record)
         }
     }
 

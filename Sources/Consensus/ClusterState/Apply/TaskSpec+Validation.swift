@@ -29,6 +29,9 @@ extension TaskSpec {
             return .invalid(field: "concurrency_key")
         }
         if steps.contains(where: { over($0.queue, limits.identifierBytes) }) { return .invalid(field: "steps.queue") }
+        if hasLineage, version < ClusterState.journalSince || !lineage.isValid(limits) {
+            return .invalid(field: "lineage")
+        }
         if hasAutomation, !automation.isBounded(limits) { return .invalid(field: "automation") }
         let parametersBytes = version >= ClusterState.inputsSince ? limits.largeParametersBytes : limits.parametersBytes
         if let rejection = Self.rejection(parameters, "parameters", parametersBytes) { return rejection }

@@ -35,6 +35,7 @@ extension Command {
         case _ where body?.hasTeamFields == true: ClusterState.teamsSince
         case .budgetReserved, .checkpointsRestored: ClusterState.journalSince
         case _ where body?.hasJournalFields == true: ClusterState.journalSince
+        case .waitRequested, .stepSuspended, .childSpawned, .messageSent: ClusterState.journalSince
         case .jobsClaimed, .jobReported, .leasesExpired, .checkpointSaved, .approvalRequested: ClusterState.workersSince
         case _ where body?.hasWorkerFields == true: ClusterState.workersSince
         case .taskDeleted, .retentionAdvanced, .tasksExpired: ClusterState.deletionSince
@@ -156,7 +157,11 @@ extension Command.OneOf_Body {
         case .checkpointSaved(let command): command.hasDetails
         case .jobReported(let command): !command.forgotten.isEmpty
         case .usageReported(let command): command.reservation != 0
-        case .executeTask(let command): command.hasResumption
+        case .executeTask(let command):
+            command.hasResumption || command.archive.spec.hasLineage || command.archive.descendantCostMicroUsd > 0
+        case .approvalRequested(let command): command.timeoutMilliseconds > 0 || command.returnsRejection
+        case .documentsChanged(let command): command.hasMessage
+        case .agentDefined(let command): command.spec.hasDurabilityFields
         default: false
         }
     }
@@ -192,4 +197,7 @@ extension TaskSpec {
 extension AgentSpec {
     /// Whether it needs the machine version `ClusterState.workersSince`.
     public var hasWorkerFields: Bool { !queue.isEmpty || !mcpTools.isEmpty || maxTurns > 0 }
+
+    /// Whether it needs the machine version `ClusterState.journalSince`.
+    public var hasDurabilityFields: Bool { !childTaskTypes.isEmpty || cancelGraceSeconds > 0 || replayModelCalls }
 }

@@ -213,6 +213,20 @@ public struct Limits: Sendable {
     /// Tasks that one entry examines after a revocation.
     public var reviewedTasksPerEntry = 1_024
 
+    // MARK: Waits, messages and children (since 12)
+
+    /// A leap year.
+    public var waitMilliseconds: UInt64 = 366 * 24 * 60 * 60 * 1_000
+    public var topicBytes = 200
+    public var topicsPerWait = 32
+    /// Also bounds the sum of their topics.
+    public var waitsPerSuspension = 1_000
+    /// Of one run. The IDs of this many fit in one command.
+    public var childrenPerTask = 20_000
+    public var ancestors = 16
+    public var childTaskTypes = 64
+    public var cancelGraceSeconds: UInt32 = 3_600
+
     // MARK: Admission
 
     /// What a refused client is told to wait.

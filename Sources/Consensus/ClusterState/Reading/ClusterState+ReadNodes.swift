@@ -32,6 +32,8 @@ extension ClusterState {
     /// When TimersDue should be proposed next: at once if it is not after `now`. Nil while there is nothing to wait for.
     public var nextTimer: ClusterTime? {
         guard isCreated else { return nil }
-        return hasWork ? position.now : indexes.timers.first?.time
+        if hasWork { return position.now }
+        guard let timeout = nextTimeout else { return indexes.timers.first?.time }
+        return min(timeout, indexes.timers.first?.time ?? timeout)
     }
 }

@@ -21,6 +21,7 @@ extension ClusterState {
         head.head.approvals = task.record.approvals
         head.head.effects = task.record.effects
         head.head.pins = task.record.pins
+        head.head.children = task.record.children
         // Encoded messages can be concatenated, so each row is encoded by itself to learn its size.
         var rows = [head]
         for step in steps(of: task.key) {
@@ -32,10 +33,11 @@ extension ClusterState {
             if record.hasResult { row.record.result = try inlined(record.result) }
             rows.append(.with { $0.steps = [row] })
         }
-        for step in steps(of: task.key) where step.status != .completed {
-            for checkpoint in checkpoints(of: task.key, step: step.ordinal) {
+        let unfinished = steps(of: task.key).filter { $0.status != .completed }.map(\.ordinal)
+        for step in unfinished + [CheckpointKey.mailboxStep] {
+            for checkpoint in checkpoints(of: task.key, step: step) {
                 var row = ResumeCheckpoint()
-                row.step = step.ordinal
+                row.step = step
                 row.isApproval = checkpoint.isApproval
                 row.name = checkpoint.name
                 row.record = checkpoint.record

@@ -32,7 +32,9 @@ extension ClusterState {
     public func readySteps(of key: TaskKey) -> [UInt32] {
         guard let record = tables.tasks[key], !record.status.isTerminal else { return [] }
         let spec = spec(of: key)
-        return stepsWhoseTurnItIs(key, record).filter { spec.steps[Int($0)].queue.isEmpty && isAllowed($0, spec, record) }
+        return stepsWhoseTurnItIs(key, record).filter {
+            spec.steps[Int($0)].queue.isEmpty && isAllowed($0, spec, record)
+        }
     }
 
     /// Whether the plan's agents take turns: each is asked, whatever came of those before.
@@ -49,6 +51,7 @@ extension ClusterState {
                 step.plan.queue.isEmpty
                 ? step.status == nil || (step.status == .interrupted && step.attempt != record.attempt)
                 : step.status?.isSettled != true && record.job(ofStep: step.ordinal) == nil
+                    && !record.suspensions.contains { $0.step == step.ordinal }
             return isOpen
                 && step.plan.needs.allSatisfy { need in
                     let status = steps[Int(need)].status

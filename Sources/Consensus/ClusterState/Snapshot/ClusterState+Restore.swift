@@ -138,7 +138,7 @@ extension ClusterState {
         tables.specs.store(&restoration.specs)
         tables.steps.store(&restoration.steps)
         tables.results.store(&restoration.results)
-        let open: [TaskKey] = tables.tasks.rows.compactMap { $0.value.record.isRetained ? nil : $0.key }
+        let open: [TaskKey] = tables.tasks.rows.compactMap { $0.value.record.isDormant ? nil : $0.key }
         let steps: [StepKey] = open.flatMap { stepRows(of: $0).map { $0.key } }
         tables.specs.unpack(open)
         tables.steps.unpack(steps)
@@ -172,6 +172,7 @@ extension ClusterState {
             if row.record.stepsCompleted > steps { return .tasks }
             if row.record.approvals.contains(where: { $0.step >= steps }) { return .tasks }
             if row.record.jobs.contains(where: { $0.step >= steps }) { return .tasks }
+            if row.record.suspensions.contains(where: { $0.step >= steps }) { return .tasks }
             if row.record.effects.contains(where: { $0.step >= steps }) { return .tasks }
         }
         for (key, _) in tables.steps.rows {
@@ -230,7 +231,8 @@ extension TaskRecord {
         guard (1...10).contains(priority), attempt >= runAttempt, runAttempt >= 1, persistedRevision <= revision,
             UInt64(interruptions) + UInt64(sparedAttempts) <= UInt64(attempt - runAttempt) + 1
         else { return false }
-        guard RouteCode.allCases.contains(routeCode),
+        guard RouteCode.allCases.contains(routeCode), !hasLineage || lineage.isValid(.version1),
+
             jobs.allSatisfy({ $0.queue.utf8.count <= UInt8.max && (!$0.hasLease || $0.leaseID != nil) })
         else { return false }
         if status.isTerminal {

@@ -16,10 +16,22 @@ struct CheckpointKey: TableKey {
     /// No plan has this step. Its rows are the task's history.
     static let historyStep = UInt32.max
 
+    /// No plan has this step either. Its rows are the messages that no wait has received.
+    static let mailboxStep = UInt32.max - 1
+
     /// The key of a row of the history. These keys sort by their sequence.
     init(_ task: TaskKey, note sequence: UInt64) {
+        self.init(task, step: Self.historyStep, name: Self.sortable(sequence))
+    }
+
+    /// The key of a message in the mailbox. These keys sort by their topic, and then by their sequence.
+    init(_ task: TaskKey, topic: String, sequence: UInt64) {
+        self.init(task, step: Self.mailboxStep, name: "\(topic)\0\(Self.sortable(sequence))")
+    }
+
+    private static func sortable(_ sequence: UInt64) -> String {
         let digits = String(sequence, radix: 16)
-        self.init(task, step: Self.historyStep, name: String(repeating: "0", count: 16 - digits.utf8.count) + digits)
+        return String(repeating: "0", count: 16 - digits.utf8.count) + digits
     }
 
     init?(bytes: ArraySlice<UInt8>) {
@@ -52,7 +64,7 @@ extension TaskRecord {
             notes &+= 1
         } else {
             checkpoints &+= 1
-            checkpointBytes &+= row.value.length
+            checkpointBytes &+= row.value.length &+ row.wait.byteCount
             checkpointFileBytes &+= row.details.file.length
         }
     }
@@ -62,7 +74,7 @@ extension TaskRecord {
             notes -= 1
         } else {
             checkpoints -= 1
-            checkpointBytes -= row.value.length
+            checkpointBytes -= row.value.length &+ row.wait.byteCount
             checkpointFileBytes -= row.details.file.length
         }
     }

@@ -16,6 +16,7 @@ struct Indexes: Sendable {
     /// Runnable tasks that need no slot.
     private(set) var toWorkers = OrderedSet<QueueKey>()
     private(set) var jobs = JobIndex()
+    private(set) var waits = WaitIndex()
     private(set) var restoring = OrderedSet<TaskKey>()
     private(set) var dependents = OrderedSet<DependentKey>()
     private(set) var assigned = OrderedSet<AssignedKey>()
@@ -74,6 +75,7 @@ struct Indexes: Sendable {
         moveInQueue(key, from: old, to: new)
         moveToWorkers(key, from: old, to: new)
         jobs.taskChanged(key, from: old?.jobs ?? [], to: new?.jobs ?? [])
+        waits.taskChanged(key, from: old, to: new)
         if old?.isRestoring == true { restoring.remove(key) }
         if new?.isRestoring == true { restoring.insert(key) }
         timers.jobResumptions.reschedule(key, from: old?.jobResumeAt ?? 0, to: new?.jobResumeAt ?? 0)
@@ -311,7 +313,8 @@ struct Indexes: Sendable {
         func place(_ record: CredentialRecord) -> OwnedKey {
             guard let tenant = key.tenantAndName?.tenant else { preconditionFailure("its key has a tenant") }
             return OwnedKey(
-                owner: BytesKey([tenant.utf8, record.spec.owner.utf8]), revision: record.createdRevision, credential: key)
+                owner: BytesKey([tenant.utf8, record.spec.owner.utf8]), revision: record.createdRevision,
+                credential: key)
         }
         if let old { owned.remove(place(old)) }
         if let new { owned.insert(place(new)) }

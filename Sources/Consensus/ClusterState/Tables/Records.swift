@@ -28,13 +28,16 @@ extension TaskRecord {
         switch routeCode {
         case .node: status.isOnNode == (nodeID != 0)
         case .toWorkers: status == .pending && nodeID == 0
-        case .withWorkers: (status == .pending || status == .executing) && nodeID == 0
+        case .withWorkers: (status == .pending || status == .executing || status == .cancelling) && nodeID == 0
         case .UNRECOGNIZED: false
         }
     }
     var isProjected: Bool { persistedRevision >= revision }
     /// Terminal, and PostgreSQL has it: kept only for its grace.
     var isRetained: Bool { status.isTerminal && isProjected }
+    /// Its rows are rarely read, so they are kept compressed. A parent's are read whenever a child calls a model.
+    var isDormant: Bool { isRetained || isSuspended && isProjected && children == 0 }
+
     var boot: SessionKey { SessionKey(node: NodeID(nodeID), boot: BootID(bootID)) }
 
     private static func valid<Value>(_ value: Value?) -> Value {

@@ -190,7 +190,9 @@ struct BytesKey: TableKey {
         let rest = bytes.dropFirst(2)
         let count = Int(bytes[0]) << 8 | Int(bytes[1])
         guard rest.count >= count else { return nil }
-        return (String(decoding: rest.prefix(count), as: UTF8.self), String(decoding: rest.dropFirst(count), as: UTF8.self))
+        return (
+            String(decoding: rest.prefix(count), as: UTF8.self), String(decoding: rest.dropFirst(count), as: UTF8.self)
+        )
     }
 
     func append(to bytes: inout [UInt8]) { bytes.append(contentsOf: self.bytes) }
@@ -206,6 +208,7 @@ struct WorkKey: TableKey {
         case forget(SessionKey)
         case rewind
         case review
+        case cancelDescendants(TaskKey)
     }
 
     let subject: Subject
@@ -216,7 +219,7 @@ struct WorkKey: TableKey {
         var bytes: [UInt8] = [UInt8(truncatingIfNeeded: Self.code(of: subject).rawValue)]
         switch subject {
         case .release(let session), .forget(let session): session.append(to: &bytes)
-        case .settle(let task): task.append(to: &bytes)
+        case .settle(let task), .cancelDescendants(let task): task.append(to: &bytes)
         case .rewind, .review: break
         }
         self.bytes = bytes
@@ -241,6 +244,9 @@ struct WorkKey: TableKey {
         case .review:
             guard rest.isEmpty else { return nil }
             self.init(.review)
+        case .cancelDescendants:
+            guard let task = TaskKey(bytes: rest) else { return nil }
+            self.init(.cancelDescendants(task))
         case .unspecified, .UNRECOGNIZED:
             return nil
         }
@@ -254,6 +260,7 @@ struct WorkKey: TableKey {
         switch subject {
         case .release: .release
         case .settle: .settle
+        case .cancelDescendants: .cancelDescendants
         case .forget: .forget
         case .rewind: .rewind
         case .review: .review

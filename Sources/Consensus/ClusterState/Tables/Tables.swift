@@ -32,7 +32,7 @@ struct Tables: Sendable {
     var secrets = Table<BytesKey, Row<SecretRecord>>(.secrets)
     var documents = Table<BytesKey, Row<DocumentRecord>>(.documents)
     var deletions = Table<TaskKey, Row<DeletionRecord>>(.deletions)
-    var checkpoints = Table<CheckpointKey, Row<CheckpointRecord>>(.checkpoints)
+    var checkpoints = Table<CheckpointKey, PackedRow<CheckpointRecord>>(.checkpoints)
     var revocations = Table<BytesKey, Row<RevocationRecord>>(.revocations)
     var queues = Table<BytesKey, Row<QueueRecord>>(.queues)
 }

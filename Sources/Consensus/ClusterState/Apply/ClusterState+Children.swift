@@ -1,0 +1,118 @@
+import FoundationEssentials
+import Raft
+import SwiftProtobuf
+
+/// Tasks that a worker's step starts (`design/state.md` 39).
+extension ClusterState {
+    /// The outcome counts 0 if the name had content already.
+    mutating func apply(_ command: ChildSpawned) -> Outcome {
+        guard let place = leasedJob(of: command.holder) else { return .rejected(.fenced(current: Epoch(0))) }
+        guard (1...limits.checkpointNameBytes).contains(command.name.utf8.count),
+            command.call.utf8.count <= limits.callBytes
+        else { return .rejected(.invalid(field: "name")) }
+        let rowKey = CheckpointKey(place.task, step: place.step, name: command.name)
+        let known = tables.checkpoints[rowKey]
+        if let known, known.details.contentCode != .pending { return .done(count: 0) }
+        guard let child = TaskKey(tenant: entry.tenant, id: command.child.taskID), Self.isChildID(child.id) else {
+            return .rejected(.invalid(field: "task_id"))
+        }
+        var (record, job) = job(at: place)
+        let parent = spec(of: place.task)
+        var spec = command.spec
+        spec.lineage.ancestors = [place.task.id] + record.lineage.ancestors
+        spec.lineage.attached = command.child.isDetached ? 0 : record.lineage.attached + 1
+        // This still bounds a child that is run again after its ancestors have left the state.
+        spec.budgetMicroUsd = [spec.budgetMicroUsd, parent.budgetMicroUsd].filter { $0 != 0 }.min() ?? 0
+        if let rejection = rejection(ofChild: child, spec, parent: record) { return .rejected(rejection) }
+
+        var row = CheckpointRecord()
+        row.value = Payload(bytes: #"{"task_id":"\#(child.id)"}"#.utf8)
+        row.child = command.child
+        row.details.call = command.call
+        row.details.startedWall = command.startedWall
+        row.details.endedWall = entry.wallTime
+        if let rejection = makeRoom(for: row.value, fileBytes: 0, isNew: known == nil, place.task, &record) {
+            return .rejected(rejection)
+        }
+        stamp(&row, ofStep: place.step, place.task, &record, parent)
+        putCheckpoint(row, at: rowKey, of: &record)
+        record.children += 1
+        record.jobs[job].losses = 0
+        touch(&record)
+        putTask(record, at: place.task)
+        _ = accept(spec, as: child, .unmet([]), under: record.grant(of: parent))
+        return .done(count: 1)
+    }
+
+    /// Apply writes these IDs into JSON as they are.
+    public static func isChildID(_ id: String) -> Bool {
+        TaskKey(tenant: "any", id: id) != nil
+            && !id.utf8.contains { $0 == UInt8(ascii: "\"") || $0 == UInt8(ascii: "\\") }
+    }
+
+    private func rejection(ofChild child: TaskKey, _ spec: TaskSpec, parent: TaskRecord) -> Rejection? {
+        if parent.status == .cancelling, spec.lineage.attached > 0 { return .wrongState(.cancelling) }
+        if parent.children >= limits.childrenPerTask { return .invalid(field: "children") }
+        if isTaken(child) { return .alreadyExists }
+        if !spec.dependsOn.isEmpty { return .invalid(field: "depends_on") }
+        let needed = reservation(for: spec) + entry.bodyBytes + Indexes.taskOverheadBytes
+        return spec.rejection(limits, version: machineVersion)
+            ?? admissionRejection(reserving: needed, for: parent.grant.user)
+    }
+
+    /// Adds a task's new cost to its ancestors, and wakes a parent that joins it.
+    mutating func updateAncestors(of key: TaskKey, from old: TaskRecord, to new: TaskRecord) {
+        let cost = new.costMicroUsd - min(new.costMicroUsd, old.costMicroUsd)
+        let hasFinished = new.status.isTerminal && !old.status.isTerminal
+        guard cost > 0 || new.status.isTerminal != old.status.isTerminal else { return }
+        for (distance, ancestor) in new.ancestors(of: key).enumerated() {
+            guard var record = tables.tasks[ancestor], cost > 0 || distance == 0 || record.status.isTerminal else {
+                continue
+            }
+            record.descendantCostMicroUsd = record.descendantCostMicroUsd.addingSaturated(cost)
+            if record.status.isTerminal, hasUnfinishedDescendants(ancestor) {
+                // It stays for its budget, and is written to PostgreSQL again after the last one.
+                record.evictAt = 0
+            } else {
+                touch(&record)
+            }
+            if hasFinished, distance == 0 {
+                wake(ancestor, &record) {
+                    $0.watchesAllChildren || $0.watchedChildren.contains { Bytes.equal($0, key.id) }
+                }
+            }
+            putTask(record, at: ancestor)
+        }
+    }
+
+    // MARK: Cancelling
+
+    mutating func cancelDescendants(of key: TaskKey) {
+        guard hasUnfinishedDescendants(key) else { return }
+        var work = WorkRecord()
+        work.throughRevision = currentRevision.rawValue
+        addWork(.cancelDescendants(key), work)
+    }
+
+    /// Returns true when all descendants have been examined.
+    mutating func continueCancelling(descendantsOf ancestor: TaskKey, _ work: WorkRecord) -> Bool {
+        let start = TaskKey(bytes: ArraySlice(work.cursor))
+        for key in indexes.waits.descendants.tasks(under: ancestor, startingAt: start) {
+            guard entry.movesLeft > 0 else {
+                var rest = work
+                rest.cursor = Data(key.bytes)
+                addWork(.cancelDescendants(ancestor), rest)
+                return false
+            }
+            entry.movesLeft -= 1
+            guard var record = tables.tasks[key], !record.status.isTerminal, record.status != .cancelling,
+                record.createdRevision <= work.throughRevision,
+                record.ancestors(of: key).prefix(Int(record.lineage.attached)).contains(ancestor)
+            else { continue }
+            record.cancelledBy = tables.tasks[ancestor]?.cancelledBy ?? ""
+            record.cancelReason = "its ancestor \(ancestor.id) was cancelled"
+            cancel(&record, at: key)
+        }
+        return true
+    }
+}

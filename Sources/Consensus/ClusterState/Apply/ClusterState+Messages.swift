@@ -1,0 +1,62 @@
+import Raft
+import SwiftProtobuf
+
+/// The mailbox of a task. A message stays in it until it becomes the value of a wait (`design/state.md` 38).
+extension ClusterState {
+    mutating func apply(_ command: MessageSent) -> Outcome {
+        let idempotency: IdempotencySlot?
+        switch lookUp(command.hasIdempotency ? command.idempotency : nil) {
+        case .answered(let outcome): return outcome
+        case .fresh(let slot): idempotency = slot
+        }
+        guard let key = TaskKey(tenant: entry.tenant, id: command.taskID) else { return .rejected(.unknownTask) }
+        guard var record = tables.tasks[key] else { return .rejected(absence(of: key)) }
+        if let rejection = rejection(of: command, to: key, record) { return .rejected(rejection) }
+        if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
+        record.lastSequence &+= 1
+        var message = MessageRecord()
+        message.topic = command.topic
+        message.sentBy = command.sentBy
+        message.sentWall = entry.wallTime
+        message.sequence = record.lastSequence
+        enqueue(message, value: keep(command.value), key, &record)
+        touch(&record)
+        wake(key, &record) { $0.topics.contains { Bytes.equal($0, command.topic) } }
+        putTask(record, at: key)
+        remember(idempotency, key, currentRevision)
+        return .task(key, currentRevision)
+    }
+
+    /// Why an existing task would not get the message.
+    public func rejection(of command: MessageSent, to key: TaskKey, _ record: TaskRecord) -> Rejection? {
+        guard isTopic(command.topic) else { return .invalid(field: "topic") }
+        guard command.sentBy.utf8.count <= limits.principalBytes else { return .invalid(field: "sent_by") }
+        switch command.value.problem(limit: limits.checkpointBytes) {
+        case .tooLarge: return .tooLarge(limitBytes: limits.checkpointBytes)
+        case .invalid: return .invalid(field: "value")
+        case nil: break
+        }
+        guard !record.status.isTerminal, record.status != .cancelling else { return .wrongState(record.status) }
+        guard spec(of: key).hasWorkerSteps else { return .unknownStep }
+        // Its earlier messages are still in PostgreSQL, and this one must follow them.
+        guard !record.hasRestore else { return .overloaded(retryAfterSeconds: 1) }
+        // A sender leaves the agent room to process what it has.
+        let rows = limits.journalCheckpointsPerTask / 10 * 9
+        guard record.checkpoints < rows else { return .tooMany(limit: UInt64(rows)) }
+        let bytes = limits.checkpointBytesPerTask / 16 * 15
+        guard record.checkpointBytes + command.value.length <= bytes else { return .tooLarge(limitBytes: bytes) }
+        // Only a message lets a task that waits for it finish, and so free its bytes.
+        if record.suspensions.contains(where: { $0.topics.contains { Bytes.equal($0, command.topic) } }) { return nil }
+        return admissionRejection(reserving: command.value.length, for: record.grant.user)
+    }
+
+    mutating func enqueue(_ message: MessageRecord, value: Payload, _ key: TaskKey, _ record: inout TaskRecord) {
+        var row = CheckpointRecord()
+        row.message = message
+        row.value = value
+        row.sequence = message.sequence
+        putCheckpoint(row, at: CheckpointKey(key, topic: message.topic, sequence: message.sequence), of: &record)
+    }
+
+    func isTopic(_ text: String) -> Bool { (1...limits.topicBytes).contains(text.utf8.count) && !text.utf8.contains(0) }
+}

@@ -1,0 +1,74 @@
+import SwiftProtobuf
+
+extension ClusterState {
+    /// What ends a wait.
+    enum WaitOutcome {
+        case message(CheckpointKey, CheckpointRecord)
+        /// Names the child if any one of them was enough.
+        case children(first: TaskKey?)
+        case timeout
+        case cancelled
+    }
+
+    /// The clocks drift apart, so the cluster time of a timeout is estimated at most this far ahead.
+    private static let timeoutHorizonMicroseconds: UInt64 = 60_000_000
+
+    public var suspendedStepCount: Int { indexes.waits.suspendedSteps }
+
+    /// Whether an entry with this wall time would decide the wait.
+    public func isReady(_ wait: WaitRecord, of task: TaskView, atWall wall: UInt64) -> Bool {
+        outcome(of: wait, task.key, task.record, atWall: wall) != nil
+    }
+
+    /// The messages that no wait has received, by topic.
+    public func mailbox(of key: TaskKey) -> [CheckpointView] { checkpoints(of: key, step: CheckpointKey.mailboxStep) }
+
+    /// The tasks that have started with the concurrency key of this spec, and have not finished.
+    public func holders(ofConcurrencyKeyIn spec: TaskSpec, tenant: String) -> [TaskView] {
+        indexes.waits.keyHolders.tasks(under: BytesKey([tenant.utf8, spec.keyPermit.utf8])).compactMap { task($0) }
+    }
+
+    public func hasUnfinishedDescendants(_ key: TaskKey) -> Bool {
+        !indexes.waits.descendants.isEmpty && indexes.waits.descendants.tasks(under: key).contains { _ in true }
+    }
+
+    var nextTimeout: ClusterTime? {
+        guard let due = indexes.waits.timeouts.first?.key else { return nil }
+        let left = min(due - min(due, position.wallTime), Self.timeoutHorizonMicroseconds)
+        return position.now.adding(milliseconds: (left + 999) / 1_000)
+    }
+
+    func outcome(of wait: WaitRecord, _ key: TaskKey, _ record: TaskRecord, atWall wall: UInt64) -> WaitOutcome? {
+        if record.status == .cancelling { return .cancelled }
+        let due = wait.dueWall == 0 ? UInt64.max : wait.dueWall
+        // A message that came after the timeout is for the next wait, however late a worker continues this one.
+        let messages = wait.topics.compactMap { firstMessage(on: $0, of: key) }.filter {
+            $0.row.message.sentWall <= due
+        }
+        if let first = messages.min(by: { $0.row.sequence < $1.row.sequence }) { return .message(first.key, first.row) }
+        if wait.isForAnyChild {
+            let finished = wait.children.filter { !isUnfinished(child: $0, of: key) }
+                .compactMap { TaskKey(tenant: key.tenant, id: $0) }
+            let first = finished.min { (tables.tasks[$0]?.completedWall ?? 0) < (tables.tasks[$1]?.completedWall ?? 0) }
+            if let first { return .children(first: first) }
+        } else if !wait.children.isEmpty,
+            !wait.children.reversed().contains(where: { isUnfinished(child: $0, of: key) })
+        {
+            return .children(first: nil)
+        }
+        return wait.dueWall != 0 && wall >= due ? .timeout : nil
+    }
+
+    /// False for the task of another parent too, so that a wait reveals nothing about it.
+    func isUnfinished(child id: String, of parent: TaskKey) -> Bool {
+        guard let child = TaskKey(tenant: parent.tenant, id: id).flatMap({ tables.tasks[$0] }) else { return false }
+        return !child.status.isTerminal && Bytes.equal(child.lineage.ancestors.first ?? "", parent.id)
+    }
+
+    private func firstMessage(on topic: String, of task: TaskKey) -> (key: CheckpointKey, row: CheckpointRecord)? {
+        guard let found = tables.checkpoints.rows.first(from: CheckpointKey(task, topic: topic, sequence: 0)),
+            found.key <= CheckpointKey(task, topic: topic, sequence: .max)
+        else { return nil }
+        return (found.key, found.value.record)
+    }
+}

@@ -1,0 +1,88 @@
+import SwiftProtobuf
+
+/// Finds the tasks that a timeout, a message or a relative affects.
+struct WaitIndex: Sendable {
+    /// A task under the value by which it is looked up.
+    struct Entry<Key: Comparable & Sendable>: Comparable, Sendable {
+        let key: Key
+        let task: TaskKey
+
+        static func < (left: Entry, right: Entry) -> Bool {
+            left.key == right.key ? left.task < right.task : left.key < right.key
+        }
+    }
+
+    /// By the wall time of the task's first timeout.
+    private(set) var timeouts = OrderedSet<Entry<UInt64>>()
+    /// The unfinished tasks, under each of their ancestors.
+    private(set) var descendants = OrderedSet<Entry<TaskKey>>()
+    /// Those of `descendants` that have reserved budget.
+    private(set) var reserving = OrderedSet<Entry<TaskKey>>()
+    /// By the permit of the concurrency key that the task holds.
+    private(set) var keyHolders = OrderedSet<Entry<BytesKey>>()
+    private(set) var suspendedSteps = 0
+
+    mutating func taskChanged(_ key: TaskKey, from old: TaskRecord?, to new: TaskRecord?) {
+        suspendedSteps += (new?.suspensions.count ?? 0) - (old?.suspensions.count ?? 0)
+        timeouts.move(key, from: old?.firstTimeoutWall, to: new?.firstTimeoutWall)
+        keyHolders.move(key, from: old?.keyPermit(of: key), to: new?.keyPermit(of: key))
+        for ancestor in (new ?? old)?.ancestors(of: key) ?? [] {
+            descendants.move(
+                key, from: old?.status.isTerminal == false ? ancestor : nil,
+                to: new?.status.isTerminal == false ? ancestor : nil)
+            reserving.move(
+                key, from: old?.allReservations.isEmpty == false ? ancestor : nil,
+                to: new?.allReservations.isEmpty == false ? ancestor : nil)
+        }
+    }
+}
+
+extension OrderedSet {
+    fileprivate mutating func move<Key>(_ task: TaskKey, from old: Key?, to new: Key?)
+    where Element == WaitIndex.Entry<Key> {
+        guard old != new else { return }
+        if let old { remove(Element(key: old, task: task)) }
+        if let new { insert(Element(key: new, task: task)) }
+    }
+
+    func tasks<Key>(under key: Key, startingAt start: TaskKey? = nil) -> some Sequence<TaskKey>
+    where Element == WaitIndex.Entry<Key> {
+        from(Element(key: key, task: start ?? TaskKey(beforeTasksOf: ""))).lazy.prefix { $0.key == key }.map(\.task)
+    }
+}
+
+extension TaskRecord {
+    /// Only workers have steps of it to run, and all of those wait.
+    public var isSuspended: Bool { status == .pending && routeCode == .withWorkers && jobs.isEmpty }
+
+    /// The parent comes first.
+    public func ancestors(of key: TaskKey) -> [TaskKey] {
+        guard hasLineage else { return [] }
+        return lineage.ancestors.compactMap { TaskKey(tenant: key.tenant, id: $0) }.filter { $0 != key }
+    }
+
+    var allReservations: [BudgetReservation] { reservations + jobs.flatMap(\.lease.reservations) }
+
+    fileprivate var firstTimeoutWall: UInt64? {
+        guard !(suspensions.isEmpty && approvals.isEmpty), !status.isTerminal, status != .cancelling else { return nil }
+        let times = suspensions.map(\.dueWall) + approvals.filter { $0.code == .awaited }.map(\.dueWall)
+        return times.filter { $0 != 0 }.min()
+    }
+
+    fileprivate func keyPermit(of key: TaskKey) -> BytesKey? {
+        permits.first { $0.utf8.starts(with: "key:".utf8) }.map { Indexes.permit($0, key) }
+    }
+}
+
+extension Lineage {
+    func isValid(_ limits: Limits) -> Bool {
+        ancestors.count <= limits.ancestors && attached <= ancestors.count
+            && ancestors.allSatisfy { $0.utf8.count <= limits.identifierBytes }
+            && Set(ancestors.map { Array($0.utf8) }).count == ancestors.count
+    }
+}
+
+extension WaitRecord {
+    /// What its conditions count towards the task's limit for checkpoints.
+    var byteCount: UInt64 { (topics + children).reduce(0) { $0 + UInt64($1.utf8.count) } }
+}
