@@ -8,6 +8,7 @@ package struct BaseAPI: Sendable {
     package let context: APIContext
     package let tasks: TaskReader
     package let submission: TaskSubmission
+    package let children: ChildSubmission
     package let authorizer: RouteAuthorizer
     package let queryCache: QueryCache
     package let sizes: TargetSizes
@@ -27,6 +28,7 @@ package struct BaseAPI: Sendable {
         sizes = TargetSizes(services.workspace, paths: services.paths)
         submission = TaskSubmission(commands, services, sizes: sizes)
         authorizer = RouteAuthorizer(context) { (key) async throws(Problem) in try await tasks.ownership(of: key) }
+        children = ChildSubmission(submission: submission, authorizer: authorizer, accounts: services.accounts)
         queryCache = QueryCache(
             cache: services.cache, history: services.history, cluster: context.cluster, version: configuration.version)
         groups = [

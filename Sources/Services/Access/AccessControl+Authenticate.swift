@@ -42,6 +42,22 @@ extension AccessControl {
         return principal(named: name, by: .identityProvider, in: log.state)
     }
 
+    /// What the credential that has started a run may do now, in the name of the run's user.
+    public func principal(of grant: Grant) -> Principal? {
+        guard var caller = principal(named: grant.user) else { return nil }
+        if !grant.startedBy.isEmpty {
+            caller.permissions.formIntersection(principal(named: grant.startedBy)?.permissions ?? [])
+        }
+        guard !grant.apiKey.isEmpty else { return caller }
+        let state = log.state
+        let key = state.currentKey(for: grant.apiKey, tenant: tenant)
+        // A task outlives the expiry of its key, and keeps what its own submission needed.
+        caller.permissions.formIntersection(
+            principal(with: key, in: state)?.permissions ?? [.createTasks, .useSecrets])
+        caller.credential = .apiKey(id: key)
+        return caller
+    }
+
     /// Why no more work may start under a grant; nil while it is valid.
     public func revocation(of grant: Grant, team: String) -> String? {
         log.state.revocation(of: grant, tenant: tenant, needing: .user, team: team)

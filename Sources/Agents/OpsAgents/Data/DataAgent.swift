@@ -31,7 +31,8 @@ extension AgentDeclaration {
                     "date_order", .oneOf(DateOrder.allCases.map(\.rawValue)),
                     "the order of day and month, if the dates are ambiguous"),
                 ParameterDeclaration(
-                    "baseline", .text(maximumBytes: limits.targetBytes), "a data file in the workspace to compare to"),
+                    "baseline", .text(maximumBytes: limits.targetBytes), "a data file in the workspace to compare to",
+                    isLocation: true),
                 ParameterDeclaration(
                     "x", .text(maximumBytes: limits.filenameBytes), "the independent column of the regression"),
                 ParameterDeclaration(

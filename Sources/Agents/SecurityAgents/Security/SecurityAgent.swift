@@ -38,7 +38,7 @@ extension AgentDeclaration {
                     "the file name that findings show for the code"),
                 ParameterDeclaration(
                     "advisories", .text(maximumBytes: limits.targetBytes),
-                    "a file in the workspace with known vulnerabilities in the OSV format"),
+                    "a file in the workspace with known vulnerabilities in the OSV format", isLocation: true),
                 ParameterDeclaration(
                     "scan_ports", .flag, "whether to probe the ports of internal services on the target's host"),
                 FindingCollector.parameter,

@@ -26,12 +26,12 @@ extension AgentDeclaration {
                     "document", .text(maximumBytes: limits.codeBytes), "the OpenAPI document, instead of a target"),
                 ParameterDeclaration(
                     "baseline", .text(maximumBytes: limits.targetBytes),
-                    "an older document to compare with: a path in the workspace or a URL"),
+                    "an older document to compare with: a path in the workspace or a URL", isLocation: true),
                 ParameterDeclaration(
                     "server", .text(maximumBytes: limits.targetBytes),
                     "the base URL of the API. It is called, and its responses are checked against the "
                         + "document. Not needed if the target is a URL on the same server. For new documents: "
-                        + "their server URL"),
+                        + "their server URL", isLocation: true),
                 ParameterDeclaration(
                     "methods", .text(maximumBytes: limits.filenameBytes),
                     "the HTTP methods to call on the server, such as 'GET, HEAD, POST'; default: GET and HEAD"),

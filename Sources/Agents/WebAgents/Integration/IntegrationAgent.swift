@@ -33,7 +33,7 @@ extension AgentDeclaration {
                     "an OpenAPI document, instead of a target where one is found"),
                 ParameterDeclaration(
                     "server", .text(maximumBytes: limits.targetBytes),
-                    "the base URL of the API, if the document came from elsewhere"),
+                    "the base URL of the API, if the document came from elsewhere", isLocation: true),
                 ParameterDeclaration(
                     "platform", platforms,
                     "the signing platform. With it, a URL target receives test events, and a path target is "
@@ -49,7 +49,8 @@ extension AgentDeclaration {
                     "when that request arrived, in ISO 8601 or seconds since 1970; default: now"),
                 ParameterDeclaration(
                     "secret_file", .text(maximumBytes: limits.targetBytes),
-                    "a file with the signing secret, which any task can read; for Salesforce, the organisation id"),
+                    "a file with the signing secret, which any task can read; for Salesforce, the organisation id",
+                    isLocation: true),
                 ParameterDeclaration(
                     "secret", .text(maximumBytes: limits.web.webhookSecretBytes),
                     "the secret itself. It is stored with the task, and never shown"),

@@ -23,7 +23,8 @@ extension AgentDeclaration {
                 ParameterDeclaration(
                     "question", .text(maximumBytes: limits.web.questionBytes), "the question to research"),
                 ParameterDeclaration(
-                    "pages", .text(maximumBytes: limits.codeBytes), "URLs of pages to read, with spaces between them"),
+                    "pages", .text(maximumBytes: limits.codeBytes), "URLs of pages to read, with spaces between them",
+                    isLocation: true),
                 ParameterDeclaration(
                     "search", .text(maximumBytes: 100),
                     "where to search: arxiv, github, npm, crates; all of them if no page is given"),
@@ -32,7 +33,8 @@ extension AgentDeclaration {
             ]
                 + SearchService.allCases.map {
                     ParameterDeclaration(
-                        $0.parameter, .text(maximumBytes: limits.targetBytes), "an alternative URL for \($0.title)")
+                        $0.parameter, .text(maximumBytes: limits.targetBytes), "an alternative URL for \($0.title)",
+                        isLocation: true)
                 },
             needsOneOf: [], needsAnyOf: ["question", "pages", "target"])
     }

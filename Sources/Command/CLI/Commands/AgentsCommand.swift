@@ -42,7 +42,8 @@ struct AgentsCommand: ParsableCommand {
                 }
             }
             let head = [
-                "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "queue", "max_turns", "model",
+                "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "queue",
+                "max_turns", "model", "child_task_types", "cancel_grace_seconds", "replay_model_calls",
                 "prompt",
             ].map { [$0, TaskPrinting.plain(agent[$0])] }.filter { !$0[1].isEmpty }
             Terminal.output(
@@ -64,13 +65,19 @@ struct AgentsCommand: ParsableCommand {
         @OptionGroup var options: ClientOptions
         @Option(name: .long, help: "Agent name. The ID is derived from it.") var name: String
         @Option(name: .long, help: "Description of the agent.") var description: String = ""
-        @Option(name: .long, help: "Tool to use. Repeat for several; they run in the given order.") var tool: [String] = []
+        @Option(name: .long, help: "Tool to use. Repeat for several; they run in the given order.") var tool: [String] =
+            []
         @Option(name: .long, help: "Task type that the agent handles. Can be repeated.") var type: [String] = []
         @Option(name: .long, help: "File with the instructions for the model; - for standard input.") var promptFile:
             String?
         @Option(name: .long, help: "Preferred model.") var model: String?
         @Option(name: .long, help: "Queue of the workers that run the agent.") var queue: String?
         @Option(name: .long, help: "Model turns of an agent with MCP tools (default: 25).") var maxTurns: Int64?
+        @Option(name: .long, help: "Task type outside its queue that the agent may start as a child. Can be repeated.")
+        var childType: [String] = []
+        @Option(name: .long, help: "Seconds for which a worker may compensate after a cancellation.")
+        var cancelGraceSeconds: Int64?
+        @Flag(name: .long, help: "Store a worker's model calls as checkpoints.") var replayModelCalls = false
         @OptionGroup var team: TeamOption
         @Flag(name: .long, help: "Let all teams give it tasks. Needs the role admin.") var shared = false
 
@@ -86,6 +93,9 @@ struct AgentsCommand: ParsableCommand {
             if !tool.isEmpty { body["tools"] = .array(tool.map(JSONValue.string)) }
             if !type.isEmpty { body["task_types"] = .array(type.map(JSONValue.string)) }
             (body["queue"], body["max_turns"]) = (queue.map(JSONValue.string), maxTurns.map(JSONValue.integer))
+            if !childType.isEmpty { body["child_task_types"] = .array(childType.map(JSONValue.string)) }
+            body["cancel_grace_seconds"] = cancelGraceSeconds.map(JSONValue.integer)
+            if replayModelCalls { body["replay_model_calls"] = true }
             team.add(to: &body)
             if shared { body["shared"] = true }
             if let model { body["model"] = .string(model) }

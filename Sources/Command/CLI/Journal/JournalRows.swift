@@ -2,7 +2,7 @@ import JSON
 
 /// Turns the entries of a journal into the rows of a timeline.
 ///
-/// An attempt and an approval take two rows, one for their start and one for their end. Other entries take one.
+/// An attempt, an approval and a wait take two rows, one for their start and one for their end. Other entries take one.
 struct JournalRows {
     /// The characters of a value or a message that are shown without `showsAll`.
     static let previewCharacters = 200
@@ -29,6 +29,11 @@ struct JournalRows {
             case "checkpoint": rows.append(checkpoint(entry))
             case "model_call": rows.append(modelCall(entry))
             case "tool_call": rows.append(toolCall(entry))
+            case "wait": rows += wait(entry)
+            case "child": rows.append(entry.row("started the child \(entry["task_id"]) (\(entry["name"]))"))
+            case "message":
+                let what = "message on \(entry["name"]) from \(entry["sent_by"]), \(entry["status"])"
+                rows.append(entry.row(what, [labelled("value", entry.value["value"] ?? entry.value["value_preview"])]))
             case "log": rows.append(logLine(entry))
             case "resume": rows.append(resume(entry))
             case "gap": rows.append(entry.row("\(entry["count"]) entries are missing: \(entry["reason"])"))
@@ -50,7 +55,7 @@ struct JournalRows {
         guard !entry["ended_at"].isEmpty else { return nil }
         let outcome =
             switch entry["status"] {
-            case "waiting": "paused for an approval"
+            case "waiting": "suspended"
             case "released": "released by its worker"
             case "lost": "lost its lease"
             default: entry["status"]
@@ -71,6 +76,19 @@ struct JournalRows {
             time: entry["ended_at"], what: "\(entry["step"]): \(outcome)\(name)", details: [entry["reason"]],
             id: "\(entry["id"]) end")
         return [request, decision]
+    }
+
+    private func wait(_ entry: Entry) -> [TimelineRow] {
+        var conditions: [String] = []
+        if !entry["topics"].isEmpty { conditions.append("for a message on \(entry["topics"])") }
+        if entry["children"] != "0" { conditions.append("for children (\(entry["children"]))") }
+        if !entry["until"].isEmpty { conditions.append("until \(entry["until"])") }
+        let start = TimelineRow(
+            time: entry["started_at"], what: "\(entry["step"]): waiting \(conditions.joined(separator: " or "))",
+            id: "\(entry["step"]) \(entry["name"]) \(entry["started_at"])")
+        guard !entry["ended_at"].isEmpty else { return [start] }
+        let what = "\(entry["step"]): wait ended\(entry.after): \(entry["status"])"
+        return [start, TimelineRow(time: entry["ended_at"], what: what, id: "\(entry["id"]) end")]
     }
 
     private func checkpoint(_ entry: Entry) -> TimelineRow {

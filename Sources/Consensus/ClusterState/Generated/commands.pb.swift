@@ -945,6 +945,38 @@ public nonisolated struct Command: @unchecked Sendable {
     set {_uniqueStorage()._body = .queueLimited(newValue)}
   }
 
+  public var waitRequested: WaitRequested {
+    get {
+      if case .waitRequested(let v)? = _storage._body {return v}
+      return WaitRequested()
+    }
+    set {_uniqueStorage()._body = .waitRequested(newValue)}
+  }
+
+  public var stepSuspended: StepSuspended {
+    get {
+      if case .stepSuspended(let v)? = _storage._body {return v}
+      return StepSuspended()
+    }
+    set {_uniqueStorage()._body = .stepSuspended(newValue)}
+  }
+
+  public var childSpawned: ChildSpawned {
+    get {
+      if case .childSpawned(let v)? = _storage._body {return v}
+      return ChildSpawned()
+    }
+    set {_uniqueStorage()._body = .childSpawned(newValue)}
+  }
+
+  public var messageSent: MessageSent {
+    get {
+      if case .messageSent(let v)? = _storage._body {return v}
+      return MessageSent()
+    }
+    set {_uniqueStorage()._body = .messageSent(newValue)}
+  }
+
   /// Who asked for this: becomes a record of the audit chain together with what came of it (since 7).
   public var act: Act {
     get {_storage._act ?? Act()}
@@ -1037,6 +1069,10 @@ public nonisolated struct Command: @unchecked Sendable {
     case checkpointsRestored(CheckpointsRestored)
     case heldTasksDecided(HeldTasksDecided)
     case queueLimited(QueueLimited)
+    case waitRequested(WaitRequested)
+    case stepSuspended(StepSuspended)
+    case childSpawned(ChildSpawned)
+    case messageSent(MessageSent)
 
   }
 
@@ -1301,6 +1337,9 @@ public nonisolated struct TaskArchive: Sendable {
   public var costMicroUsd: UInt64 = 0
 
   public var lateCostMicroUsd: UInt64 = 0
+
+  /// (since 12)
+  public var descendantCostMicroUsd: UInt64 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2468,11 +2507,60 @@ public nonisolated struct DocumentsChanged: @unchecked Sendable {
   /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
   public mutating func clearIdempotency() {_uniqueStorage()._idempotency = nil}
 
+  /// A rule's message (since 12).
+  public var message: MessageSent {
+    get {_storage._message ?? MessageSent()}
+    set {_uniqueStorage()._message = newValue}
+  }
+  /// Returns true if `message` has been explicitly set.
+  public var hasMessage: Bool {_storage._message != nil}
+  /// Clears the value of `message`. Subsequent reads from it will return its default value.
+  public mutating func clearMessage() {_uniqueStorage()._message = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+/// Adds a message to the mailbox of an unfinished task (since 12).
+public nonisolated struct MessageSent: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var taskID: String = String()
+
+  public var topic: String = String()
+
+  public var sentBy: String = String()
+
+  /// Becomes the value of the wait that receives it.
+  public var value: Payload {
+    get {_value ?? Payload()}
+    set {_value = newValue}
+  }
+  /// Returns true if `value` has been explicitly set.
+  public var hasValue: Bool {self._value != nil}
+  /// Clears the value of `value`. Subsequent reads from it will return its default value.
+  public mutating func clearValue() {self._value = nil}
+
+  public var idempotency: IdempotencyKey {
+    get {_idempotency ?? IdempotencyKey()}
+    set {_idempotency = newValue}
+  }
+  /// Returns true if `idempotency` has been explicitly set.
+  public var hasIdempotency: Bool {self._idempotency != nil}
+  /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
+  public mutating func clearIdempotency() {self._idempotency = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _value: Payload? = nil
+  fileprivate var _idempotency: IdempotencyKey? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -2513,7 +2601,7 @@ nonisolated extension KeyProblemCode: SwiftProtobuf._ProtoNameProviding {
 
 nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Command"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{4}\u{16}model_response_saved\0\u{3}model_response_taken\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}cluster_created\0\u{3}node_available\0\u{3}node_suspended\0\u{3}node_left\0\u{3}session_ended\0\u{3}set_machine_version\0\u{3}generation_raised\0\u{3}settings_changed\0\u{3}timers_due\0\u{4}\u{b}submit_task\0\u{3}execute_task\0\u{3}cancel_task\0\u{3}task_started\0\u{3}step_started\0\u{3}step_completed\0\u{3}task_finished\0\u{3}cancel_acknowledged\0\u{3}usage_reported\0\u{3}task_parked\0\u{1}persisted\0\u{3}projection_rewound\0\u{4}\u{9}breaker_opened\0\u{3}probe_ended\0\u{3}provider_switched\0\u{3}key_limited\0\u{3}key_disabled\0\u{3}spending_reported\0\u{4}\u{5}effect_intended\0\u{3}effect_done\0\u{4}\u{9}step_decided\0\u{3}dead_letter_purged\0\u{4}\u{9}user_put\0\u{3}user_removed\0\u{3}credential_put\0\u{3}credentials_removed\0\u{1}audited\0\u{4}\u{6}result_chunk\0\u{4}\u{a}members_founded\0\u{3}member_added\0\u{3}members_removed\0\u{3}member_replaced\0\u{3}member_reincarnated\0\u{3}node_drain_requested\0\u{4}\u{5}agent_defined\0\u{3}agent_removed\0\u{2}\u{9}act\0\u{4}\u{a}feedback_given\0\u{3}model_checkpoint\0\u{4}\u{4}secret_changed\0\u{3}commit_pinned\0\u{4}\u{4}documents_changed\0\u{4}\u{5}task_deleted\0\u{3}retention_advanced\0\u{3}tasks_expired\0\u{4}\u{3}jobs_claimed\0\u{3}job_reported\0\u{3}leases_expired\0\u{3}checkpoint_saved\0\u{3}approval_requested\0\u{3}budget_reserved\0\u{3}checkpoints_restored\0\u{3}held_tasks_decided\0\u{3}queue_limited\0\u{3}wait_requested\0\u{3}step_suspended\0\u{3}child_spawned\0\u{3}message_sent\0\u{4}\u{12}model_response_saved\0\u{3}model_response_taken\0\u{c}.\u{4}\u{c}4\u{8}\u{c}>\u{8}\u{c}K\u{1}\u{5}\u{c}Q\u{1}\u{9}")
 
   fileprivate class _StorageClass {
     var _body: Command.OneOf_Body?
@@ -3355,6 +3443,58 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
             _storage._body = .queueLimited(v)
           }
         }()
+        case 149: try {
+          var v: WaitRequested?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .waitRequested(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .waitRequested(v)
+          }
+        }()
+        case 150: try {
+          var v: StepSuspended?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .stepSuspended(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .stepSuspended(v)
+          }
+        }()
+        case 151: try {
+          var v: ChildSpawned?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .childSpawned(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .childSpawned(v)
+          }
+        }()
+        case 152: try {
+          var v: MessageSent?
+          var hadOneofValue = false
+          if let current = _storage._body {
+            hadOneofValue = true
+            if case .messageSent(let m) = current {v = m}
+          }
+          try decoder.decodeSingularMessageField(value: &v)
+          if let v = v {
+            if hadOneofValue {try decoder.handleConflictingOneOf()}
+            _storage._body = .messageSent(v)
+          }
+        }()
         case 170: try {
           var v: ModelResponseSaved?
           var hadOneofValue = false
@@ -3647,6 +3787,22 @@ nonisolated extension Command: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
       case .queueLimited?: try {
         guard case .queueLimited(let v)? = _storage._body else { preconditionFailure() }
         try visitor.visitSingularMessageField(value: v, fieldNumber: 148)
+      }()
+      case .waitRequested?: try {
+        guard case .waitRequested(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 149)
+      }()
+      case .stepSuspended?: try {
+        guard case .stepSuspended(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 150)
+      }()
+      case .childSpawned?: try {
+        guard case .childSpawned(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 151)
+      }()
+      case .messageSent?: try {
+        guard case .messageSent(let v)? = _storage._body else { preconditionFailure() }
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 152)
       }()
       case .modelResponseSaved?: try {
         guard case .modelResponseSaved(let v)? = _storage._body else { preconditionFailure() }
@@ -4148,7 +4304,7 @@ nonisolated extension TaskEvidence: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskArchive: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskArchive"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}attempt\0\u{3}created_revision\0\u{3}created_wall\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}spec\0\u{1}attempt\0\u{3}created_revision\0\u{3}created_wall\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}descendant_cost_micro_usd\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -4164,6 +4320,7 @@ nonisolated extension TaskArchive: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 6: try { try decoder.decodeSingularUInt64Field(value: &self.outputTokens) }()
       case 7: try { try decoder.decodeSingularUInt64Field(value: &self.costMicroUsd) }()
       case 8: try { try decoder.decodeSingularUInt64Field(value: &self.lateCostMicroUsd) }()
+      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.descendantCostMicroUsd) }()
       default: break
       }
     }
@@ -4198,6 +4355,9 @@ nonisolated extension TaskArchive: SwiftProtobuf.Message, SwiftProtobuf._Message
     if self.lateCostMicroUsd != 0 {
       try visitor.visitSingularUInt64Field(value: self.lateCostMicroUsd, fieldNumber: 8)
     }
+    if self.descendantCostMicroUsd != 0 {
+      try visitor.visitSingularUInt64Field(value: self.descendantCostMicroUsd, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -4210,6 +4370,7 @@ nonisolated extension TaskArchive: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.outputTokens != rhs.outputTokens {return false}
     if lhs.costMicroUsd != rhs.costMicroUsd {return false}
     if lhs.lateCostMicroUsd != rhs.lateCostMicroUsd {return false}
+    if lhs.descendantCostMicroUsd != rhs.descendantCostMicroUsd {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -6351,7 +6512,7 @@ nonisolated extension Audited: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
 
 nonisolated extension DocumentsChanged: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DocumentsChanged"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{1}tasks\0\u{1}secret\0\u{3}released_task_id\0\u{3}is_new_work\0\u{1}idempotency\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}changes\0\u{1}tasks\0\u{1}secret\0\u{3}released_task_id\0\u{3}is_new_work\0\u{1}idempotency\0\u{1}message\0")
 
   fileprivate class _StorageClass {
     var _changes: [DocumentChange] = []
@@ -6360,6 +6521,7 @@ nonisolated extension DocumentsChanged: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _releasedTaskID: String = String()
     var _isNewWork: Bool = false
     var _idempotency: IdempotencyKey? = nil
+    var _message: MessageSent? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -6376,6 +6538,7 @@ nonisolated extension DocumentsChanged: SwiftProtobuf.Message, SwiftProtobuf._Me
       _releasedTaskID = source._releasedTaskID
       _isNewWork = source._isNewWork
       _idempotency = source._idempotency
+      _message = source._message
     }
   }
 
@@ -6400,6 +6563,7 @@ nonisolated extension DocumentsChanged: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 4: try { try decoder.decodeSingularStringField(value: &_storage._releasedTaskID) }()
         case 5: try { try decoder.decodeSingularBoolField(value: &_storage._isNewWork) }()
         case 6: try { try decoder.decodeSingularMessageField(value: &_storage._idempotency) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._message) }()
         default: break
         }
       }
@@ -6430,6 +6594,9 @@ nonisolated extension DocumentsChanged: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._idempotency {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
       } }()
+      try { if let v = _storage._message {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -6445,10 +6612,65 @@ nonisolated extension DocumentsChanged: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._releasedTaskID != rhs_storage._releasedTaskID {return false}
         if _storage._isNewWork != rhs_storage._isNewWork {return false}
         if _storage._idempotency != rhs_storage._idempotency {return false}
+        if _storage._message != rhs_storage._message {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension MessageSent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".MessageSent"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}topic\0\u{3}sent_by\0\u{1}value\0\u{1}idempotency\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.taskID) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.topic) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.sentBy) }()
+      case 4: try { try decoder.decodeSingularMessageField(value: &self._value) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._idempotency) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.taskID.isEmpty {
+      try visitor.visitSingularStringField(value: self.taskID, fieldNumber: 1)
+    }
+    if !self.topic.isEmpty {
+      try visitor.visitSingularStringField(value: self.topic, fieldNumber: 2)
+    }
+    if !self.sentBy.isEmpty {
+      try visitor.visitSingularStringField(value: self.sentBy, fieldNumber: 3)
+    }
+    try { if let v = self._value {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
+    } }()
+    try { if let v = self._idempotency {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: MessageSent, rhs: MessageSent) -> Bool {
+    if lhs.taskID != rhs.taskID {return false}
+    if lhs.topic != rhs.topic {return false}
+    if lhs.sentBy != rhs.sentBy {return false}
+    if lhs._value != rhs._value {return false}
+    if lhs._idempotency != rhs._idempotency {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

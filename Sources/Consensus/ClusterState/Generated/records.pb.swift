@@ -356,6 +356,9 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
 
   /// Applies a revocation to all tasks, from `cursor` on (since 12).
   case review // = 5
+
+  /// Cancels the descendants of a task that were created up to `through_revision`, from `cursor` on (since 12).
+  case cancelDescendants // = 6
   case UNRECOGNIZED(Int)
 
   public init() {
@@ -370,6 +373,7 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case 3: self = .forget
     case 4: self = .rewind
     case 5: self = .review
+    case 6: self = .cancelDescendants
     default: self = .UNRECOGNIZED(rawValue)
     }
   }
@@ -382,6 +386,7 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     case .forget: return 3
     case .rewind: return 4
     case .review: return 5
+    case .cancelDescendants: return 6
     case .UNRECOGNIZED(let i): return i
     }
   }
@@ -394,6 +399,7 @@ public nonisolated enum WorkKindCode: SwiftProtobuf.Enum, Swift.CaseIterable {
     .forget,
     .rewind,
     .review,
+    .cancelDescendants,
   ]
 
 }
@@ -946,6 +952,38 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
     set {_uniqueStorage()._revocation = newValue}
   }
 
+  public var suspensions: [Suspension] {
+    get {_storage._suspensions}
+    set {_uniqueStorage()._suspensions = newValue}
+  }
+
+  /// A copy of the spec's, for the indexes.
+  public var lineage: Lineage {
+    get {_storage._lineage ?? Lineage()}
+    set {_uniqueStorage()._lineage = newValue}
+  }
+  /// Returns true if `lineage` has been explicitly set.
+  public var hasLineage: Bool {_storage._lineage != nil}
+  /// Clears the value of `lineage`. Subsequent reads from it will return its default value.
+  public mutating func clearLineage() {_uniqueStorage()._lineage = nil}
+
+  /// The children that this run has started.
+  public var children: UInt32 {
+    get {_storage._children}
+    set {_uniqueStorage()._children = newValue}
+  }
+
+  public var descendantCostMicroUsd: UInt64 {
+    get {_storage._descendantCostMicroUsd}
+    set {_uniqueStorage()._descendantCostMicroUsd = newValue}
+  }
+
+  /// Of the steps that a node runs. Those of workers are in their leases.
+  public var reservations: [BudgetReservation] {
+    get {_storage._reservations}
+    set {_uniqueStorage()._reservations = newValue}
+  }
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -997,6 +1035,8 @@ public nonisolated struct ResumeHead: Sendable {
   public var effects: [EffectRecord] = []
 
   public var pins: [PinnedCommit] = []
+
+  public var children: UInt32 = 0
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1114,6 +1154,11 @@ public nonisolated struct ApprovalRecord: Sendable {
 
   /// The earlier requests of that name (since 11).
   public var repeats: UInt32 = 0
+
+  /// See ApprovalRequested (since 12).
+  public var dueWall: UInt64 = 0
+
+  public var returnsRejection: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2036,7 +2081,7 @@ nonisolated extension EventKindCode: SwiftProtobuf._ProtoNameProviding {
 }
 
 nonisolated extension WorkKindCode: SwiftProtobuf._ProtoNameProviding {
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0WORK_KIND_CODE_UNSPECIFIED\0\u{1}WORK_KIND_CODE_RELEASE\0\u{1}WORK_KIND_CODE_SETTLE\0\u{1}WORK_KIND_CODE_FORGET\0\u{1}WORK_KIND_CODE_REWIND\0\u{1}WORK_KIND_CODE_REVIEW\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{2}\0WORK_KIND_CODE_UNSPECIFIED\0\u{1}WORK_KIND_CODE_RELEASE\0\u{1}WORK_KIND_CODE_SETTLE\0\u{1}WORK_KIND_CODE_FORGET\0\u{1}WORK_KIND_CODE_REWIND\0\u{1}WORK_KIND_CODE_REVIEW\0\u{1}WORK_KIND_CODE_CANCEL_DESCENDANTS\0")
 }
 
 nonisolated extension BreakerStateCode: SwiftProtobuf._ProtoNameProviding {
@@ -2359,7 +2404,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2422,6 +2467,11 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _restore: RestoreRecord? = nil
     var _grant: Grant? = nil
     var _revocation: String = String()
+    var _suspensions: [Suspension] = []
+    var _lineage: Lineage? = nil
+    var _children: UInt32 = 0
+    var _descendantCostMicroUsd: UInt64 = 0
+    var _reservations: [BudgetReservation] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2492,6 +2542,11 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _restore = source._restore
       _grant = source._grant
       _revocation = source._revocation
+      _suspensions = source._suspensions
+      _lineage = source._lineage
+      _children = source._children
+      _descendantCostMicroUsd = source._descendantCostMicroUsd
+      _reservations = source._reservations
     }
   }
 
@@ -2570,6 +2625,11 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 58: try { try decoder.decodeSingularMessageField(value: &_storage._restore) }()
         case 59: try { try decoder.decodeSingularMessageField(value: &_storage._grant) }()
         case 60: try { try decoder.decodeSingularStringField(value: &_storage._revocation) }()
+        case 61: try { try decoder.decodeRepeatedMessageField(value: &_storage._suspensions) }()
+        case 62: try { try decoder.decodeSingularMessageField(value: &_storage._lineage) }()
+        case 63: try { try decoder.decodeSingularUInt32Field(value: &_storage._children) }()
+        case 64: try { try decoder.decodeSingularUInt64Field(value: &_storage._descendantCostMicroUsd) }()
+        case 65: try { try decoder.decodeRepeatedMessageField(value: &_storage._reservations) }()
         default: break
         }
       }
@@ -2762,6 +2822,21 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._revocation.isEmpty {
         try visitor.visitSingularStringField(value: _storage._revocation, fieldNumber: 60)
       }
+      if !_storage._suspensions.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._suspensions, fieldNumber: 61)
+      }
+      try { if let v = _storage._lineage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 62)
+      } }()
+      if _storage._children != 0 {
+        try visitor.visitSingularUInt32Field(value: _storage._children, fieldNumber: 63)
+      }
+      if _storage._descendantCostMicroUsd != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._descendantCostMicroUsd, fieldNumber: 64)
+      }
+      if !_storage._reservations.isEmpty {
+        try visitor.visitRepeatedMessageField(value: _storage._reservations, fieldNumber: 65)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2831,6 +2906,11 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._restore != rhs_storage._restore {return false}
         if _storage._grant != rhs_storage._grant {return false}
         if _storage._revocation != rhs_storage._revocation {return false}
+        if _storage._suspensions != rhs_storage._suspensions {return false}
+        if _storage._lineage != rhs_storage._lineage {return false}
+        if _storage._children != rhs_storage._children {return false}
+        if _storage._descendantCostMicroUsd != rhs_storage._descendantCostMicroUsd {return false}
+        if _storage._reservations != rhs_storage._reservations {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2886,7 +2966,7 @@ nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension ResumeHead: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ResumeHead"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}run_attempt\0\u{3}last_sequence\0\u{3}started_wall\0\u{1}approvals\0\u{1}effects\0\u{1}pins\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}run_attempt\0\u{3}last_sequence\0\u{3}started_wall\0\u{1}approvals\0\u{1}effects\0\u{1}pins\0\u{1}children\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2900,6 +2980,7 @@ nonisolated extension ResumeHead: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 4: try { try decoder.decodeRepeatedMessageField(value: &self.approvals) }()
       case 5: try { try decoder.decodeRepeatedMessageField(value: &self.effects) }()
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.pins) }()
+      case 7: try { try decoder.decodeSingularUInt32Field(value: &self.children) }()
       default: break
       }
     }
@@ -2924,6 +3005,9 @@ nonisolated extension ResumeHead: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.pins.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.pins, fieldNumber: 6)
     }
+    if self.children != 0 {
+      try visitor.visitSingularUInt32Field(value: self.children, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2934,6 +3018,7 @@ nonisolated extension ResumeHead: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.approvals != rhs.approvals {return false}
     if lhs.effects != rhs.effects {return false}
     if lhs.pins != rhs.pins {return false}
+    if lhs.children != rhs.children {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -3109,7 +3194,7 @@ nonisolated extension EffectRecord: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ApprovalRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0\u{1}repeats\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}step\0\u{1}code\0\u{3}asked_wall\0\u{3}decided_wall\0\u{3}decided_by\0\u{1}reason\0\u{1}subject\0\u{1}request\0\u{1}repeats\0\u{3}due_wall\0\u{3}returns_rejection\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3126,6 +3211,8 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
       case 7: try { try decoder.decodeSingularStringField(value: &self.subject) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.request) }()
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.repeats) }()
+      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.dueWall) }()
+      case 11: try { try decoder.decodeSingularBoolField(value: &self.returnsRejection) }()
       default: break
       }
     }
@@ -3159,6 +3246,12 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if self.repeats != 0 {
       try visitor.visitSingularUInt32Field(value: self.repeats, fieldNumber: 9)
     }
+    if self.dueWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.dueWall, fieldNumber: 10)
+    }
+    if self.returnsRejection != false {
+      try visitor.visitSingularBoolField(value: self.returnsRejection, fieldNumber: 11)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3172,6 +3265,8 @@ nonisolated extension ApprovalRecord: SwiftProtobuf.Message, SwiftProtobuf._Mess
     if lhs.subject != rhs.subject {return false}
     if lhs.request != rhs.request {return false}
     if lhs.repeats != rhs.repeats {return false}
+    if lhs.dueWall != rhs.dueWall {return false}
+    if lhs.returnsRejection != rhs.returnsRejection {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -446,6 +446,16 @@ public nonisolated struct TaskSpec: @unchecked Sendable {
     set {_uniqueStorage()._separatesConcurrency = newValue}
   }
 
+  /// Apply sets it for a child task.
+  public var lineage: Lineage {
+    get {_storage._lineage ?? Lineage()}
+    set {_uniqueStorage()._lineage = newValue}
+  }
+  /// Returns true if `lineage` has been explicitly set.
+  public var hasLineage: Bool {_storage._lineage != nil}
+  /// Clears the value of `lineage`. Subsequent reads from it will return its default value.
+  public mutating func clearLineage() {_uniqueStorage()._lineage = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -562,6 +572,14 @@ public nonisolated struct AgentSpec: Sendable {
   /// All teams may see it and give it tasks (since 12).
   public var isShared: Bool = false
 
+  /// The remaining fields are for workers' agents (since 12). The types of its children, besides those of its own queue.
+  public var childTaskTypes: [String] = []
+
+  /// How long a started step may compensate after its task was cancelled.
+  public var cancelGraceSeconds: UInt32 = 0
+
+  public var replayModelCalls: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -634,7 +652,7 @@ nonisolated extension TraceContext: SwiftProtobuf.Message, SwiftProtobuf._Messag
 
 nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}title\0\u{1}description\0\u{3}task_type\0\u{1}target\0\u{1}parameters\0\u{1}priority\0\u{3}strategy_code\0\u{1}steps\0\u{3}depends_on\0\u{3}auto_execute\0\u{3}deadline_milliseconds\0\u{3}max_attempts\0\u{3}budget_micro_usd\0\u{3}created_by\0\u{1}trace\0\u{3}result_limit_bytes\0\u{1}prediction\0\u{3}selection_seed\0\u{1}conditions\0\u{1}uploads\0\u{1}secret\0\u{3}baseline_task_id\0\u{1}automation\0\u{3}concurrency_key\0\u{3}concurrency_limit\0\u{1}team\0\u{3}api_key\0\u{3}separates_concurrency\0\u{1}lineage\0")
 
   fileprivate class _StorageClass {
     var _title: String = String()
@@ -665,6 +683,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
     var _team: String = String()
     var _apiKey: String = String()
     var _separatesConcurrency: Bool = false
+    var _lineage: Lineage? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -703,6 +722,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       _team = source._team
       _apiKey = source._apiKey
       _separatesConcurrency = source._separatesConcurrency
+      _lineage = source._lineage
     }
   }
 
@@ -749,6 +769,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         case 26: try { try decoder.decodeSingularStringField(value: &_storage._team) }()
         case 27: try { try decoder.decodeSingularStringField(value: &_storage._apiKey) }()
         case 28: try { try decoder.decodeSingularBoolField(value: &_storage._separatesConcurrency) }()
+        case 29: try { try decoder.decodeSingularMessageField(value: &_storage._lineage) }()
         default: break
         }
       }
@@ -845,6 +866,9 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
       if _storage._separatesConcurrency != false {
         try visitor.visitSingularBoolField(value: _storage._separatesConcurrency, fieldNumber: 28)
       }
+      try { if let v = _storage._lineage {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 29)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -882,6 +906,7 @@ nonisolated extension TaskSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImp
         if _storage._team != rhs_storage._team {return false}
         if _storage._apiKey != rhs_storage._apiKey {return false}
         if _storage._separatesConcurrency != rhs_storage._separatesConcurrency {return false}
+        if _storage._lineage != rhs_storage._lineage {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -1042,7 +1067,7 @@ nonisolated extension Failure: SwiftProtobuf.Message, SwiftProtobuf._MessageImpl
 
 nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".AgentSpec"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}name\0\u{1}description\0\u{1}prompt\0\u{1}tools\0\u{3}task_types\0\u{1}model\0\u{1}queue\0\u{3}mcp_tools\0\u{3}max_turns\0\u{1}team\0\u{3}is_shared\0\u{3}child_task_types\0\u{3}cancel_grace_seconds\0\u{3}replay_model_calls\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1061,6 +1086,9 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
       case 9: try { try decoder.decodeSingularUInt32Field(value: &self.maxTurns) }()
       case 10: try { try decoder.decodeSingularStringField(value: &self.team) }()
       case 11: try { try decoder.decodeSingularBoolField(value: &self.isShared) }()
+      case 12: try { try decoder.decodeRepeatedStringField(value: &self.childTaskTypes) }()
+      case 13: try { try decoder.decodeSingularUInt32Field(value: &self.cancelGraceSeconds) }()
+      case 14: try { try decoder.decodeSingularBoolField(value: &self.replayModelCalls) }()
       default: break
       }
     }
@@ -1100,6 +1128,15 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if self.isShared != false {
       try visitor.visitSingularBoolField(value: self.isShared, fieldNumber: 11)
     }
+    if !self.childTaskTypes.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.childTaskTypes, fieldNumber: 12)
+    }
+    if self.cancelGraceSeconds != 0 {
+      try visitor.visitSingularUInt32Field(value: self.cancelGraceSeconds, fieldNumber: 13)
+    }
+    if self.replayModelCalls != false {
+      try visitor.visitSingularBoolField(value: self.replayModelCalls, fieldNumber: 14)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1115,6 +1152,9 @@ nonisolated extension AgentSpec: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
     if lhs.maxTurns != rhs.maxTurns {return false}
     if lhs.team != rhs.team {return false}
     if lhs.isShared != rhs.isShared {return false}
+    if lhs.childTaskTypes != rhs.childTaskTypes {return false}
+    if lhs.cancelGraceSeconds != rhs.cancelGraceSeconds {return false}
+    if lhs.replayModelCalls != rhs.replayModelCalls {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -632,12 +632,142 @@ public nonisolated struct ApprovalRequested: Sendable {
   /// Clears the value of `details`. Subsequent reads from it will return its default value.
   public mutating func clearDetails() {self._details = nil}
 
+  /// The remaining fields are for workers (since 12). A timeout is a rejection; 0 for none.
+  public var timeoutMilliseconds: UInt64 = 0
+
+  /// A rejection offers the step again instead of failing it.
+  public var returnsRejection: Bool = false
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _holder: StepHolder? = nil
   fileprivate var _details: Payload? = nil
+}
+
+/// Stores a wait as a pending checkpoint, unless the name has a wait or content already (since 12).
+public nonisolated struct WaitRequested: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var holder: StepHolder {
+    get {_holder ?? StepHolder()}
+    set {_holder = newValue}
+  }
+  /// Returns true if `holder` has been explicitly set.
+  public var hasHolder: Bool {self._holder != nil}
+  /// Clears the value of `holder`. Subsequent reads from it will return its default value.
+  public mutating func clearHolder() {self._holder = nil}
+
+  public var name: String = String()
+
+  public var call: String = String()
+
+  public var startedWall: UInt64 = 0
+
+  public var wait: WaitRecord {
+    get {_wait ?? WaitRecord()}
+    set {_wait = newValue}
+  }
+  /// Returns true if `wait` has been explicitly set.
+  public var hasWait: Bool {self._wait != nil}
+  /// Clears the value of `wait`. Subsequent reads from it will return its default value.
+  public mutating func clearWait() {self._wait = nil}
+
+  /// Replaces `wait.due_wall`, counted from this entry.
+  public var timeoutMilliseconds: UInt64 {
+    get {_timeoutMilliseconds ?? 0}
+    set {_timeoutMilliseconds = newValue}
+  }
+  /// Returns true if `timeoutMilliseconds` has been explicitly set.
+  public var hasTimeoutMilliseconds: Bool {self._timeoutMilliseconds != nil}
+  /// Clears the value of `timeoutMilliseconds`. Subsequent reads from it will return its default value.
+  public mutating func clearTimeoutMilliseconds() {self._timeoutMilliseconds = nil}
+
+  /// If the wait is ready, its outcome becomes the checkpoint's value.
+  public var takesOutcome: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _holder: StepHolder? = nil
+  fileprivate var _wait: WaitRecord? = nil
+  fileprivate var _timeoutMilliseconds: UInt64? = nil
+}
+
+/// Ends a lease until one of these waits is ready (since 12).
+public nonisolated struct StepSuspended: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var holder: StepHolder {
+    get {_holder ?? StepHolder()}
+    set {_holder = newValue}
+  }
+  /// Returns true if `holder` has been explicitly set.
+  public var hasHolder: Bool {self._holder != nil}
+  /// Clears the value of `holder`. Subsequent reads from it will return its default value.
+  public mutating func clearHolder() {self._holder = nil}
+
+  public var names: [String] = []
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _holder: StepHolder? = nil
+}
+
+/// Accepts a child task and stores its ID as a checkpoint, unless the name has content already (since 12).
+public nonisolated struct ChildSpawned: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var holder: StepHolder {
+    get {_holder ?? StepHolder()}
+    set {_holder = newValue}
+  }
+  /// Returns true if `holder` has been explicitly set.
+  public var hasHolder: Bool {self._holder != nil}
+  /// Clears the value of `holder`. Subsequent reads from it will return its default value.
+  public mutating func clearHolder() {self._holder = nil}
+
+  public var name: String = String()
+
+  public var call: String = String()
+
+  public var startedWall: UInt64 = 0
+
+  public var child: ChildRecord {
+    get {_child ?? ChildRecord()}
+    set {_child = newValue}
+  }
+  /// Returns true if `child` has been explicitly set.
+  public var hasChild: Bool {self._child != nil}
+  /// Clears the value of `child`. Subsequent reads from it will return its default value.
+  public mutating func clearChild() {self._child = nil}
+
+  public var spec: TaskSpec {
+    get {_spec ?? TaskSpec()}
+    set {_spec = newValue}
+  }
+  /// Returns true if `spec` has been explicitly set.
+  public var hasSpec: Bool {self._spec != nil}
+  /// Clears the value of `spec`. Subsequent reads from it will return its default value.
+  public mutating func clearSpec() {self._spec = nil}
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _holder: StepHolder? = nil
+  fileprivate var _child: ChildRecord? = nil
+  fileprivate var _spec: TaskSpec? = nil
 }
 
 /// Table 33, by (tenant, task id, step ordinal, kind, name). Before 12 it is kept until the step is settled.
@@ -709,6 +839,45 @@ public nonisolated struct CheckpointRecord: @unchecked Sendable {
   public var hasNote: Bool {_storage._note != nil}
   /// Clears the value of `note`. Subsequent reads from it will return its default value.
   public mutating func clearNote() {_uniqueStorage()._note = nil}
+
+  public var wait: WaitRecord {
+    get {_storage._wait ?? WaitRecord()}
+    set {_uniqueStorage()._wait = newValue}
+  }
+  /// Returns true if `wait` has been explicitly set.
+  public var hasWait: Bool {_storage._wait != nil}
+  /// Clears the value of `wait`. Subsequent reads from it will return its default value.
+  public mutating func clearWait() {_uniqueStorage()._wait = nil}
+
+  /// Set in the rows of the task's mailbox, and in the wait that has received the message.
+  public var message: MessageRecord {
+    get {_storage._message ?? MessageRecord()}
+    set {_uniqueStorage()._message = newValue}
+  }
+  /// Returns true if `message` has been explicitly set.
+  public var hasMessage: Bool {_storage._message != nil}
+  /// Clears the value of `message`. Subsequent reads from it will return its default value.
+  public mutating func clearMessage() {_uniqueStorage()._message = nil}
+
+  public var child: ChildRecord {
+    get {_storage._child ?? ChildRecord()}
+    set {_uniqueStorage()._child = newValue}
+  }
+  /// Returns true if `child` has been explicitly set.
+  public var hasChild: Bool {_storage._child != nil}
+  /// Clears the value of `child`. Subsequent reads from it will return its default value.
+  public mutating func clearChild() {_uniqueStorage()._child = nil}
+
+  /// Of an approval request whose rejection is returned to the agent.
+  public var rejectedBy: String {
+    get {_storage._rejectedBy}
+    set {_uniqueStorage()._rejectedBy = newValue}
+  }
+
+  public var isExpired: Bool {
+    get {_storage._isExpired}
+    set {_uniqueStorage()._isExpired = newValue}
+  }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1559,7 +1728,7 @@ nonisolated extension ModelCaller: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ApprovalRequested"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}subject\0\u{1}details\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}subject\0\u{1}details\0\u{3}timeout_milliseconds\0\u{3}returns_rejection\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1571,6 +1740,8 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
       case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
       case 3: try { try decoder.decodeSingularStringField(value: &self.subject) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._details) }()
+      case 5: try { try decoder.decodeSingularUInt64Field(value: &self.timeoutMilliseconds) }()
+      case 6: try { try decoder.decodeSingularBoolField(value: &self.returnsRejection) }()
       default: break
       }
     }
@@ -1593,6 +1764,12 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
     try { if let v = self._details {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 4)
     } }()
+    if self.timeoutMilliseconds != 0 {
+      try visitor.visitSingularUInt64Field(value: self.timeoutMilliseconds, fieldNumber: 5)
+    }
+    if self.returnsRejection != false {
+      try visitor.visitSingularBoolField(value: self.returnsRejection, fieldNumber: 6)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -1601,6 +1778,170 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
     if lhs.name != rhs.name {return false}
     if lhs.subject != rhs.subject {return false}
     if lhs._details != rhs._details {return false}
+    if lhs.timeoutMilliseconds != rhs.timeoutMilliseconds {return false}
+    if lhs.returnsRejection != rhs.returnsRejection {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension WaitRequested: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".WaitRequested"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}wait\0\u{3}timeout_milliseconds\0\u{3}takes_outcome\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._holder) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.call) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.startedWall) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._wait) }()
+      case 6: try { try decoder.decodeSingularUInt64Field(value: &self._timeoutMilliseconds) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.takesOutcome) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._holder {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.call.isEmpty {
+      try visitor.visitSingularStringField(value: self.call, fieldNumber: 3)
+    }
+    if self.startedWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.startedWall, fieldNumber: 4)
+    }
+    try { if let v = self._wait {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._timeoutMilliseconds {
+      try visitor.visitSingularUInt64Field(value: v, fieldNumber: 6)
+    } }()
+    if self.takesOutcome != false {
+      try visitor.visitSingularBoolField(value: self.takesOutcome, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: WaitRequested, rhs: WaitRequested) -> Bool {
+    if lhs._holder != rhs._holder {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.call != rhs.call {return false}
+    if lhs.startedWall != rhs.startedWall {return false}
+    if lhs._wait != rhs._wait {return false}
+    if lhs._timeoutMilliseconds != rhs._timeoutMilliseconds {return false}
+    if lhs.takesOutcome != rhs.takesOutcome {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension StepSuspended: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".StepSuspended"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}names\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._holder) }()
+      case 2: try { try decoder.decodeRepeatedStringField(value: &self.names) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._holder {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.names.isEmpty {
+      try visitor.visitRepeatedStringField(value: self.names, fieldNumber: 2)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: StepSuspended, rhs: StepSuspended) -> Bool {
+    if lhs._holder != rhs._holder {return false}
+    if lhs.names != rhs.names {return false}
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension ChildSpawned: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".ChildSpawned"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}name\0\u{1}call\0\u{3}started_wall\0\u{1}child\0\u{1}spec\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularMessageField(value: &self._holder) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.name) }()
+      case 3: try { try decoder.decodeSingularStringField(value: &self.call) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.startedWall) }()
+      case 5: try { try decoder.decodeSingularMessageField(value: &self._child) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._spec) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    try { if let v = self._holder {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 1)
+    } }()
+    if !self.name.isEmpty {
+      try visitor.visitSingularStringField(value: self.name, fieldNumber: 2)
+    }
+    if !self.call.isEmpty {
+      try visitor.visitSingularStringField(value: self.call, fieldNumber: 3)
+    }
+    if self.startedWall != 0 {
+      try visitor.visitSingularUInt64Field(value: self.startedWall, fieldNumber: 4)
+    }
+    try { if let v = self._child {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
+    } }()
+    try { if let v = self._spec {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: ChildSpawned, rhs: ChildSpawned) -> Bool {
+    if lhs._holder != rhs._holder {return false}
+    if lhs.name != rhs.name {return false}
+    if lhs.call != rhs.call {return false}
+    if lhs.startedWall != rhs.startedWall {return false}
+    if lhs._child != rhs._child {return false}
+    if lhs._spec != rhs._spec {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -1608,7 +1949,7 @@ nonisolated extension ApprovalRequested: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".CheckpointRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}subject\0\u{3}approved_by\0\u{1}reason\0\u{1}repeats\0\u{1}details\0\u{1}sequence\0\u{1}attempt\0\u{1}note\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}value\0\u{1}subject\0\u{3}approved_by\0\u{1}reason\0\u{1}repeats\0\u{1}details\0\u{1}sequence\0\u{1}attempt\0\u{1}note\0\u{1}wait\0\u{1}message\0\u{1}child\0\u{3}rejected_by\0\u{3}is_expired\0")
 
   fileprivate class _StorageClass {
     var _value: Payload? = nil
@@ -1620,6 +1961,11 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
     var _sequence: UInt64 = 0
     var _attempt: UInt32 = 0
     var _note: HistoryNote? = nil
+    var _wait: WaitRecord? = nil
+    var _message: MessageRecord? = nil
+    var _child: ChildRecord? = nil
+    var _rejectedBy: String = String()
+    var _isExpired: Bool = false
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -1639,6 +1985,11 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       _sequence = source._sequence
       _attempt = source._attempt
       _note = source._note
+      _wait = source._wait
+      _message = source._message
+      _child = source._child
+      _rejectedBy = source._rejectedBy
+      _isExpired = source._isExpired
     }
   }
 
@@ -1666,6 +2017,11 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
         case 7: try { try decoder.decodeSingularUInt64Field(value: &_storage._sequence) }()
         case 8: try { try decoder.decodeSingularUInt32Field(value: &_storage._attempt) }()
         case 9: try { try decoder.decodeSingularMessageField(value: &_storage._note) }()
+        case 10: try { try decoder.decodeSingularMessageField(value: &_storage._wait) }()
+        case 11: try { try decoder.decodeSingularMessageField(value: &_storage._message) }()
+        case 12: try { try decoder.decodeSingularMessageField(value: &_storage._child) }()
+        case 13: try { try decoder.decodeSingularStringField(value: &_storage._rejectedBy) }()
+        case 14: try { try decoder.decodeSingularBoolField(value: &_storage._isExpired) }()
         default: break
         }
       }
@@ -1705,6 +2061,21 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
       try { if let v = _storage._note {
         try visitor.visitSingularMessageField(value: v, fieldNumber: 9)
       } }()
+      try { if let v = _storage._wait {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 10)
+      } }()
+      try { if let v = _storage._message {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 11)
+      } }()
+      try { if let v = _storage._child {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 12)
+      } }()
+      if !_storage._rejectedBy.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._rejectedBy, fieldNumber: 13)
+      }
+      if _storage._isExpired != false {
+        try visitor.visitSingularBoolField(value: _storage._isExpired, fieldNumber: 14)
+      }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1723,6 +2094,11 @@ nonisolated extension CheckpointRecord: SwiftProtobuf.Message, SwiftProtobuf._Me
         if _storage._sequence != rhs_storage._sequence {return false}
         if _storage._attempt != rhs_storage._attempt {return false}
         if _storage._note != rhs_storage._note {return false}
+        if _storage._wait != rhs_storage._wait {return false}
+        if _storage._message != rhs_storage._message {return false}
+        if _storage._child != rhs_storage._child {return false}
+        if _storage._rejectedBy != rhs_storage._rejectedBy {return false}
+        if _storage._isExpired != rhs_storage._isExpired {return false}
         return true
       }
       if !storagesAreEqual {return false}

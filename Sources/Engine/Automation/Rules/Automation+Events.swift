@@ -163,6 +163,7 @@ extension Automation {
                 Act(
                     "integration.trigger", on: "delivery/\(firing.deliveryID ?? "")", for: rule.owner,
                     by: "rule/\(rule.id)")
+            case .sent: Act("message.send", on: "task/\(firing.taskID ?? "")", for: rule.owner, by: "rule/\(rule.id)")
             case .duplicate, .loop, .failed: nil
             }
         return (firing, transaction, act)
@@ -182,7 +183,7 @@ extension Automation {
             try await requireReading(item.context, of: rule, by: principal, in: state)
         }
         try Template.checkSize(of: rule.definition, with: item.context)
-        guard let template = rule.definition["task"] else {
+        guard rule.definition["action"] == nil else {
             let request = try request(of: rule, item, trigger, in: state)
             try await owners.requireUse(of: request.integration, by: rule.owner)
             var delivery = try delivery(for: request)
@@ -201,8 +202,17 @@ extension Automation {
         let receipt = dedupeKey(of: rule, item).map { digest(rule.id, $0) }
         firing.taskID = receipt.flatMap { state.document(.receipt, $0)?.decoded() }
         guard firing.taskID == nil else { return (firing, transaction) }
-        transaction.command.tasks = try await tasks(of: rule, template, item, depth: trigger.task.depth + 1, intake)
-        (firing.outcome, firing.taskID) = (.submitted, transaction.command.tasks.last?.taskID)
+        let message = rule.definition["message"].map { MessageTemplate(template: $0) }
+        if let sent = try await message?.prepare(with: item.context, for: rule.owner, owners, in: state) {
+            transaction.command.message = sent
+            firing.outcome = .sent
+            firing.taskID = sent.taskID
+        } else if let template = rule.definition["task"] {
+            transaction.command.tasks = try await tasks(of: rule, template, item, depth: trigger.task.depth + 1, intake)
+            (firing.outcome, firing.taskID) = (.submitted, transaction.command.tasks.last?.taskID)
+        } else {
+            throw .conflict("no unfinished task has the message's task_id or concurrency_key")
+        }
         if let receipt {
             transaction.put(
                 DocumentRecord(firing.taskID), in: .receipt, receipt, if: .absent, lifetime: Self.keyLifetime)

@@ -101,6 +101,20 @@ extension Automation {
             faults += Template.faults(in: definition[name] ?? .null, named: name, examples: examples)
         }
         if isOnTasks { _ = try await owners.principal(rule.owner, needing: .readTasks, path: "/api/v1/tasks") }
+        if let message = definition["message"] {
+            guard state.keepsJournal else {
+                throw .conflict(
+                    "message needs state machine version 12, which starts once all nodes have been upgraded")
+            }
+            if definition["action"] ?? definition["baseline_target"] != nil {
+                faults.append(FieldFault("message", "cannot be combined with action or baseline_target"))
+            }
+            try (faults + MessageTemplate(template: message).faults(examples: examples)).check()
+            guard principal.may(.executeTasks) else {
+                throw .forbidden("message: permission \(Permission.executeTasks.rawValue) is required")
+            }
+            if definition["task"] == nil { return rule }
+        }
         switch (definition["task"], definition["action"]) {
         case (let task?, nil):
             let template = TaskTemplate(template: task)
@@ -122,7 +136,7 @@ extension Automation {
             try faults.check()
             try await owners.requireUse(of: target, by: rule.owner)
             rule.integrationID = target.id
-        case (nil, nil), (.some, .some): throw .invalid("task", "give exactly one of task and action")
+        case (nil, nil), (.some, .some): throw .invalid("task", "give exactly one of task and action, or a message")
         }
         return rule
     }
@@ -181,7 +195,8 @@ extension Automation {
                 error = failure.description
             }
             let task = rule.definition["task"].map { TaskTemplate(template: $0).rendered(with: item.context) }
-            let parameters = try? request(of: rule, item, trigger, in: state).parameters
+            let message = rule.definition["message"].map { Template.render($0, with: item.context) }
+            let parameters = message ?? (try? request(of: rule, item, trigger, in: state).parameters)
             results.append(["task": task ?? .null, "parameters": parameters ?? .null, "error": JSONValue(error)])
         }
         return [

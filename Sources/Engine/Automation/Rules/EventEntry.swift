@@ -28,7 +28,7 @@ extension EventEntry {
 /// What one rule has done with an event, or with one finding of it.
 struct Firing: Codable, Sendable {
     enum Outcome: String, Codable, CaseIterable {
-        case submitted, queued, duplicate, loop, failed
+        case submitted, queued, duplicate, loop, failed, sent
     }
 
     var ruleID: String

@@ -2,7 +2,7 @@ import ClusterState
 package import Integrations
 package import JSON
 
-/// When an event matches, submits a task or performs an action.
+/// When an event matches, submits a task, sends a message or performs an action.
 package struct Rule: Named {
     package static let fields: [Field] = [
         .uniqueName, .enabled, .team,
@@ -12,6 +12,10 @@ package struct Rule: Named {
         Field("task", .object, "The task to submit, as a template. Alternative to `action`."),
         Field("baseline_target", .text, "A target that is analysed first, so that the task reports only new findings."),
         Field("action", .object, "`integration`, `action` and a template of `parameters`. Alternative to `task`."),
+        Field(
+            "message", .object,
+            "Templates of `topic`, `value`, and `task_id` or `concurrency_key`. A `task` is then submitted only if no task has that address."
+        ),
         Field("dedupe_key", .text, "A template. The rule fires once for each value."),
         Field("max_per_minute", .integer(1...60_000), "Beyond this rate, events wait.", default: 600),
     ]

@@ -8,7 +8,7 @@ import SwiftProtobuf
 /// The task of a rule or schedule. Text from outside may fill it in, but not choose what it runs or reads.
 struct TaskTemplate {
     private static let templated: [String] = [
-        "title", "description", "target", "parameters", "plan", "baseline_task_id",
+        "title", "description", "target", "parameters", "plan", "baseline_task_id", "concurrency_key",
     ]
     /// Connectors build these from the configured repositories, and a task's own target has been checked before.
     private static let trustedTargets: [String] = [

@@ -1,6 +1,7 @@
 import AgentRuntime
 import ClusterState
 import Providers
+import SwiftProtobuf
 
 /// A step's way to the models: within its task's budget and time, and with every expense noted.
 struct MeteredReasoner: Reasoner {
@@ -20,7 +21,16 @@ struct MeteredReasoner: Reasoner {
             guard deadline > .now else { return ReasoningOutcome(answer: nil, attempts: []) }
             request.deadline = deadline
         }
-        if let budget = run.cluster.state.task(run.key)?.spec.budgetMicroUsd, budget > 0 {
+        var reservation: UInt64?
+        if isBudgetShared {
+            guard let reserved = await reserve(for: request) else {
+                var outcome = ReasoningOutcome(answer: nil, attempts: [])
+                outcome.refusal = "the rest of budget_usd does not cover the model call"
+                return outcome
+            }
+            reservation = reserved.id
+            request.maximumCostMicroUSD = Int64(clamping: reserved.limit)
+        } else if let budget = run.cluster.state.task(run.key)?.spec.budgetMicroUsd, budget > 0 {
             guard let share = await share(of: budget, until: request.deadline) else {
                 return ReasoningOutcome(answer: nil, attempts: [])
             }
@@ -30,7 +40,35 @@ struct MeteredReasoner: Reasoner {
         let outcome = await reasoner.reason(request)
         if let journal { journal.record(ModelCall(outcome, since: start), prompt: request.chat.messages) }
         run.expenses.add(outcome, of: ordinal)
+        if let reservation { await book(freeing: reservation) }
         return outcome
+    }
+
+    /// Whether calls through other nodes may spend the task's budget too: those of its relatives or of its workers.
+    private var isBudgetShared: Bool {
+        let state = run.cluster.state
+        guard state.keepsJournal, let spec = state.task(run.key)?.spec, spec.budgetMicroUsd > 0 else { return false }
+        return spec.hasLineage || spec.hasWorkerSteps
+    }
+
+    private func reserve(for request: ReasoningRequest) async -> (id: UInt64, limit: UInt64)? {
+        let reserver = BudgetReserver(cluster: run.cluster, key: run.key, holder: run.holder(ofStep: ordinal))
+        let costs = (reasoner as? ProviderReasoner)?.estimatedCosts(of: request) ?? []
+        let timeout = min(
+            request.deadline.map { $0 - .now } ?? ProviderReasoner.longestWait, ProviderReasoner.longestWait)
+        return try? await reserver.reserve(oneOf: costs, for: timeout)
+    }
+
+    /// A proposal without an outcome is not repeated, and the cost is then booked with the step's result.
+    private func book(freeing reservation: UInt64) async {
+        var command = UsageReported()
+        command.taskID = run.key.id
+        command.step = ordinal
+        command.isCurrent = true
+        command.reservation = reservation
+        command.usage = run.expenses.spent(by: ordinal) ?? StepUsage()
+        guard case .success(.task) = await run.proposeToTheEnd(.usageReported(command)) else { return }
+        run.expenses.subtract(command.usage, from: ordinal)
     }
 
     /// Waits while calls of other steps may still cost all that is left. Nil where the time is up first, or the run is cancelled.

@@ -4,7 +4,7 @@ public import Providers
 /// The providers as the agents' way to reason about one task.
 public struct ProviderReasoner: Reasoner {
     /// For a task without a deadline: several times the longest timeout that a provider can have.
-    private static let longestWait = Duration.seconds(3_600)
+    static let longestWait = Duration.seconds(3_600)
     private static let throttledRetryInterval = Duration.seconds(1)
 
     private let router: ProviderRouter
@@ -76,6 +76,10 @@ public struct ProviderReasoner: Reasoner {
             }
             return outcome
         }
+    }
+
+    func estimatedCosts(of request: ReasoningRequest) -> [CostEstimate] {
+        router.estimatedCosts(of: request.chat, options)
     }
 
     /// Waits while a quota throttles the call, as long as its time allows.

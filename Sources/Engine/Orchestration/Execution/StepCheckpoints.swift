@@ -8,9 +8,7 @@ struct StepCheckpoints: CheckpointLog {
     let run: TaskRun
     let ordinal: UInt32
 
-    private var holder: StepHolder {
-        .with { ($0.taskID, $0.step, $0.epoch) = (run.key.id, ordinal, run.epoch.rawValue) }
-    }
+    private var holder: StepHolder { run.holder(ofStep: ordinal) }
 
     func read(_ name: String) async throws(AgentError) -> [UInt8]? {
         let state = run.cluster.state

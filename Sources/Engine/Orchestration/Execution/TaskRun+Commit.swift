@@ -26,6 +26,14 @@ extension TaskRun {
     private static let firstPause = Duration.milliseconds(50)
     private static let longestPause = Duration.seconds(1)
 
+    func holder(ofStep ordinal: UInt32) -> StepHolder {
+        var holder = StepHolder()
+        holder.taskID = key.id
+        holder.step = ordinal
+        holder.epoch = epoch.rawValue
+        return holder
+    }
+
     /// Proposes until there is an outcome. A proposal that was given up may have taken effect; then the repetition is told so.
     ///
     /// Also in a run that was cancelled: whether a result came before its cancellation, and what it has cost, is for the log to say.

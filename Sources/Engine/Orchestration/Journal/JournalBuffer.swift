@@ -59,7 +59,7 @@ struct JournalBuffer: Sendable {
         for (task, lost) in Dictionary(grouping: items, by: \.task) {
             guard gapBytes < limitBytes / 2 || lost.contains(where: { $0.dropped == 0 }) else { continue }
             let count = lost.reduce(0) { $0 + max(1, $1.dropped) }
-            let first = lost.first { $0.entry.kind != .message } ?? lost[0]
+            let first = lost.first { $0.entry.kind != .promptMessage } ?? lost[0]
             let position = JournalEntry.Position(first.entry.position.startedAt, id: "gap.buffer.\(first.number)")
             let gap = JournalEntry.gap(
                 at: position, count: count, reason: "a node's buffer was full without PostgreSQL")

@@ -131,7 +131,8 @@ public struct StepJournal: Sendable {
             let content = JSONWriter.document { json in json.object { write(message, to: &$0) } }
             var digest = StreamDigest()
             digest.update(content)
-            var entry = JournalEntry(.message, at: JournalEntry.Position(message: String(digest.text.prefix(24)))) {
+            var entry = JournalEntry(.promptMessage, at: JournalEntry.Position(message: String(digest.text.prefix(24))))
+            {
                 _ in
             }
             entry.content = content

@@ -63,6 +63,9 @@ extension AgentDeclaration {
         guard let view else { return }
         json.field("queue", queue.isEmpty ? nil : queue)
         json.field("max_turns", remoteTools.isEmpty ? nil : maxTurns)
+        json.field("child_task_types", strings: view.record.spec.childTaskTypes)
+        json.field("cancel_grace_seconds", view.record.spec.cancelGraceSeconds)
+        json.field("replay_model_calls", view.record.spec.replayModelCalls)
         json.field("prompt", view.record.spec.prompt)
         json.field("model", view.record.spec.model.isEmpty ? nil : view.record.spec.model)
         json.field("version", view.record.version)

@@ -17,10 +17,18 @@ struct AgentDraft {
     private(set) var spec: AgentSpec
     private(set) var problems: [FieldProblem] = []
 
-    static let fields = ["agent_id", "name", "description", "prompt", "tools", "task_types", "model", "queue", "max_turns", "team", "shared"]
+    static let fields =
+        [
+            "agent_id", "name", "description", "prompt", "tools", "task_types", "model", "queue", "max_turns", "team",
+            "shared",
+        ] + workerFields
+    private static let workerFields = ["child_task_types", "cancel_grace_seconds", "replay_model_calls"]
 
     /// - Parameter known: what the agent is now; empty for a new one. Only the fields that the body has are changed.
-    init(_ body: JSONNode, over known: AgentSpec, catalog: AgentCatalog, models: [String]?, mcpServers: [MCPServer], limits: APILimits) {
+    init(
+        _ body: JSONNode, over known: AgentSpec, catalog: AgentCatalog, models: [String]?, mcpServers: [MCPServer],
+        limits: APILimits
+    ) {
         self.limits = limits
         self.catalog = catalog
         self.models = models
@@ -33,12 +41,21 @@ struct AgentDraft {
         let hasTools = !(spec.tools + spec.mcpTools).isEmpty
         if isOfWorkers, hasTools { refuse("tools", "cannot be combined with queue: a worker brings its own") }
         if isOfWorkers, spec.taskTypes.isEmpty { spec.taskTypes = [chosenID] }
+        if !isOfWorkers {
+            for field in Self.workerFields where body[field] != nil {
+                refuse(field, "applies only to an agent with a queue")
+            }
+            spec.childTaskTypes = []
+            spec.cancelGraceSeconds = 0
+            spec.replayModelCalls = false
+        }
         if spec.mcpTools.isEmpty {
             if body["max_turns"] != nil { refuse("max_turns", "applies only to an agent with MCP tools") }
             spec.maxTurns = 0
         }
         for (field, isMissing) in [
-            ("name", spec.name.isEmpty), ("prompt", spec.prompt.isEmpty && !isOfWorkers), ("tools", !hasTools && !isOfWorkers),
+            ("name", spec.name.isEmpty), ("prompt", spec.prompt.isEmpty && !isOfWorkers),
+            ("tools", !hasTools && !isOfWorkers),
             ("task_types", spec.taskTypes.isEmpty),
         ] where isMissing && !problems.contains(where: { $0.field == field }) {
             refuse(field, "is required")
@@ -55,31 +72,39 @@ struct AgentDraft {
             let names = texts(field, value, limit: limits.agentTools)
             (spec.tools, spec.mcpTools) = (names.filter { !$0.contains("/") }, names.filter { $0.contains("/") })
             for name in spec.mcpTools { checkMCPTool(name) }
-            let unknown = spec.tools.filter { catalog.tool(ToolName(rawValue: $0)) == nil && FileTool(rawValue: $0) == nil }
+            let unknown = spec.tools.filter {
+                catalog.tool(ToolName(rawValue: $0)) == nil && FileTool(rawValue: $0) == nil
+            }
             if !unknown.isEmpty {
-                let known = (catalog.tools.map(\.name.rawValue) + FileTool.allCases.map(\.rawValue)).joined(separator: ", ")
+                let known = (catalog.tools.map(\.name.rawValue) + FileTool.allCases.map(\.rawValue)).joined(
+                    separator: ", ")
                 refuse(field, "unknown tool \(unknown.joined(separator: ", ")); available tools: \(known)")
             }
         case "queue":
             spec.queue = value.isNull ? "" : value.stringValue ?? "?"
             if !value.isNull, !QueueName.isValid(spec.queue) { refuse(field, "must be \(QueueName.expectation)") }
         case "team": break
-        case "shared":
-            guard case .bool(let isShared) = value.value else { return refuse(field, "must be a boolean, not \(value.typeName)") }
-            spec.isShared = isShared
+        case "shared", "replay_model_calls":
+            guard case .bool(let flag) = value.value else {
+                return refuse(field, "must be a boolean, not \(value.typeName)")
+            }
+            if field == "shared" { spec.isShared = flag } else { spec.replayModelCalls = flag }
+        case "cancel_grace_seconds":
+            let longest = Int64(Limits.version1.cancelGraceSeconds)
+            guard let seconds = value.integerValue, (0...longest).contains(seconds) else {
+                return refuse(field, "must be a whole number from 0 to \(longest)")
+            }
+            spec.cancelGraceSeconds = UInt32(seconds)
+        case "child_task_types":
+            spec.childTaskTypes =
+                JSONValue(value) == [] ? [] : taskTypes(field, value, limit: Limits.version1.childTaskTypes)
         case "max_turns":
             guard let turns = value.integerValue, (2...limits.agentTurns).contains(turns) else {
                 return refuse(field, "must be a whole number from 2 to \(limits.agentTurns)")
             }
             spec.maxTurns = UInt32(turns)
         case "task_types":
-            spec.taskTypes = texts(field, value, limit: limits.agentTaskTypes)
-            let areNames = spec.taskTypes.allSatisfy {
-                $0.utf8.count <= limits.taskTypeBytes && $0.utf8.allSatisfy(\.isOfAgentID)
-            }
-            if !areNames {
-                refuse(field, "each must be 1 to \(limits.taskTypeBytes) characters of a-z, 0-9 and _")
-            }
+            spec.taskTypes = taskTypes(field, value, limit: limits.agentTaskTypes)
         case "model":
             spec.model = text(field, value, 0...limits.agentNameBytes) ?? ""
             if let models, !spec.model.isEmpty, !models.contains(spec.model) {
@@ -89,16 +114,27 @@ struct AgentDraft {
         }
     }
 
+    private mutating func taskTypes(_ field: String, _ value: JSONNode, limit: Int) -> [String] {
+        let types = texts(field, value, limit: limit)
+        let areNames = types.allSatisfy { $0.utf8.count <= limits.taskTypeBytes && $0.utf8.allSatisfy(\.isOfAgentID) }
+        if !areNames { refuse(field, "each must be 1 to \(limits.taskTypeBytes) characters of a-z, 0-9 and _") }
+        return types
+    }
+
     private mutating func checkMCPTool(_ name: String) {
         let parts = MCPTools.parts(of: name)
         guard let parts, let server = mcpServers.first(where: { $0.name == parts.server }) else {
-            let known = mcpServers.isEmpty ? "none is registered" : "registered: \(mcpServers.map(\.name).joined(separator: ", "))"
+            let known =
+                mcpServers.isEmpty
+                ? "none is registered" : "registered: \(mcpServers.map(\.name).joined(separator: ", "))"
             return refuse("tools", "\(name) names no MCP server; \(known)")
         }
         if server.listedWall == 0 {
             refuse("tools", "the tools of \(server.name) have not been listed yet: run amas mcp refresh \(server.name)")
         } else if parts.tool != "*", !server.tools.contains(where: { $0.name == parts.tool }) {
-            refuse("tools", "unknown tool \(name); \(server.name) has: \(server.tools.map(\.name).joined(separator: ", "))")
+            refuse(
+                "tools", "unknown tool \(name); \(server.name) has: \(server.tools.map(\.name).joined(separator: ", "))"
+            )
         }
     }
 

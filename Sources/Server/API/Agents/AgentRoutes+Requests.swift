@@ -19,7 +19,9 @@ extension AgentRoutes {
     func listAgents(_ call: Call) async throws(Problem) -> Answer {
         let request = try PageRequest(call, limits)
         let state = try await state(for: call)
-        let made = KnownAgents(catalog, in: state, tenant: call.tenant, scope: call.caller.scope).made.map { ListedAgent.made($0) }
+        let made = KnownAgents(catalog, in: state, tenant: call.tenant, scope: call.caller.scope).made.map {
+            ListedAgent.made($0)
+        }
         var page = request.page(of: catalog.declarations.map { ListedAgent.builtIn($0) } + made, id: \.id)
         page.elements = try await readable(page.elements, by: .readAgents, call) { ($0.id, nil) }[...]
         return page.answer("agents", from: state, to: call) { json, agent in
@@ -64,7 +66,8 @@ extension AgentRoutes {
         }
         if catalog.agent(AgentID(rawValue: id)) != nil { draft.refuse("agent_id", "is the ID of a built-in agent") }
         guard draft.problems.isEmpty else { throw Problem(.invalid, fields: draft.problems) }
-        var answer = try await define(id, owned(draft.spec, replacing: nil, call), observed: 0, call, idempotency: try idempotency(call))
+        var answer = try await define(
+            id, owned(draft.spec, replacing: nil, call), observed: 0, call, idempotency: try idempotency(call))
         answer.status = 201
         answer.headers[.location] = "/api/v1/agents/\(id)"
         return answer
@@ -78,7 +81,8 @@ extension AgentRoutes {
             try object(call.body, fields: fields), over: known.record.spec, catalog: catalog, models: agentModels,
             mcpServers: try await mcpServers(for: call), limits: limits)
         guard draft.problems.isEmpty else { throw Problem(.invalid, fields: draft.problems) }
-        return try await define(id, owned(draft.spec, replacing: known.record.spec, call), observed: known.record.revision, call)
+        return try await define(
+            id, owned(draft.spec, replacing: known.record.spec, call), observed: known.record.revision, call)
     }
 
     /// `DELETE /api/v1/agents/{agent_id}`: tasks that name it and have not begun fail with that reason.
@@ -107,7 +111,8 @@ extension AgentRoutes {
         if spec.isShared, old?.isShared != true || old?.taskTypes != spec.taskTypes {
             try cluster.state.require(version: ClusterState.teamsSince, for: "shared")
             guard call.caller.roles.contains(.admin) else {
-                throw Problem(.forbidden, "only an administrator can share an agent, or change a shared agent's task types")
+                throw Problem(
+                    .forbidden, "only an administrator can share an agent, or change a shared agent's task types")
             }
         }
         if call.caller.scope != nil, !spec.queue.isEmpty, spec.queue != old?.queue {
@@ -135,10 +140,14 @@ extension AgentRoutes {
         guard catalog.agent(AgentID(rawValue: id)) == nil else {
             throw Problem(.wrongState, "a built-in agent cannot be changed or deleted")
         }
-        guard let view = try await newest().agent(tenant: call.caller.tenant, id: id), view.record.isUsable(in: call.caller.scope) else {
+        guard let view = try await newest().agent(tenant: call.caller.tenant, id: id),
+            view.record.isUsable(in: call.caller.scope)
+        else {
             throw refusal(.unknownAgent)
         }
-        guard call.caller.reaches(view.record.ownership) else { throw Problem(.forbidden, "the agent belongs to another team") }
+        guard call.caller.reaches(view.record.ownership) else {
+            throw Problem(.forbidden, "the agent belongs to another team")
+        }
         try call.requireVersion(view.entityTag)
         return (id, view)
     }
@@ -147,6 +156,10 @@ extension AgentRoutes {
         _ id: String, _ spec: AgentSpec, observed: UInt64, _ call: Call, idempotency: IdempotencyKey? = nil
     ) async throws(Problem) -> Answer {
         if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "an agent with a queue or MCP tools") }
+        if spec.hasDurabilityFields {
+            try cluster.state.require(
+                version: ClusterState.journalSince, for: "child_task_types, cancel_grace_seconds or replay_model_calls")
+        }
         if let tool = spec.tools.first(where: { FileTool(rawValue: $0) != nil }) {
             try cluster.state.require(version: ClusterState.journalSince, for: "the tool \(tool)")
         }
@@ -202,9 +215,12 @@ extension AgentRoutes {
         _ id: String, _ call: Call, in state: ClusterState, _ rest: (inout JSONWriter) -> Void = { _ in }
     ) throws(Problem) -> Answer {
         guard let view = state.agent(tenant: call.caller.tenant, id: id) else { throw refusal(.unknownAgent) }
-        guard view.record.isUsable(in: call.caller.scope) else { throw Problem(.wrongState, "an agent with this ID already exists") }
+        guard view.record.isUsable(in: call.caller.scope) else {
+            throw Problem(.wrongState, "an agent with this ID already exists")
+        }
         let agent = declaration(view)
-        let precedence = KnownAgents(catalog, in: state, tenant: call.caller.tenant, scope: call.caller.scope).precedence(over: agent)
+        let precedence = KnownAgents(catalog, in: state, tenant: call.caller.tenant, scope: call.caller.scope)
+            .precedence(over: agent)
         var answer = Answer.json { json in
             agent.write(to: &json, view: view, precedence: precedence)
             rest(&json)

@@ -1,4 +1,5 @@
 import APICore
+import ClusterState
 import JSON
 import Workers
 
@@ -37,17 +38,29 @@ extension Schemas {
         "tools": [
             "type": "array", "items": ["type": "string", "minLength": 1, "examples": ["functions"]], "minItems": 1,
             "maxItems": .integer(Int64(limits.agentTools)),
-            "uniqueItems": true, "description": "Tools of existing agents, in execution order, and MCP tools as SERVER/TOOL or SERVER/*.",
+            "uniqueItems": true,
+            "description": "Tools of existing agents, in execution order, and MCP tools as SERVER/TOOL or SERVER/*.",
         ],
         "task_types": set(
             of: text(matching: "^[a-z0-9_]{1,\(limits.taskTypeBytes)}$", example: "code_review"),
             1...limits.agentTaskTypes),
         "queue": [
             "anyOf": [text(matching: "^\(QueueName.pattern)$", example: "billing"), ["type": "null"]],
-            "description": "Workers of this queue run the agent. It then has no tools, and its default task type is its ID.",
+            "description":
+                "Workers of this queue run the agent. It then has no tools, and its default task type is its ID.",
+        ],
+        "child_task_types": set(
+            of: text(matching: "^[a-z0-9_]{1,\(limits.taskTypeBytes)}$", example: "code_review"),
+            0...Limits.version1.childTaskTypes),
+        "cancel_grace_seconds": whole(0...Int(Limits.version1.cancelGraceSeconds)),
+        "replay_model_calls": [
+            "type": "boolean", "description": "Model calls that a worker makes with its lease are checkpoints.",
         ],
         "team": newTeam,
-        "shared": ["type": "boolean", "description": "All teams may see it and give it tasks. Only an administrator sets this."],
+        "shared": [
+            "type": "boolean",
+            "description": "All teams may see it and give it tasks. Only an administrator sets this.",
+        ],
         "max_turns": [
             "type": "integer", "minimum": 2, "maximum": .integer(limits.agentTurns),
             "description": "Model turns of an agent with MCP tools. Default: 25.",
@@ -77,8 +90,11 @@ extension Schemas {
                 "type": "array", "items": string,
                 "description": "A task must set at least one of these. Empty: none is required.",
             ],
-            "takes_any_input": ["type": "boolean", "description": "It also accepts undeclared parameters and any target."],
+            "takes_any_input": [
+                "type": "boolean", "description": "It also accepts undeclared parameters and any target.",
+            ],
             "team": nullable(string), "shared": boolean, "queue": nullable(string), "max_turns": nullable(integer),
+            "child_task_types": list(of: string), "cancel_grace_seconds": integer, "replay_model_calls": boolean,
             "prompt": string, "model": nullable(string), "version": integer, "created_by": string, "created_at": time,
             "updated_by": string, "updated_at": time, "revision": integer,
             "figures": [

@@ -65,8 +65,7 @@ struct JournalRoutes: RouteGroup, RequestHandler {
         return try await Problem.offLoop { [showsContent] in
             let derived = task.journalEntries(policy: journal.recorder.policy)
             let page = try await journal.page(query, of: key, derived: derived, in: current, withContent: showsContent)
-            let last = page.hasMore ? page.entries.last?.position : nil
-            let next = last.map { "\($0.startedAt.microsecondsSince1970).\($0.id)" }
+            let next = page.nextCursor
             var answer = Answer.json { json in
                 page.write(to: &json, plan: task.plan, showsContent: showsContent)
                 json.field("next_cursor", next)
@@ -89,14 +88,17 @@ struct JournalRoutes: RouteGroup, RequestHandler {
                 throw .badRequest("kind", "must be some of \(known), separated by commas")
             }
         }
-        if let cursor = call.query["cursor"] {
-            let parts = cursor.split(separator: ".", maxSplits: 1)
-            guard parts.count == 2, let time = Int64(digits: parts[0]), time < Self.endOfTime else {
-                throw .badRequest("cursor", "is not a cursor returned by this API")
-            }
-            query.after = JournalEntry.Position(WallTime(microsecondsSince1970: time), id: String(parts[1]))
-        }
+        query.after = try Self.cursor(of: call)
         return query
+    }
+
+    static func cursor(of call: Call) throws(Problem) -> JournalEntry.Position? {
+        guard let cursor = call.query["cursor"] else { return nil }
+        let parts = cursor.split(separator: ".", maxSplits: 1)
+        guard parts.count == 2, let time = Int64(digits: parts[0]), time < Self.endOfTime else {
+            throw .badRequest("cursor", "is not a cursor returned by this API")
+        }
+        return JournalEntry.Position(WallTime(microsecondsSince1970: time), id: String(parts[1]))
     }
 
     /// The year 10000, in microseconds.
@@ -120,6 +122,11 @@ struct JournalRoutes: RouteGroup, RequestHandler {
 }
 
 extension JournalReader.Page {
+    var nextCursor: String? {
+        guard hasMore, let last = entries.last?.position else { return nil }
+        return "\(last.startedAt.microsecondsSince1970).\(last.id)"
+    }
+
     fileprivate func write(to json: inout JSONWriter, plan: [StoredTask.PlannedStep], showsContent: Bool) {
         json.name("entries")
         json.array(of: entries) { json, entry in
@@ -129,8 +136,9 @@ extension JournalReader.Page {
         }
         json.name("messages")
         json.object { json in
-            for message in attachments.values.filter({ $0.kind == .message }).sorted(by: { $0.position < $1.position })
-            {
+            for message in attachments.values.filter({ $0.kind == .promptMessage }).sorted(by: {
+                $0.position < $1.position
+            }) {
                 json.name(message.position.id)
                 json.raw(message.content ?? message.fields)
             }

@@ -48,5 +48,7 @@ extension Schemas {
             "arguments": anything, "result": anything,
             "level": nullable(string), "checkpoint": nullable(string), "message": string,
             "resumed_by": string, "discarded": integer, "count": integer,
+            "topics": list(of: string), "children": integer, "until": nullable(time), "task_id": string,
+            "detached": boolean, "sent_by": string,
         ])
 }

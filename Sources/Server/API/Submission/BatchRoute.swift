@@ -65,7 +65,7 @@ final class BatchRoute: RouteGroup, RequestHandler {
     }
 
     /// Stands for the single route in the checks; its handler does nothing.
-    private static let single: Route = Route(
+    static let single: Route = Route(
         method: .post, path: "/api/v1/tasks", access: .needs(.createTasks), operation: "create_task", summary: "",
         responses: [], handler: { _ in Answer(status: 204) })
 

@@ -21,7 +21,7 @@ package final class TaskSubmission: RequestHandler {
     let automation: Automation
     let allowsSecretFiles: Bool
     private let commands: TaskCommands
-    private let catalog: AgentCatalog
+    let catalog: AgentCatalog
     private let learner: Learner
     private let sizes: TargetSizes
     private let router: ProviderRouter
@@ -63,9 +63,13 @@ package final class TaskSubmission: RequestHandler {
         let isGated = idempotency.map { !cluster.state.knows($0, tenant: call.tenant) } ?? true
         let delay = LoopExecutor.current?.delay ?? .zero
         let user = call.caller.name
-        if isGated, let refusal = submissions.enter(after: delay, user: user, hasRoom: { cluster.state.hasRoom(forTasks: $0, of: user) }) {
+        if isGated,
+            let refusal = submissions.enter(
+                after: delay, user: user, hasRoom: { cluster.state.hasRoom(forTasks: $0, of: user) })
+        {
             metrics.refusals.with(refusal.rawValue).increment()
-            var problem = commands.explained(Problem(.overloaded(retryAfterSeconds: Limits.version1.overloadRetrySeconds)), to: call)
+            var problem = commands.explained(
+                Problem(.overloaded(retryAfterSeconds: Limits.version1.overloadRetrySeconds)), to: call)
             if refusal == .backlog { problem.detail = "tasks arrive faster than this node can accept them" }
             throw problem
         }
@@ -84,7 +88,9 @@ package final class TaskSubmission: RequestHandler {
         spec.separatesConcurrency = !spec.concurrencyKey.isEmpty && cluster.state.settings.separatesTeams
         if cluster.state.machineVersion < ClusterState.learningSince { spec.clearConditions() }
         if spec.hasWorkerFields { try cluster.state.requireWorkers(for: "concurrency_key") }
-        if let feature = draft.newFeature { try cluster.state.require(version: ClusterState.journalSince, for: feature) }
+        if let feature = draft.newFeature {
+            try cluster.state.require(version: ClusterState.journalSince, for: feature)
+        }
         try await requireReading(of: spec.dependsOn, in: "depends_on", call)
         try await checkAutomation(of: draft, call)
         try await keepUploads(of: spec)
@@ -125,8 +131,10 @@ extension TaskSubmission {
             let request = ObjectAuthorizer.Request.readingTask(task, of: owner, from: call.origin.address)
             switch try await context.objects.decisions(on: [request], for: call.caller)[0] {
             case .allowed: break
-            case .hidden: throw field == "depends_on" ? Problem(.unknownDependency(id: task)) : .invalid(field, "task not found")
-            case .notOwner, .deniedByPolicy: throw Problem(.forbidden, "\(field): the cluster's policy denies reading \(task)")
+            case .hidden:
+                throw field == "depends_on" ? Problem(.unknownDependency(id: task)) : .invalid(field, "task not found")
+            case .notOwner, .deniedByPolicy:
+                throw Problem(.forbidden, "\(field): the cluster's policy denies reading \(task)")
             }
         }
     }
@@ -154,7 +162,8 @@ extension TaskSubmission {
                 conditions: TaskConditions(state, providers: router.providers),
                 learnsBuiltInTypes: state.settings.learnedSelection > 0, seed: seed, uploadBytes: uploadBytes)
             return try await TaskDraft.read(
-                call.body, agents: KnownAgents(catalog, in: state, tenant: call.caller.tenant, scope: agentScope(call, in: state)),
+                call.body,
+                agents: KnownAgents(catalog, in: state, tenant: call.caller.tenant, scope: agentScope(call, in: state)),
                 selecting: context,
                 egress: egress(), limits: limits)
         }

@@ -35,7 +35,8 @@ extension Schemas {
     private static let reason = text(0...limits.cancelReasonBytes)
     private static let approvalRequest: JSONValue = [
         "type": "string", "minLength": 1, "maxLength": .integer(Int64(limits.approvalRequestBytes)),
-        "description": "The `approval.request` that was reviewed. The decision is refused if the step awaits another one.",
+        "description":
+            "The `approval.request` that was reviewed. The decision is refused if the step awaits another one.",
     ]
     private static let stepID = text(1...limits.stepIDBytes)
     private static let taskIDs = set(
@@ -107,7 +108,7 @@ extension Schemas {
             "duration_seconds": nullable(number), "execution_metadata": metadata,
             "error_details": failure,
             "created_at": time, "updated_at": time, "started_at": nullable(time), "completed_at": nullable(time),
-            "created_by": string, "team": nullable(string), "revision": integer,
+            "created_by": string, "team": nullable(string), "parent_id": nullable(string), "revision": integer,
         ], optional: ["waiting": waiting])
 
     private static let failure = nullable(
@@ -127,6 +128,8 @@ extension Schemas {
         "node": nullable(string), "attempt": integer, "epoch": nullable(integer), "providers": strings,
         "tokens": tokens, "cost_usd": number, "model_version": nullable(string),
         "selection_policy": nullable(word(Selection.Policy.allCases.map(\.rawValue))), "selection_propensity": share,
+        "children": integer,
+        "children_cost_usd": ["type": "number", "description": "Of all descendants. It is not part of cost_usd."],
         "selection": [
             "type": "array", "items": string, "description": "Why these agents were selected, if AMAS selected them.",
         ],
@@ -182,8 +185,13 @@ extension Schemas {
         "current_step": nullable(string), "steps": list(of: reference("Step")), "elapsed_seconds": nullable(number),
         "estimated_remaining_seconds": nullable(number), "node": nullable(string), "attempt": integer,
         "depends_on": strings, "waiting": waiting,
-        "concurrency_key": ["type": ["string", "null"], "description": "Returned while the task is in the live state."],
+        "concurrency_key": [
+            "type": ["string", "null"], "description": "Returned while the task is in the live state.",
+        ],
         "concurrency_limit": nullable(integer),
+        "topics": [
+            "type": "array", "items": string, "description": "The topics on which the task waits for a message.",
+        ],
         "first_attempt": [
             "type": "integer",
             "description": "The first attempt of the current run; lower ones belong to earlier runs.",

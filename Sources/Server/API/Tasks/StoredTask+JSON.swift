@@ -54,6 +54,7 @@ extension StoredTask {
             json.field("completed_at", completedAt?.rfc3339)
             json.field("created_by", createdBy)
             json.field("team", team.isEmpty ? nil : team)
+            json.field("parent_id", execution.parentID)
             json.field("revision", revision.rawValue)
             more(&json)
         }
@@ -71,6 +72,12 @@ extension StoredTask.Execution {
         json.field("selection", raw: selected("reasons") ?? Array("[]".utf8))
         json.field("selection_policy", raw: selected("policy"))
         json.field("selection_propensity", raw: selected("propensity"))
+        writeChildren(to: &json)
+    }
+
+    func writeChildren(to json: inout JSONWriter) {
+        json.field("children", children)
+        json.field("children_cost_usd", decimal: descendantCostMicroUSD, digits: 6)
     }
 
     /// A member of `Prediction.document`, as JSON.

@@ -34,6 +34,9 @@ extension TaskRoutes {
             throw Problem(write: error)
         }
         if case .rejected(.wrongState(let status)) = outcome {
+            if status.isTerminal {
+                throw Problem(.wrongState, "the task has unfinished descendants; wait for them or cancel them")
+            }
             throw Problem(
                 .wrongState, "only a finished task can be deleted, and this one is \(status.name); cancel it first")
         }

@@ -17,6 +17,10 @@ extension TaskRoutes {
         let percent = percent(document, state.task(key), tick)
         let elapsed = elapsedMilliseconds(document)
         let parameters = await awaitedParameters(of: key, in: state)
+        let checkpoints = document.plan.indices.map { state.checkpoints(of: key, step: UInt32($0)) }
+        let waits = checkpoints.joined().filter {
+            $0.record.details.contentCode == .pending && !document.status.isTerminal
+        }
         var answer = Answer.json { json in
             json.field("task_id", key.id)
             json.field("status", document.status.name)
@@ -30,7 +34,8 @@ extension TaskRoutes {
                 element.element.write(
                     to: &json, in: document, execution: executions.first { $0.step == ordinal },
                     approval: record?.approval(ofStep: ordinal), parameters: parameters[ordinal],
-                    job: record?.job(ofStep: ordinal), checkpoints: state.checkpoints(of: key, step: ordinal))
+                    job: record?.job(ofStep: ordinal), checkpoints: checkpoints[element.offset],
+                    isSuspended: record?.suspensions.contains { $0.step == ordinal } == true)
             }
             json.field("depends_on", strings: document.dependsOn)
             let keyed = state.task(key).map(\.spec).flatMap { $0.concurrencyKey.isEmpty ? nil : $0 }
@@ -42,6 +47,7 @@ extension TaskRoutes {
             json.field("estimated_remaining_seconds", decimal: remaining(document, percent, elapsed), digits: 3)
             json.field("node", document.execution.node)
             json.field("attempt", document.execution.attempt)
+            json.field("topics", strings: Set(waits.flatMap(\.record.wait.topics)).sorted())
             json.field("first_attempt", document.execution.runAttempt)
         }
         answer.headers[.amasIndex] = state.revision.position
@@ -109,14 +115,14 @@ extension StoredTask.PlannedStep {
     ///   - parameters: its own, as JSON, while somebody has to decide on them.
     fileprivate func write(
         to json: inout JSONWriter, in task: StoredTask, execution: StoredExecution?, approval: ApprovalRecord?,
-        parameters: [UInt8]?, job: JobRecord?, checkpoints: [CheckpointView]
+        parameters: [UInt8]?, job: JobRecord?, checkpoints: [CheckpointView], isSuspended: Bool
     ) {
         json.object { json in
             json.field("id", id)
             json.field("agent", agent)
             json.field("needs", strings: needs.map { task.plan[Int($0)].id })
             let isWaiting = approval?.code == .awaited
-            let status = job?.hasLease == false ? nil : execution?.status.name
+            let status = job?.hasLease == false || isSuspended ? nil : execution?.status.name
             json.field("status", isWaiting ? TaskStatus.waitingApproval.name : status ?? "pending")
             json.field("checkpoints", checkpoints.count { !$0.isApproval && !$0.record.isModelResponse })
             json.name("job")

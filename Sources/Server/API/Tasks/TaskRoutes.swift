@@ -15,6 +15,7 @@ struct TaskRoutes: RouteGroup, RequestHandler {
     let workers: WorkerPresence
     let journal: JournalReader
     let deletions: Counter
+    let messages: Counter
 
     init(
         _ context: APIContext, commands: TaskCommands, submission: TaskSubmission, files: FileStore?,
@@ -28,11 +29,13 @@ struct TaskRoutes: RouteGroup, RequestHandler {
         self.workers = workers
         self.journal = journal
         deletions = context.registry.counter("amas_tasks_deleted_total", help: "Tasks deleted on request.")
+        messages = context.registry.counter(
+            "amas_task_messages_total", help: "Messages that clients sent to tasks through this node.")
     }
 
     var tasks: TaskReader { commands.tasks }
-    var routes: [Route] { lifecycle + decisions }
-    var schemas: [NamedSchema] { Schemas.tasks }
+    var routes: [Route] { lifecycle + decisions + [messageRoute, childrenRoute] }
+    var schemas: [NamedSchema] { Schemas.tasks + Schemas.messagesAndChildren }
 
     private var lifecycle: [Route] {
         let task = { (status: Int, text: String) in Route.Response(status, text, schema: "Task") }
@@ -60,7 +63,8 @@ struct TaskRoutes: RouteGroup, RequestHandler {
             Route(
                 method: .post, path: "/api/v1/tasks/{task_id}/execute", access: .needsForTask(.executeTasks),
                 operation: "execute_task",
-                summary: "Start a held task, or rerun a finished one from its start. A rerun repeats effects; see resume.",
+                summary:
+                    "Start a held task, or rerun a finished one from its start. A rerun repeats effects; see resume.",
                 headers: ["Idempotency-Key"], body: .json(schema: "Nothing", isOptional: true),
                 responses: [
                     task(202, "The task will run."),

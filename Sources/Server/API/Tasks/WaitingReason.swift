@@ -6,7 +6,7 @@ import Workers
 /// Why a task, or one of its steps, is not running.
 struct WaitingReason: Equatable {
     enum Kind: String, CaseIterable {
-        case approval, held, dependencies, retry, limit, capacity, worker
+        case approval, held, dependencies, retry, limit, capacity, worker, delay, message, children
     }
 
     private static let noRoomForResults = "Waiting for room for its results (cluster setting admission_limit_bytes)."
@@ -15,7 +15,7 @@ struct WaitingReason: Equatable {
     let message: String
     /// The dependencies that have not completed.
     private(set) var taskIDs: [String] = []
-    /// When the next attempt may start.
+    /// When the next attempt may start, or a timeout ends the wait.
     private(set) var until: WallTime?
 
     /// Nil for a task that waits for nothing.
@@ -29,6 +29,7 @@ struct WaitingReason: Equatable {
         } else if !awaited.isEmpty {
             let steps = awaited.map { task.spec.steps[Int($0.step)].id }.joined(separator: ", ")
             (kind, message) = (.approval, "Waiting for approval of \(awaited.count == 1 ? "step" : "steps") \(steps).")
+            until = awaited.map(\.dueWall).filter { $0 != 0 }.min().map { WallTime(unsigned: $0) }
         } else if let job = record.jobs.first(where: { !$0.hasLease }) {
             if job.resumeAt != 0 {
                 (kind, message) = (.retry, "Backing off before attempt \(job.claims + 1).")
@@ -54,6 +55,18 @@ struct WaitingReason: Equatable {
                     message = "There is no worker for \(job.queue)."
                 }
             }
+        } else if let suspension = record.suspensions.first {
+            if !suspension.topics.isEmpty {
+                kind = .message
+                message = "Waiting for a message on \(Set(suspension.topics).sorted().joined(separator: ", "))."
+            } else if !suspension.watchedChildren.isEmpty {
+                kind = .children
+                message = "Waiting for its children to finish."
+            } else {
+                kind = .delay
+                message = "Waiting for the end of a delay."
+            }
+            until = suspension.dueWall == 0 ? nil : WallTime(unsigned: suspension.dueWall)
         } else if task.status != .pending {
             return nil
         } else if record.isRestoring {

@@ -15,6 +15,7 @@ struct JobDocument {
     private let lease: LeaseToken
     private let agent: AgentSpec?
     private let deadline: WallTime?
+    private let budgetLeft: UInt64?
     /// The task's parameters, with the step's own on top.
     private var parameters: [(name: String, json: ArraySlice<UInt8>)] = []
     /// The results of the tasks and steps that it needs.
@@ -31,6 +32,7 @@ struct JobDocument {
         deadline =
             record.deadlineAt == 0
             ? nil : tasks.moment(in: state).wall(at: ClusterTime(microseconds: record.deadlineAt))
+        budgetLeft = state.remainingBudget(of: key)?.left
         hasCheckpoints = record.checkpoints > 0 && state.hasCheckpoints(key, step: job.record.step)
     }
 
@@ -118,15 +120,19 @@ struct JobDocument {
                 json.field("prompt", agent?.prompt ?? "")
                 json.field("model", agent?.model.isEmpty == false ? agent?.model : ModelChoice.automatic)
                 json.field("deadline", deadline?.rfc3339)
-                json.field("budget_left_usd", decimal: job.task.budgetLeft, digits: 6)
+                json.field("budget_left_usd", decimal: budgetLeft, digits: 6)
                 json.field("traceparent", Telemetry.TraceContext(spec.trace)?.traceparent)
                 json.field("parameters", members: parameters)
                 json.field("inputs", members: inputs.map { ($0.name, $0.json) })
                 json.field(
                     "checkpoints", members: checkpoints.filter { !$0.view.isApproval }.map { ($0.view.name, $0.json) })
-                json.approvals(checkpoints.filter(\.view.isApproval), withSequence: false)
+                json.decisions("approvals", checkpoints.filter(\.view.isApproval), withSequence: false)
                 json.field("has_checkpoints", hasCheckpoints)
                 json.field("deferred", isDeferred)
+                json.field("parent_id", spec.lineage.ancestors.first)
+                json.field("replay_model_calls", agent?.replayModelCalls == true)
+                json.field("cancel_grace_seconds", agent?.cancelGraceSeconds ?? 0)
+                json.field("cancelling", job.task.status == .cancelling)
             }
         }
     }
@@ -143,15 +149,22 @@ extension AgentResult.DataFile {
 }
 
 extension JSONWriter {
-    mutating func approvals(_ requests: [(view: CheckpointView, json: [UInt8])], withSequence: Bool) {
-        name("approvals")
+    mutating func decisions(
+        _ field: StaticString, _ requests: [(view: CheckpointView, json: [UInt8])], withSequence: Bool
+    ) {
+        name(field)
         object { json in
             for (view, details) in requests {
                 json.name(view.name)
                 json.object { json in
                     json.field("subject", view.record.subject)
                     json.field("details", raw: details)
-                    json.field("approved_by", view.record.approvedBy)
+                    if view.record.rejectedBy.isEmpty {
+                        json.field("approved_by", view.record.approvedBy)
+                    } else {
+                        json.field("rejected_by", view.record.rejectedBy)
+                        json.field("timed_out", view.record.isExpired)
+                    }
                     json.field("reason", view.record.reason)
                     if withSequence { json.field("sequence", view.record.sequence) }
                 }

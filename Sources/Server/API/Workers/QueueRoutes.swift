@@ -63,6 +63,9 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
                         .map { MetricSample([queue, $0], Double($1)) }
                 }
             })
+        registry.gauge(
+            "amas_suspended_steps", help: "Steps that wait for a time, a message or children without a worker.",
+            sampledBy: { Double(cluster.state.suspendedStepCount) })
         registry.gauges(
             "amas_queue_workers", help: "Workers that are asking for steps of each queue or running them.",
             labels: ["queue"],

@@ -7,7 +7,10 @@ extension Schemas {
     static let work: [NamedSchema] = [
         ("WorkClaim", workClaim), ("WorkHeartbeat", workHeartbeat), ("WorkCompletion", workCompletion),
         ("WorkCheckpoint", workCheckpoint), ("CheckpointPage", checkpointPage),
-        ("Checkpoint", record(["name": string, "value": anything], optional: ["stored": boolean])),
+        (
+            "Checkpoint",
+            record(["name": string, "value": anything], optional: ["stored": boolean, "cancelling": boolean])
+        ),
         ("WorkLease", underLease([:])), ("WorkCursor", underLease([:], optional: ["cursor": checkpointName])),
         ("WorkName", underLease(["name": checkpointName])), ("WorkLog", underLease(["lines": logLines])),
         ("WorkUpload", underLease(["upload_id": text(1...Limits.version1.identifierBytes)])),
@@ -44,13 +47,13 @@ extension Schemas {
     ]
 
     private static let lease: JSONValue = text(WorkRoutes.leaseBytes)
-    private static let checkpointName: JSONValue = text(1...Limits.version1.checkpointNameBytes)
+    static let checkpointName: JSONValue = text(1...Limits.version1.checkpointNameBytes)
 
-    private static let leaseSeconds: JSONValue = [
+    static let leaseSeconds: JSONValue = [
         "type": "number", "minimum": 0, "maximum": 315_360_000, "description": "Seconds since the claim was received.",
     ]
 
-    private static func underLease(_ fields: [String: JSONValue], optional: [String: JSONValue] = [:]) -> JSONValue {
+    static func underLease(_ fields: [String: JSONValue], optional: [String: JSONValue] = [:]) -> JSONValue {
         object(
             fields.merging(optional) { $1 }.merging(["lease": lease]) { $1 },
             required: ["lease"] + fields.keys.sorted(),
@@ -70,7 +73,7 @@ extension Schemas {
             of: record(
                 ["name": string, "call": nullable(string), "sequence": integer],
                 optional: ["value": anything, "error": ["type": "object"], "value_bytes": integer, "pending": boolean])),
-        "approvals": approvals, "next_cursor": nullable(string),
+        "approvals": approvals, "rejections": rejections, "next_cursor": nullable(string),
     ])
 
     private static let approvals: JSONValue = [
@@ -78,6 +81,14 @@ extension Schemas {
         "additionalProperties": record(
             ["subject": string, "details": ["type": "object"], "approved_by": string, "reason": string],
             optional: ["sequence": integer]),
+    ]
+
+    private static let rejections: JSONValue = [
+        "type": "object", "description": "The rejected requests that had return_rejection, by name.",
+        "additionalProperties": record([
+            "subject": string, "details": ["type": "object"], "rejected_by": string, "reason": string,
+            "timed_out": boolean, "sequence": integer,
+        ]),
     ]
 
     private static let logLines: JSONValue = [
@@ -138,10 +149,11 @@ extension Schemas {
             "approval": object(
                 [
                     "name": checkpointName, "subject": text(1...Limits.version1.messageBytes),
-                    "details": ["type": "object"],
+                    "details": ["type": "object"], "timeout_seconds": waitSeconds, "return_rejection": boolean,
                 ],
                 required: ["name"], isClosed: true),
-            "release": ["const": true], "lines": logLines,
+            "release": ["const": true], "wait": boundedList(of: checkpointName, 1...Limits.version1.waitsPerSuspension),
+            "lines": logLines,
         ], required: ["lease"], isClosed: true,
         others: [
             "oneOf": [
@@ -151,7 +163,7 @@ extension Schemas {
                         ["required": ["quality"]],
                     ]
                 ],
-                ["required": ["error"]], ["required": ["approval"]], ["required": ["release"]],
+                ["required": ["error"]], ["required": ["approval"]], ["required": ["release"]], ["required": ["wait"]],
             ]
         ])
 
@@ -167,6 +179,8 @@ extension Schemas {
         "traceparent": nullable(string), "parameters": ["type": "object"],
         "inputs": ["type": "object", "description": "The results of the steps and tasks that it needs, by their IDs."],
         "checkpoints": ["type": "object"], "approvals": approvals, "has_checkpoints": boolean,
+        "parent_id": nullable(string), "replay_model_calls": boolean, "cancel_grace_seconds": integer,
+        "cancelling": boolean,
         "deferred": ["type": "boolean", "description": "The parameters and inputs were left out: call /work/job."],
     ])
 }

@@ -12,10 +12,7 @@ import TextEncoding
 /// Accompanies a model call that a worker makes with its lease: keeps it within the task's budget, closes it when the lease
 /// ends, and adds it to the task's cost and journal.
 struct TaskMeter: Sendable {
-    /// A reservation outlasts its call by this, so that it still counts until the cost is booked.
-    private static let bookingTime = Duration.seconds(10)
-    /// How often a waiting call asks the log, which alone notices that a reservation has expired.
-    private static let reservationPollMilliseconds: UInt64 = 1_000
+
     private static let leaseWatchMilliseconds: UInt64 = 60_000
 
     private let cluster: any ClusterService
@@ -63,7 +60,7 @@ struct TaskMeter: Sendable {
             holder.step = step
             holder.leaseSha256 = job.lease.sha256
         }
-        guard var left = task.budgetLeft else { return }
+        guard var left = cluster.state.remainingBudget(of: key)?.left else { return }
         if cluster.state.keepsJournal {
             let allowed = costs(options).filter { $0.expected <= options.maximumCost ?? $0.expected }
             left = try await reserve(oneOf: allowed, for: options.budget)
@@ -87,49 +84,22 @@ struct TaskMeter: Sendable {
 
     // MARK: The budget
 
-    /// Reserves the worst case of the providers whose estimate the budget covers, and waits while other calls have
-    /// reserved too much.
-    /// - Returns: the most that the call may cost, or 0 if the budget covers no estimate.
+    /// - Returns: the most that the call may cost.
     private mutating func reserve(oneOf costs: [CostEstimate], for timeout: Duration) async throws(Problem) -> UInt64 {
-        let estimates = costs.map { max(1, UInt64(clamping: $0.expected.amount)) }
-        var command = BudgetReserved()
-        command.holder = holder
-        command.id = .random(in: 1 ... .max)
-        command.timeoutMilliseconds = UInt32(clamping: Int((timeout + Self.bookingTime) / .milliseconds(1)))
-        let deadline = ContinuousClock.now + timeout
-        while ContinuousClock.now < deadline, !Task.isCancelled {
-            guard let task = cluster.state.task(key), let left = task.budgetLeft else { throw Self.ended }
-            command.microUsd = estimates.filter { $0 <= left }.max() ?? estimates.min() ?? 1
-            let covered = costs.filter { $0.expected.amount <= command.microUsd }
-            command.worstCaseMicroUsd = UInt64(clamping: covered.map(\.worstCase.amount).max() ?? 0)
-            switch try await propose(command) {
-            case .done(count: 0): return 0
-            case .done:
-                reservation = command.id
-                start = .now
-                let state = cluster.state
-                guard let now = state.task(key), let rest = now.budgetLeft else { return command.microUsd }
-                let reserved = max(command.microUsd, min(rest, command.worstCaseMicroUsd))
-                return reserved + rest - min(rest, state.reservedBudget(of: now.record))
-            case .rejected(.stale):
-                _ = await cluster.waitForTask(key, milliseconds: Self.reservationPollMilliseconds) {
-                    $0?.revision != task.revision
-                }
-            case .rejected(.fenced): throw Self.ended
+        do throws(BudgetReserver.Failure) {
+            let reserved = try await BudgetReserver(cluster: cluster, key: key, holder: holder).reserve(
+                oneOf: costs, for: timeout)
+            reservation = reserved.id
+            start = .now
+            return reserved.limit
+        } catch {
+            switch error {
+            case .exhausted: throw Self.exhausted
+            case .busy:
+                throw Problem(.rateLimited, "other model calls of the task have reserved the rest of its budget_usd")
+            case .ended: throw Self.ended
             case .rejected(let rejection): throw Problem(rejection)
-            case .task, .replayed: throw Problem(.internal)
-            }
-        }
-        throw Problem(.rateLimited, "other model calls of the task have reserved the rest of its budget_usd")
-    }
-
-    /// In a task of its own, so that a reservation is not made without the caller knowing.
-    private func propose(_ command: BudgetReserved) async throws(Problem) -> Outcome {
-        try await Problem.offLoop {
-            do throws(RequestError) {
-                return try await cluster.propose(.budgetReserved(command), tenant: key.tenant, act: nil)
-            } catch {
-                throw Problem(write: error)
+            case .unavailable(let cause): throw Problem(write: cause)
             }
         }
     }
@@ -230,13 +200,5 @@ extension TaskMeter? {
     ) async throws(Failure) -> Value {
         guard let meter = self else { return try await work() }
         return try await meter.whileLeased(work)
-    }
-}
-
-extension TaskView {
-    /// In micro-dollars; nil without a budget.
-    var budgetLeft: UInt64? {
-        let budget = spec.budgetMicroUsd
-        return budget == 0 ? nil : budget - min(budget, record.costMicroUsd)
     }
 }

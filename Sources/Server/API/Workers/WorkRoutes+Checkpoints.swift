@@ -44,6 +44,7 @@ extension WorkRoutes {
             json.field("name", command.name)
             json.field("value", raw: nil)
             json.field("stored", isStored)
+            if cluster.state.task(job.task.key)?.status == .cancelling { json.field("cancelling", true) }
         }
     }
 
@@ -169,7 +170,7 @@ extension WorkRoutes {
         let state = cluster.state
         var approvals: [(view: CheckpointView, json: [UInt8])] = []
         for view in cursor == nil ? state.approvalRequests(of: job.task.key, step: token.step) : []
-        where !view.record.approvedBy.isEmpty {
+        where !view.record.approvedBy.isEmpty || !view.record.rejectedBy.isEmpty {
             approvals.append((view, try await state.bytes(of: view.record.value)))
         }
         var page: [(view: CheckpointView, json: [UInt8]?)] = []
@@ -189,7 +190,8 @@ extension WorkRoutes {
         return .json { json in
             json.name("checkpoints")
             json.array(of: page) { json, element in json.object { element.view.write(content: element.json, to: &$0) } }
-            json.approvals(approvals, withSequence: true)
+            json.decisions("approvals", approvals.filter { $0.view.record.rejectedBy.isEmpty }, withSequence: true)
+            json.decisions("rejections", approvals.filter { !$0.view.record.rejectedBy.isEmpty }, withSequence: true)
             json.field("next_cursor", next)
         }
     }

@@ -17,12 +17,15 @@ extension WorkRoutes {
         case failure(WorkerOutcome, traceback: String?, forgotten: [String])
         case release
         case approval(ApprovalRequested)
+        case wait(StepSuspended)
     }
 
     static let outputBytes: Int = 1 << 20
 
     func complete(_ call: Call) async throws(Problem) -> Answer {
-        let known = ["lease", "result", "summary", "output", "quality", "error", "approval", "release", "lines"]
+        let known = [
+            "lease", "result", "summary", "output", "quality", "error", "approval", "release", "wait", "lines",
+        ]
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["result"])
         var fields = BodyFields(body)
         let text = fields.requiredText("lease", Self.leaseBytes)
@@ -54,7 +57,15 @@ extension WorkRoutes {
     {
         var command: JobReported
         switch completion {
+        case .wait(var suspension):
+            try job.requireProtocolTwo(for: "a wait")
+            suspension.holder = token.holder
+            _ = try await propose(.stepSuspended(suspension), under: token, call)
+            return "wait"
         case .approval(var request):
+            if request.timeoutMilliseconds > 0 || request.returnsRejection {
+                try job.requireProtocolTwo(for: "timeout_seconds or return_rejection")
+            }
             request.holder = token.holder
             _ = try await propose(.approvalRequested(request), under: token, call)
             return "approval"
@@ -119,13 +130,18 @@ extension WorkRoutes {
 
     private func completion(_ body: JSONNode, _ call: Call) throws(Problem) -> Completion {
         let isResult = ["result", "summary", "output", "quality"].contains { body[$0] != nil }
-        let others = ["error", "approval", "release"].filter { body[$0] != nil }
+        let others = ["error", "approval", "release", "wait"].filter { body[$0] != nil }
         guard others.count + (isResult ? 1 : 0) == 1 else {
-            throw .invalid(others.first ?? "result", "give exactly one of result, error, approval and release")
+            throw .invalid(others.first ?? "result", "give exactly one of result, error, approval, wait and release")
         }
         if let error = body["error"] { return try failure(error) }
         if let approval = body["approval"] { return .approval(try request(approval, call)) }
         var fields = BodyFields(body)
+        let bounds = Limits.version1
+        if let names = fields.texts("wait", 1...bounds.checkpointNameBytes, atMost: bounds.waitsPerSuspension) {
+            guard !names.isEmpty else { throw .invalid("wait", "must name at least one wait") }
+            return .wait(.with { $0.names = names })
+        }
         if fields.flag("release") == false { fields.refuse("release", "must be true") }
         let summary = fields.text("summary", 0...Limits.version1.summaryBytes)
         let output = fields.text("output", 0...Self.outputBytes)
@@ -167,7 +183,8 @@ extension WorkRoutes {
     }
 
     private func request(_ approval: JSONNode, _ call: Call) throws(Problem) -> ApprovalRequested {
-        var fields = try approval.fields(["name", "subject", "details"], at: "approval")
+        var fields = try approval.fields(
+            ["name", "subject", "details", "timeout_seconds", "return_rejection"], at: "approval")
         var request = ApprovalRequested()
         request.name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
         let subject = fields.text("subject", 1...Limits.version1.messageBytes) ?? request.name
@@ -179,6 +196,10 @@ extension WorkRoutes {
             }
         }
         request.details = Payload(bytes: approval["details"].map { Array(call.body[$0.range]) } ?? Array("{}".utf8))
+        if let seconds = fields.number("timeout_seconds", 0...Self.longestWaitSeconds) {
+            request.timeoutMilliseconds = max(1, UInt64(seconds * 1_000))
+        }
+        request.returnsRejection = fields.flag("return_rejection") ?? false
         try fields.check(within: "approval")
         return request
     }

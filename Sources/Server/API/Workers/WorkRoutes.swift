@@ -28,19 +28,25 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
     let journal: JournalRecorder
     let reports: CounterFamily
     let checkpoints: Counter
+    let children: ChildSubmission
+    let spawned: Counter
 
     package init(
-        _ context: APIContext, workers: WorkerService, tasks: TaskReader, files: FileStore, journal: JournalRecorder
+        _ context: APIContext, workers: WorkerService, tasks: TaskReader, files: FileStore, journal: JournalRecorder,
+        children: ChildSubmission
     ) {
         self.context = context
         self.workers = workers
         self.tasks = tasks
         self.files = files
         self.journal = journal
+        self.children = children
+        spawned = context.registry.counter(
+            "amas_worker_children_total", help: "Child tasks that workers started through this node.")
         values = ValueStore(files: files, vault: journal.policy.vault)
         reports = context.registry.counters(
             "amas_worker_reports_total", help: "Leases that workers ended through this node, by outcome.",
-            labels: ["queue", .known("outcome", ["completed", "failed", "retry", "released", "approval"])])
+            labels: ["queue", .known("outcome", ["completed", "failed", "retry", "released", "approval", "wait"])])
         checkpoints = context.registry.counter(
             "amas_worker_checkpoints_total", help: "Checkpoints that workers stored through this node.")
     }
@@ -48,7 +54,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
     /// Removes from a result what the privacy policy does not let the cluster store.
     var redact: @Sendable (String) -> String { journal.policy.redact }
 
-    package var schemas: [NamedSchema] { Schemas.work }
+    package var schemas: [NamedSchema] { Schemas.work + Schemas.waits }
 
     package var routes: [Route] {
         let stale = Route.Response(409, "The lease has ended: stop working on the step.", schema: "Problem")
@@ -78,6 +84,9 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             route(
                 "heartbeat", "renew_work", "Renew leases and report progress.", body: "WorkHeartbeat",
                 [
+                    .init(
+                        200, "All leases are renewed, and the tasks of these were cancelled.",
+                        schema: "CancellingLeases"),
                     .init(204, "All leases are renewed."),
                     .init(409, "The leases in `errors` have ended; the others are renewed.", schema: "Problem"),
                 ], heartbeat),
@@ -88,8 +97,19 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
                 checkpoint),
             route(
                 "complete", "complete_work",
-                "End a lease with a result, an error, an approval request or a release. Safe to repeat.",
+                "End a lease with a result, an error, an approval request, waits or a release. Safe to repeat.",
                 body: "WorkCompletion", isLarge: true, [.init(204, "Committed."), stale], complete),
+            route(
+                "wait", "wait_work", "Wait for a message, children or a time, and store the outcome as a checkpoint.",
+                headers: ["Prefer"], body: "WorkWait",
+                [.init(200, "Whether the wait has ended, and how.", schema: "WaitStatus"), stale], wait),
+            route(
+                "spawn", "spawn_child", "Start a child task, and store its ID as a checkpoint.", body: "WorkSpawn",
+                [.init(200, "The value has the child's task_id.", schema: "Checkpoint"), stale], spawn),
+            route(
+                "children", "read_children", "Get the status and the results of some children.", body: "WorkChildren",
+                [.init(200, "The first of the children, in order.", schema: "ChildOutcomes"), stale, lost], readChildren
+            ),
             route(
                 "job", "read_job", "Get a leased step with its parameters and inputs.", body: "WorkLease",
                 [.init(200, "The step.", schema: "Job"), stale, lost], readJob),
@@ -122,6 +142,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             throw .invalid("leases", "must be an array of 1 to \(Self.leasesPerHeartbeat) objects with a lease")
         }
         var (renewed, ended): ([StateHash], [FieldProblem]) = ([], [])
+        var cancelling: [JSONValue] = []
         defer { workers.leases.renew(renewed) }
         for (place, entry) in entries.enumerated() {
             var fields = try entry.fields(["lease", "percent", "message"], at: "leases[\(place)]")
@@ -131,6 +152,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             do throws(Problem) {
                 let (token, job) = try await lease(text, call)
                 renewed.append(token.id)
+                if job.task.status == .cancelling { cancelling.append(.integer(Int64(place))) }
                 if percent != nil || message != nil { tell(percent: Int(percent ?? 0), message, of: job) }
             } catch {
                 guard error.code == .staleLease else { throw error }
@@ -139,7 +161,8 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
         }
         try requireLeader()
         guard ended.isEmpty else { throw Problem(.staleLease, fields: ended) }
-        return Answer(status: 204)
+        return cancelling.isEmpty
+            ? Answer(status: 204) : .json(JSONValue(members: ["cancelling": .array(cancelling)]).written())
     }
 
     /// Sends a progress tick, as executors do.
@@ -220,9 +243,19 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
     func propose(_ body: Command.OneOf_Body, under token: LeaseToken, _ call: Call) async throws(Problem) -> Outcome {
         let outcome = try await propose(body, call)
         guard case .rejected(let rejection) = outcome else { return outcome }
+        throw problem(rejection, of: body, under: token, call)
+    }
+
+    func problem(_ rejection: Rejection, of body: Command.OneOf_Body, under token: LeaseToken, _ call: Call) -> Problem
+    {
         switch rejection {
-        case .fenced: throw stale(token, call)
-        case .tooMany(let limit): throw Problem(.tooLarge, "a task can have \(limit) checkpoints")
+        case .fenced: return stale(token, call)
+        case .invalid(field: "wait"):
+            return .invalid(
+                "wait",
+                "must name waits of this step, each once, with at most \(Limits.version1.waitsPerSuspension) topics in all"
+            )
+        case .tooMany(let limit): return Problem(.tooLarge, "a task can have \(limit) checkpoints")
         case .tooLarge(let limit):
             let subject =
                 if case .jobReported = body {
@@ -232,10 +265,10 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
                 } else {
                     "all checkpoints of a task"
                 }
-            throw Problem(
+            return Problem(
                 .tooLarge, "the limit for \(subject) is \(limit) bytes; store large data elsewhere and pass a reference"
             )
-        default: throw Problem(rejection)
+        default: return Problem(rejection)
         }
     }
 }

@@ -11,7 +11,9 @@ struct WorkersFeature: NodeFeature {
 
     init(_ settings: NoSettings, on node: NodeParts, api: BaseAPI) {
         routeGroups = [
-            WorkRoutes(api.context, workers: node.workers, tasks: api.tasks, files: node.files, journal: node.journal),
+            WorkRoutes(
+                api.context, workers: node.workers, tasks: api.tasks, files: node.files, journal: node.journal,
+                children: api.children),
             QueueRoutes(api.context, presence: node.workers.presence),
         ]
         duties = [node.workers.leases.duty]

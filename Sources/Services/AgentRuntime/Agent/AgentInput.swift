@@ -64,12 +64,18 @@ public struct ParameterDeclaration: Sendable, Hashable {
     /// Whether a model that looks closer may give it another value than the task did. Only where no value reads, sends or
     /// tries more than the task asked for: what a model has read may steer it.
     public var isOpenToModels: Bool
+    /// Whether it names files or URLs that the agent reads, as a target does.
+    public var isLocation: Bool
 
-    public init(_ name: String, _ type: ParameterType, _ description: String, isOpenToModels: Bool = false) {
+    public init(
+        _ name: String, _ type: ParameterType, _ description: String, isOpenToModels: Bool = false,
+        isLocation: Bool = false
+    ) {
         self.name = name
         self.type = type
         self.description = description
         self.isOpenToModels = isOpenToModels
+        self.isLocation = isLocation
     }
 }
 

@@ -5,15 +5,16 @@ public import Telemetry
 public struct JournalEntry: Sendable, Equatable {
     public enum Kind: String, Sendable, CaseIterable {
         case attempt, checkpoint, approval, log, resume, gap
+        case wait, child, message
         case modelCall = "model_call"
         case toolCall = "tool_call"
         /// Content that did not go through the Raft log, for the entry at the same time whose ID it extends.
         case supplement
         /// A message that the prompts of model calls name.
-        case message
+        case promptMessage = "prompt_message"
 
         /// The kinds that are entries of their own.
-        public static let listed: [Kind] = allCases.filter { $0 != .supplement && $0 != .message }
+        public static let listed: [Kind] = allCases.filter { $0 != .supplement && $0 != .promptMessage }
     }
 
     /// Identifies an entry within its task, and orders the journal.

@@ -31,12 +31,16 @@ public struct StateJournal: Sendable {
                 if details.contentCode == .pending, details.startedWall == 0 { continue }
                 let position = Self.position(of: checkpoint, step: step, taskStart: task.record.startedWall)
                 let end = details.endedWall == 0 ? position.startedAt : WallTime(stored: details.endedWall)
+                let record = checkpoint.record
+                let isWaiting = record.hasWait && details.contentCode == .pending && !task.status.isTerminal
                 rows.append(
                     Row(
-                        kind: .checkpoint, position: position, endedAt: end, step: step, name: checkpoint.name,
-                        record: checkpoint.record))
+                        kind: record.hasWait ? .wait : record.hasChild ? .child : .checkpoint, position: position,
+                        endedAt: isWaiting ? nil : end, step: step, name: checkpoint.name, record: record))
+                if record.hasMessage { rows.append(Self.row(ofMessageIn: record, step: step)) }
             }
         }
+        rows += state.mailbox(of: task.key).map { Self.row(ofMessageIn: $0.record, step: 0) }
         rows += (state.notes(of: task.key) + state.openNotes(of: task)).compactMap(Self.row)
     }
 
@@ -87,6 +91,15 @@ public struct StateJournal: Sendable {
             name: record.note.name, record: record)
     }
 
+    /// It has the same position in the mailbox and in the wait that has received it.
+    private static func row(ofMessageIn record: CheckpointRecord, step: UInt32) -> Row {
+        let message = record.message
+        let position = JournalEntry.Position(
+            WallTime(stored: message.sentWall), id: "message.\(Hexadecimal.text(message.sequence))")
+        let end = WallTime(stored: max(message.sentWall, record.details.endedWall))
+        return Row(kind: .message, position: position, endedAt: end, step: step, name: message.topic, record: record)
+    }
+
     /// Blocks on the disk: see `ClusterState.reading`.
     public func entry(_ row: Row, in state: ClusterState) throws(PayloadError) -> JournalEntry {
         let note = row.record.note
@@ -108,6 +121,25 @@ public struct StateJournal: Sendable {
                 entry.setContent { $0.field("details", raw: policy.redacted(json: details)) }
             }
             return entry
+        case .wait:
+            let wait = row.record.wait
+            return entry(row, name: row.name) { json in
+                json.field("topics", strings: wait.topics)
+                json.field("children", wait.childCount)
+                json.field("until", wait.dueWall == 0 ? nil : WallTime(stored: wait.dueWall).rfc3339)
+            }
+        case .child:
+            return entry(row, name: row.name) { json in
+                json.field("task_id", row.record.child.taskID)
+                json.field("detached", row.record.child.isDetached)
+            }
+        case .message:
+            var entry = entry(row, name: row.name) { $0.field("sent_by", row.record.message.sentBy) }
+            if let envelope = try value(of: row, in: state), let sent = RawJSON.member("value", of: envelope) {
+                entry.content = policy.content(ofValue: Array(sent))
+            }
+            if !row.record.hasWait { entry.step = nil }
+            return entry
         case .resume:
             var entry = entry(row, name: row.name) { json in
                 json.field("resumed_by", note.actor)
@@ -115,7 +147,7 @@ public struct StateJournal: Sendable {
             }
             if row.name.isEmpty { entry.step = nil }
             return entry
-        case .gap, .log, .modelCall, .toolCall, .supplement, .message:
+        case .gap, .log, .modelCall, .toolCall, .supplement, .promptMessage:
             let reason = "checkpoints and attempts were removed from the replicated state before PostgreSQL had them"
             return .gap(at: row.position, count: Int(note.count), reason: reason)
         }
@@ -165,6 +197,15 @@ public struct StateJournal: Sendable {
         case .rejected: "rejected"
         case .undecided: row.endedAt == nil ? "awaited" : "interrupted"
         case .resumed, .gap, .UNRECOGNIZED: nil
+        case .unspecified where row.kind == .message: row.record.hasWait ? "received" : "unread"
+        case .unspecified where row.kind == .wait:
+            switch row.record.wait.outcomeCode {
+            case .message: "message"
+            case .children: "children"
+            case .timeout: "timeout"
+            case .cancelled: "cancelled"
+            case .undecided, .UNRECOGNIZED: row.endedAt == nil ? "waiting" : "interrupted"
+            }
         case .unspecified:
             switch row.record.details.contentCode {
             case .value: "completed"

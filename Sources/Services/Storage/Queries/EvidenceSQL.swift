@@ -13,6 +13,7 @@ enum EvidenceSQL {
                 (t.execution_metadata -> 'tokens' ->> 'input')::bigint AS input_tokens,
                 (t.execution_metadata -> 'tokens' ->> 'output')::bigint AS output_tokens,
                 (t.execution_metadata ->> 'cost_micro_usd')::bigint AS cost_micro_usd,
+                coalesce((t.execution_metadata ->> 'children_cost_micro_usd')::bigint, 0) AS children_cost_micro_usd,
                 (t.execution_metadata ->> 'late_cost_micro_usd')::bigint AS late_cost_micro_usd
             FROM tasks t WHERE t.tenant = $1 AND t.task_id = ANY ($2) ORDER BY t.task_id
             """#,
@@ -41,6 +42,7 @@ extension StoredEvidence {
         archive.outputTokens = try row.unsigned("output_tokens")
         archive.costMicroUsd = try row.unsigned("cost_micro_usd")
         archive.lateCostMicroUsd = try row.unsigned("late_cost_micro_usd")
+        archive.descendantCostMicroUsd = try row.unsigned("children_cost_micro_usd")
         self.archive = archive
     }
 }

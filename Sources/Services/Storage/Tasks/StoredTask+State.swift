@@ -60,7 +60,9 @@ extension StoredTask.Execution {
             node: state.storedName(ofNode: record.nodeID), attempt: record.attempt, runAttempt: record.runAttempt,
             epoch: record.epoch == 0 ? nil : record.epoch, providers: [], inputTokens: record.inputTokens.storable,
             outputTokens: record.outputTokens.storable, costMicroUSD: record.costMicroUsd.storable,
-            lateCostMicroUSD: record.lateCostMicroUsd.storable, selection: selection)
+            lateCostMicroUSD: record.lateCostMicroUsd.storable, selection: selection,
+            parentID: record.lineage.ancestors.first, children: record.children,
+            descendantCostMicroUSD: record.descendantCostMicroUsd.storable)
     }
 }
 

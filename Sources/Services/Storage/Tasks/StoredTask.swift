@@ -76,6 +76,10 @@ public struct StoredTask: Sendable, Equatable {
         public var lateCostMicroUSD: UInt64
         /// The prediction, and why the agents were selected: JSON. Older tasks have only the reasons, or nothing.
         public var selection: [UInt8]?
+        public var parentID: String?
+        /// The children that the current run has started.
+        public var children: UInt32 = 0
+        public var descendantCostMicroUSD: UInt64 = 0
     }
 
     /// Why it failed or was cancelled.

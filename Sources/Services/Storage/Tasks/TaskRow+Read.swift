@@ -27,6 +27,9 @@ extension TaskRow {
         (t.execution_metadata -> 'tokens' ->> 'output')::bigint AS output_tokens,
         (t.execution_metadata ->> 'cost_micro_usd')::bigint AS cost_micro_usd,
         (t.execution_metadata ->> 'late_cost_micro_usd')::bigint AS late_cost_micro_usd,
+        t.execution_metadata ->> 'parent_id' AS parent_id,
+        coalesce((t.execution_metadata ->> 'children')::bigint, 0) AS children,
+        coalesce((t.execution_metadata ->> 'children_cost_micro_usd')::bigint, 0) AS children_cost_micro_usd,
         t.execution_metadata ->> 'selection' AS selection,
         t.error_details ->> 'reason' AS reason, t.error_details ->> 'message' AS message,
         t.error_details ->> 'subject' AS subject
@@ -66,7 +69,8 @@ extension StoredTask {
             durationMilliseconds: try row.optional("duration_milliseconds"), execution: try Execution(row),
             failure: try Failure(row), createdAt: try row.time("created_at"),
             updatedAt: try row.time("updated_at"), startedAt: try row.optionalTime("started_at"),
-            completedAt: try row.optionalTime("completed_at"), createdBy: try row.decode("created_by"), team: try row.decode("team"), executions: [])
+            completedAt: try row.optionalTime("completed_at"), createdBy: try row.decode("created_by"),
+            team: try row.decode("team"), executions: [])
     }
 
     private static func plan(_ row: PostgresRow) throws(PostgresError) -> [PlannedStep] {
@@ -90,7 +94,9 @@ extension StoredTask.Execution {
             runAttempt: try row.unsigned("run_attempt"), epoch: try row.optional("epoch"),
             providers: try row.decode("providers"), inputTokens: try row.unsigned("input_tokens"),
             outputTokens: try row.unsigned("output_tokens"), costMicroUSD: try row.unsigned("cost_micro_usd"),
-            lateCostMicroUSD: try row.unsigned("late_cost_micro_usd"), selection: try row.json("selection"))
+            lateCostMicroUSD: try row.unsigned("late_cost_micro_usd"), selection: try row.json("selection"),
+            parentID: try row.decode("parent_id"), children: try row.unsigned("children"),
+            descendantCostMicroUSD: try row.unsigned("children_cost_micro_usd"))
     }
 }
 

@@ -12,9 +12,10 @@ enum TaskRow {
         "output": .text, "summary": .text, "quality_ppm": .int8, "success_ppm": .int8, "duration": .int8, "node": .text,
         "attempt": .int8, "run_attempt": .int8, "epoch": .int8, "providers": .text, "input_tokens": .int8,
         "output_tokens": .int8, "cost": .int8, "late_cost": .int8, "reason": .text, "message": .text, "subject": .text,
-        "created_at": .timestamptz, "updated_at": .timestamptz, "started_at": .timestamptz, "completed_at": .timestamptz,
+        "created_at": .timestamptz, "updated_at": .timestamptz, "started_at": .timestamptz,
+        "completed_at": .timestamptz,
         "created_by": .text, "words": .text, "content_bytes": .int8, "selection": .text, "spec": .bytea,
-        "created_revision": .int8, "team": .text,
+        "created_revision": .int8, "team": .text, "parent_id": .text, "children": .int8, "descendant_cost": .int8,
     ])
 
     /// Writes each task unless PostgreSQL has it from the same or a later revision.
@@ -48,7 +49,10 @@ enum TaskRow {
                 'providers', providers::text[], 'tokens', jsonb_build_object('input', input_tokens, 'output', output_tokens),
                 'cost_usd', round(cost / 1000000.0, 6), 'cost_micro_usd', cost,
                 'late_cost_micro_usd', late_cost, 'selection', selection)
-                || CASE WHEN team = '' THEN '{}'::jsonb ELSE jsonb_build_object('team', team) END,
+                || CASE WHEN team = '' THEN '{}'::jsonb ELSE jsonb_build_object('team', team) END
+                || CASE WHEN parent_id IS NULL AND children = 0 AND descendant_cost = 0 THEN '{}'::jsonb
+                    ELSE jsonb_build_object(
+                        'parent_id', parent_id, 'children', children, 'children_cost_micro_usd', descendant_cost) END,
             CASE WHEN reason IS NOT NULL THEN jsonb_build_object('reason', reason, 'message', message, 'subject', subject) END,
             created_at, updated_at, started_at, completed_at, created_by,
             array_to_tsvector(words::text[]), content_bytes\#(columns)
@@ -85,13 +89,15 @@ enum TaskRow {
     private static func row(_ task: StoredTask, _ archive: Archive?) -> [PostgresValue] {
         let run = task.execution
         return [
-            .text(task.key.tenant.storable), .text(task.key.id), .int8(task.revision.stored), .text(task.title.storable),
+            .text(task.key.tenant.storable), .text(task.key.id), .int8(task.revision.stored),
+            .text(task.title.storable),
             .text(task.description.storable), .text(task.taskType.storable), .text(task.target),
             .json(task.parameters), .int8(Int64(task.priority)), .text(task.status.name), .text(task.strategy),
             .arrayLiteral(task.plan.map { $0.id }), .arrayLiteral(task.plan.map { $0.agent }),
             .arrayLiteral(task.plan.map { $0.needs.map { "\($0)" }.joined(separator: " ") }),
             .arrayLiteral(task.dependsOn), .arrayLiteral(task.assignedAgents),
-            .json(task.result), output(of: task.result), .text(task.summary), .int8(task.qualityPpm), .int8(task.successPpm),
+            .json(task.result), output(of: task.result), .text(task.summary), .int8(task.qualityPpm),
+            .int8(task.successPpm),
             .int8(task.durationMilliseconds),
             .text(run.node), .int8(run.attempt), .int8(run.runAttempt), .int8(run.epoch),
             .arrayLiteral(run.providers), .int8(run.inputTokens), .int8(run.outputTokens),
@@ -100,13 +106,17 @@ enum TaskRow {
             .timestamptz(task.createdAt), .timestamptz(task.updatedAt), .timestamptz(task.startedAt),
             .timestamptz(task.completedAt), .text(task.createdBy.storable),
             .arrayLiteral(SearchText.words(of: [task.title, task.description])), .int8(Int64(task.contentBytes)),
-            .json(run.selection), archive.map { .bytea($0.spec) } ?? .null, .int8(archive?.createdRevision.rawValue), .text(task.team.storable),
+            .json(run.selection), archive.map { .bytea($0.spec) } ?? .null, .int8(archive?.createdRevision.rawValue),
+            .text(task.team.storable),
+            .text(run.parentID), .int8(run.children), .int8(run.descendantCostMicroUSD),
         ]
     }
 
     /// The report, as the API takes it from the result. Null if `text` cannot hold it.
     private static func output(of result: [UInt8]?) -> PostgresValue {
-        let text = result.flatMap { RawJSON.member("output", of: $0) }.flatMap { JSONValue.read(Array($0))?.stringValue }
+        let text = result.flatMap { RawJSON.member("output", of: $0) }.flatMap {
+            JSONValue.read(Array($0))?.stringValue
+        }
         return text.flatMap { $0.containsZeroByte ? nil : .text($0) } ?? .null
     }
 }
@@ -150,16 +160,16 @@ enum ExecutionRow {
     }
 
     static func row(_ execution: StoredExecution, of key: TaskKey, _ revision: Int64) -> [PostgresValue] {
-            [
-                .text(key.tenant.storable), .text(key.id), .int8(execution.step), .int8(execution.attempt),
-                .int8(revision), .text(execution.stepID.storable), .text(execution.agent.storable),
-                .text(execution.status.name), .int8(execution.epoch), .text(execution.node), .json(execution.result),
-                .text(execution.summary), .text(execution.provider), .text(execution.model),
-                .int8(execution.inputTokens), .int8(execution.outputTokens), .int8(execution.costMicroUSD),
-                .timestamptz(execution.startedAt), .timestamptz(execution.completedAt),
-                .int8(execution.durationMilliseconds), .int8(execution.qualityPpm),
-                .text(execution.failure?.reason), .text(execution.failure?.message), .text(execution.failure?.subject),
-            ]
+        [
+            .text(key.tenant.storable), .text(key.id), .int8(execution.step), .int8(execution.attempt),
+            .int8(revision), .text(execution.stepID.storable), .text(execution.agent.storable),
+            .text(execution.status.name), .int8(execution.epoch), .text(execution.node), .json(execution.result),
+            .text(execution.summary), .text(execution.provider), .text(execution.model),
+            .int8(execution.inputTokens), .int8(execution.outputTokens), .int8(execution.costMicroUSD),
+            .timestamptz(execution.startedAt), .timestamptz(execution.completedAt),
+            .int8(execution.durationMilliseconds), .int8(execution.qualityPpm),
+            .text(execution.failure?.reason), .text(execution.failure?.message), .text(execution.failure?.subject),
+        ]
     }
 }
 

@@ -15,7 +15,7 @@ struct Marks {
         case versionRaised, upgradeRequired
         case entriesTruncated, priorTermCommitted
         case writeAcknowledged, readAnswered, outcomeUnknown, taskCompleted
-        case jobCompleted, leaseExpired, staleLeaseRefused
+        case jobCompleted, leaseExpired, staleLeaseRefused, waitEnded, stepSuspended
     }
 
     /// Of the world's marks, then of Raft's.

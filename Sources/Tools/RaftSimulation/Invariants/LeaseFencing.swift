@@ -4,10 +4,15 @@ import Raft
 import SwiftProtobuf
 
 /// Only a lease that has not ended can report, a checkpoint is stored once, and a worker's step completes once.
+/// A child starts once, and a wait ends once and only after what it waits for.
 struct LeaseFencing {
     private var live: Set<Data> = []
     private var checkpointed: Set<String> = []
     private var completed: Set<String> = []
+    private var parents: Set<String> = []
+    private var recipients: Set<String> = []
+    private var finished: Set<String> = []
+    private var decided: Set<[String]> = []
 
     /// - Returns: what the entry has shown, if anything.
     mutating func check(_ entry: Entry, _ applied: Applied) throws(Violation) -> Marks.Mark? {
@@ -17,6 +22,8 @@ struct LeaseFencing {
         func require(_ holds: Bool, _ text: String) throws(Violation) {
             if !holds { throw Violation("LeaseFencing", "\(text) at \(applied.index)") }
         }
+        let endings: [EventKind] = [.taskCompleted, .taskFailed, .taskCancelled]
+        finished.formUnion(applied.events.filter { endings.contains($0.kind) }.map(\.record.taskID))
         switch (command.body, applied.outcome) {
         case (.jobsClaimed(let claim), .done(1)): live.formUnion(claim.leaseSha256)
         case (.leasesExpired(let expiry), .done(1)):
@@ -34,6 +41,20 @@ struct LeaseFencing {
         case (.jobReported(let job), .rejected(.fenced)):
             try require(!live.contains(job.leaseSha256), "a live lease is refused")
             return .staleLeaseRefused
+        case (.messageSent(let message), .task): recipients.insert(message.taskID)
+        case (.childSpawned(let spawn), .done(let count)):
+            try require(live.contains(spawn.holder.leaseSha256), "an ended lease starts a child")
+            try require(parents.insert(spawn.holder.taskID).inserted == (count == 1), "a child is lost or starts twice")
+        case (.waitRequested(let request), .done(let count)):
+            let name = [request.holder.taskID, request.name]
+            let isReady =
+                request.wait.children.first.map(finished.contains) ?? recipients.contains(request.holder.taskID)
+            try require(live.contains(request.holder.leaseSha256), "an ended lease waits")
+            try require((isReady && decided.insert(name).inserted) == (count == 1), "a wait ends early, late or twice")
+            return count == 1 ? .waitEnded : nil
+        case (.stepSuspended(let suspension), .task):
+            try require(live.remove(suspension.holder.leaseSha256) != nil, "an ended lease suspends its step")
+            return .stepSuspended
         default: break
         }
         return nil

@@ -30,6 +30,7 @@ extension Process {
         let unique: [UInt64] = [id.rawValue, boot.rawValue, proposals.next, world.now]
         return .with {
             ($0.queues, $0.worker, $0.timeoutMilliseconds) = ([Workload.queue], "worker", 3_000)
+            $0.isProtocolTwo = machine.keepsJournal
             $0.leaseSha256 = [unique.withUnsafeBytes { Data($0) }]
         }
     }
@@ -41,6 +42,7 @@ extension Process {
             return .checkpointSaved(
                 .with { ($0.holder, $0.name, $0.value) = (holder, "c", Payload(bytes: "\(id)".utf8)) })
         }
+        if machine.keepsJournal, let call = nextDurableCall(holder, of: key) { return call }
         var report = StepCompleted()
         (report.taskID, report.outcomeCode, report.finish.outcomeCode) = (holder.taskID, .completed, .completed)
         return .jobReported(.with { ($0.leaseSha256, $0.report) = (holder.leaseSha256, report) })

@@ -70,7 +70,8 @@ final class TestNode: Sendable {
         let client = EgressClient(policy: policy, logger: logger) { _ in .failure(.notFound) }
         automation = Automation(
             log: ClusterAutomationLog(cluster), vault: vault, client: client,
-            owners: Owners(accounts: accounts, policy: others.policy), publicURL: "https://amas.example", registry: registry,
+            owners: Owners(accounts: accounts, policy: others.policy), publicURL: "https://amas.example",
+            registry: registry,
             logger: logger, clock: clock.now)
         workers = WorkerService(cluster: cluster, registry: registry, logger: logger)
         var journalPolicy = JournalPolicy()
@@ -104,8 +105,11 @@ final class TestNode: Sendable {
                 MCPServerRoutes(context, mcp: nil),
                 MCPEndpoint(routes: api.routes, authorizer: api.authorizer, workers: workers.presence),
                 FeedbackRoutes(context, submission: api.submission, history: history),
-                ModelRoutes(context, learner: services.learner, store: history?.learning, sizes: api.sizes, catalog: services.catalog),
-                WorkRoutes(context, workers: workers, tasks: api.tasks, files: files, journal: journal),
+                ModelRoutes(
+                    context, learner: services.learner, store: history?.learning, sizes: api.sizes,
+                    catalog: services.catalog),
+                WorkRoutes(
+                    context, workers: workers, tasks: api.tasks, files: files, journal: journal, children: api.children),
                 QueueRoutes(context, presence: workers.presence),
             ], health: { [] })
     }

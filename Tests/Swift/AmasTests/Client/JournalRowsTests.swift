@@ -43,7 +43,7 @@ struct JournalRowsTests {
             "1  pay, attempt 1: billing on worker w1",
             "2  pay: checkpoint find completed",
             #"     value: {"plan":"gold"}"#,
-            "2  pay, attempt 1: paused for an approval",
+            "2  pay, attempt 1: suspended",
             "2  pay: awaiting approval (refund)",
             "3  pay: approved by bob (refund)",
             "3  pay, attempt 2: billing on worker w2",

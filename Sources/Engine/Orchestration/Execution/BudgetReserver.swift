@@ -1,0 +1,89 @@
+package import ClusterState
+package import Providers
+package import RaftServer
+import SwiftProtobuf
+
+/// Reserves the cost of a model call in the log, for a budget that calls on other nodes share (`design/state.md` 34).
+package struct BudgetReserver: Sendable {
+    package enum Failure: Error {
+        /// The rest of the budget covers no provider's estimate.
+        case exhausted
+        /// Other calls have kept the rest reserved until the timeout.
+        case busy
+        /// The lease or the assignment has ended.
+        case ended
+        case rejected(Rejection)
+        case unavailable(RequestError)
+    }
+
+    /// A reservation outlasts its call by this, so that it still counts until the cost is booked.
+    private static let bookingTime = Duration.seconds(10)
+    /// How often a waiting call asks the log, which alone notices that a reservation has expired.
+    private static let pollInterval = Duration.seconds(1)
+
+    private let cluster: any ClusterService
+    private let key: TaskKey
+    private let holder: StepHolder
+
+    package init(cluster: any ClusterService, key: TaskKey, holder: StepHolder) {
+        self.cluster = cluster
+        self.key = key
+        self.holder = holder
+    }
+
+    /// Reserves the worst case of the providers whose estimate the budget covers, and waits while other calls have
+    /// reserved too much. A `UsageReported` with the ID frees it.
+    /// - Returns: the reservation's ID, and the most that the call may cost.
+    package func reserve(oneOf costs: [CostEstimate], for timeout: Duration) async throws(Failure) -> (
+        id: UInt64, limit: UInt64
+    ) {
+        let estimates = costs.map { max(1, UInt64(clamping: $0.expected.amount)) }
+        var command = BudgetReserved()
+        command.holder = holder
+        command.id = .random(in: 1 ... .max)
+        command.timeoutMilliseconds = UInt32(clamping: Int((timeout + Self.bookingTime) / .milliseconds(1)))
+        let deadline = ContinuousClock.now + timeout
+        var nextPoll = ContinuousClock.now
+        while ContinuousClock.now < deadline, !Task.isCancelled {
+            guard let (budget, revision) = remaining() else { throw .ended }
+            command.microUsd = estimates.filter { $0 <= budget.left }.max() ?? estimates.min() ?? 1
+            let covered = costs.filter { $0.expected.amount <= command.microUsd }
+            command.worstCaseMicroUsd = UInt64(clamping: covered.map(\.worstCase.amount).max() ?? 0)
+            if command.amount(within: budget) <= budget.unreserved || ContinuousClock.now >= nextPoll {
+                if try await propose(command) {
+                    let after = remaining()?.budget ?? budget
+                    return (command.id, max(command.microUsd, command.amount(within: after)) + after.unreserved)
+                }
+                nextPoll = .now + Self.pollInterval
+            }
+            let milliseconds = UInt64(Self.pollInterval / .milliseconds(1))
+            _ = await cluster.waitForTask(budget.owner, milliseconds: milliseconds) { $0?.revision != revision }
+        }
+        throw .busy
+    }
+
+    private func remaining() -> (budget: RemainingBudget, revision: Revision?)? {
+        let state = cluster.state
+        return state.remainingBudget(of: key).map { ($0, state.task($0.owner)?.revision) }
+    }
+
+    /// False while other calls have reserved too much.
+    private func propose(_ command: BudgetReserved) async throws(Failure) -> Bool {
+        // In a task of its own, so that a reservation is not made without the caller knowing.
+        let proposal = Task { () -> Result<Outcome, RequestError> in
+            do throws(RequestError) {
+                return .success(try await cluster.propose(.budgetReserved(command), tenant: key.tenant, act: nil))
+            } catch {
+                return .failure(error)
+            }
+        }
+        switch await proposal.value {
+        case .success(.done(count: 0)): throw .exhausted
+        case .success(.done), .success(.task), .success(.replayed): return true
+        case .success(.rejected(.stale)): return false
+        case .success(.rejected(.fenced)): throw .ended
+        case .success(.rejected(let rejection)): throw .rejected(rejection)
+        case .failure(let error): throw .unavailable(error)
+        }
+    }
+}

@@ -1,0 +1,101 @@
+import APICore
+import Access
+import AgentRuntime
+import ClusterState
+import JSON
+import Orchestration
+import SwiftProtobuf
+import Telemetry
+
+/// Checks a child task. A worker reads its children's results, so a child may use nothing that its parent cannot.
+package struct ChildSubmission: Sendable {
+    static let fields = [
+        "title", "description", "task_type", "target", "parameters", "priority", "deadline_seconds", "max_attempts",
+        "budget_usd", "secret", "concurrency_key", "concurrency_limit",
+    ]
+
+    let submission: TaskSubmission
+    let authorizer: RouteAuthorizer
+    let accounts: AccessControl
+
+    /// - Returns: the task, and the request in the name of the parent's user, for the audit record.
+    func prepare(_ task: JSONNode, of call: Call, under job: JobView) async throws(Problem) -> (
+        task: SubmitTask, call: Call
+    ) {
+        let parent = job.task.spec
+        let sibling = try await requireAllowed(task, under: job)
+        guard var user = accounts.principal(of: job.task.grant), user.may(.createTasks) else {
+            throw .invalid(
+                "task", "the user \(job.task.grant.user) has no account, or may not create tasks with the parent's key")
+        }
+        user.defaultTeam = parent.team
+        var body = Array(call.body[task.range])
+        // Other agents may take the same task type.
+        if let sibling { body.insert(contentsOf: #","agents":["\#(sibling)"]"#.utf8, at: body.count - 1) }
+        var request = Call(posting: body, to: BatchRoute.single.path, as: user)
+        request.bind(to: BatchRoute.single)
+        var child: SubmitTask
+        do throws(Problem) {
+            _ = try await authorizer.guarded(BatchRoute.single).handler(request)
+            child = try await submission.submission(request).command
+        } catch {
+            // A worker stops when it gets 403, which means that its own key is refused.
+            throw error.code == .forbidden ? .invalid("task", error.detail ?? "is not allowed") : error
+        }
+        guard child.spec.uploads.allSatisfy(parent.uploads.contains) else {
+            throw .invalid("task", "a child can use only the uploads of its parent")
+        }
+        guard !child.spec.automation.performsActions else {
+            throw .invalid("task.parameters", "a child cannot perform the action of an integration; use a rule")
+        }
+        child.spec.createdBy = parent.createdBy
+        child.spec.team = parent.team
+        child.spec.trace = parent.trace
+        if task["priority"] == nil { child.spec.priority = parent.priority }
+        if parent.automation.depth > 0 {
+            // Otherwise a rule on the end of a task could start itself again through the children.
+            child.spec.automation.depth = parent.automation.depth
+            child.spec.automation.source = parent.automation.source
+        }
+        return (child, request)
+    }
+
+    /// This comes before the task is validated, whose errors would reveal which files and secrets exist.
+    /// - Returns: the agent of the parent's queue that takes the task, if there is one.
+    private func requireAllowed(_ task: JSONNode, under job: JobView) async throws(Problem) -> String? {
+        let parent = job.task.spec
+        var fields = try task.fields(Self.fields, at: "task")
+        let type = fields.requiredText("task_type", 1...Limits.version1.taskTypeBytes)
+        try fields.check(within: "task")
+        let known = KnownAgents(submission.catalog, in: submission.cluster.state, tenant: job.task.key.tenant)
+        let agents = known.made
+        let own = agents.first { $0.id == job.plan.agent }?.record.spec
+        let siblings = agents.filter {
+            $0.record.spec.queue == job.plan.queue && $0.record.spec.taskTypes.contains(type)
+        }
+        if let secret = task["secret"], secret.stringValue != parent.secret {
+            throw .invalid("task.secret", "a child can use only the secret of its parent")
+        }
+        if let sibling = siblings.first(where: { $0.id == type }) ?? siblings.first { return sibling.id }
+        guard own?.childTaskTypes.contains(type) == true else {
+            throw .invalid(
+                "task.task_type",
+                "no agent of the queue \(job.plan.queue) takes \(type); add it to child_task_types of the agent \(job.plan.agent)"
+            )
+        }
+        if let target = task["target"], !target.isNull, target.stringValue != parent.target {
+            throw .invalid("task.target", "a child outside the parent's queue can have only the target of its parent")
+        }
+        for location in known.agents(for: TaskType(rawValue: type)).flatMap(\.parameters) where location.isLocation {
+            guard let value = task["parameters"]?[location.name] else { continue }
+            let inherited = JSONValue.read(try await submission.cluster.state.bytes(of: parent.parameters))?[
+                location.name]
+            guard JSONValue(value) == inherited else {
+                throw .invalid(
+                    "task.parameters.\(location.name)", "names a file or a URL, so it must equal the parent's parameter"
+                )
+            }
+        }
+        return nil
+    }
+}

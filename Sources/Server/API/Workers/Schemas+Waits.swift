@@ -1,0 +1,71 @@
+import APICore
+import ClusterState
+import JSON
+
+extension Schemas {
+    static let waits: [NamedSchema] = [
+        ("WorkWait", workWait), ("WorkSpawn", workSpawn),
+        ("WaitStatus", record(["ready": boolean, "value": waitOutcome, "seconds_left": nullable(number)])),
+        ("WorkChildren", underLease(["task_ids": boundedList(of: childID, 1...WorkRoutes.childrenPerRead)])),
+        ("ChildOutcomes", record(["tasks": list(of: ["anyOf": [childOutcome, ["type": "null"]]])])),
+        ("CancellingLeases", record(["cancelling": list(of: integer)])),
+    ]
+
+    static let messagesAndChildren: [NamedSchema] = [
+        ("NewMessage", object(["topic": topic, "value": anything], required: ["topic", "value"], isClosed: true)),
+        ("SentMessage", record(["task_id": string, "topic": string])),
+        ("ChildList", record(["children": list(of: listedChild), "next_cursor": nullable(string)])),
+    ]
+
+    static let waitSeconds: JSONValue = [
+        "type": "number", "minimum": 0, "maximum": .integer(Int64(WorkRoutes.longestWaitSeconds)),
+    ]
+
+    static func boundedList(of item: JSONValue, _ count: ClosedRange<Int>) -> JSONValue {
+        [
+            "type": "array", "items": item, "minItems": .integer(Int64(count.lowerBound)),
+            "maxItems": .integer(Int64(count.upperBound)),
+        ]
+    }
+
+    private static let topic: JSONValue = text(1...Limits.version1.topicBytes)
+    private static let childID: JSONValue = text(1...Limits.version1.identifierBytes)
+
+    private static let workWait: JSONValue = underLease(
+        ["name": checkpointName],
+        optional: [
+            "call": text(0...Limits.version1.callBytes), "started": leaseSeconds,
+            "topics": boundedList(of: topic, 0...Limits.version1.topicsPerWait),
+            "children": boundedList(of: childID, 0...Limits.version1.childrenPerTask), "any": boolean,
+            "seconds": waitSeconds, "until": time, "take": boolean,
+        ])
+
+    private static let waitOutcome: JSONValue = nullable(
+        record(
+            ["kind": word(["message", "children", "timeout", "cancelled"])],
+            optional: ["topic": string, "value": anything, "sent_by": string, "task_id": string]))
+
+    private static let workSpawn: JSONValue = underLease(
+        [
+            "name": checkpointName,
+            "task": [
+                "type": "object",
+                "description": .string("These fields of NewTask: " + ChildSubmission.fields.joined(separator: ", ")),
+            ],
+        ], optional: ["call": text(0...Limits.version1.callBytes), "started": leaseSeconds, "detached": boolean])
+
+    private static func childRecord(with fields: [String: JSONValue]) -> JSONValue {
+        let status = word(TaskStatus.allCases.map(\.name))
+        return record(
+            fields.merging([
+                "task_id": string, "title": string, "task_type": string, "status": status, "cost_usd": number,
+            ]) { $1 })
+    }
+
+    private static let childOutcome: JSONValue = childRecord(with: [
+        "result": anything, "summary": nullable(string), "error_details": anything,
+    ])
+    private static let listedChild: JSONValue = childRecord(with: [
+        "children": integer, "children_cost_usd": number, "created_at": time, "completed_at": nullable(time),
+    ])
+}

@@ -1,0 +1,133 @@
+import APICore
+import Access
+import AgentRuntime
+import ClusterState
+import JSON
+import Orchestration
+import RaftServer
+import Storage
+import SwiftProtobuf
+import Telemetry
+import Workers
+
+extension WorkRoutes {
+    static let childrenPerRead = 200
+    /// A response ends before the child that would take it past this, unless that is the first.
+    private static let childPageBytes = 4 << 20
+
+    /// `POST /api/v1/work/spawn`
+    func spawn(_ call: Call) async throws(Problem) -> Answer {
+        let body = try JSONNode.object(
+            call.body, fields: ["lease", "name", "call", "started", "task", "detached"], limits)
+        var fields = BodyFields(body)
+        let text = fields.requiredText("lease", Self.leaseBytes)
+        var command = ChildSpawned()
+        command.name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
+        command.call = fields.text("call", 0...Limits.version1.callBytes) ?? ""
+        command.child.isDetached = fields.flag("detached") ?? false
+        let started = fields.secondsOfLease("started")
+        try fields.check()
+        guard let task = body["task"] else { throw .invalid("task", "is required") }
+        let (token, job) = try await lease(text, call)
+        try job.requireProtocolTwo(for: "a child")
+        command.holder = token.holder
+        command.startedWall = started.map(job.wall) ?? 0
+        func stored() -> CheckpointRecord? {
+            cluster.state.checkpoint(command.name, of: job.task.key, step: token.step)
+        }
+        if stored()?.hasChild != true { try await start(task, as: command, under: job, token, call) }
+        guard let row = stored() else { throw stale(token, call) }
+        guard row.hasChild else { throw .invalid("name", "is taken by a checkpoint that is not a child") }
+        return .json { json in
+            json.field("name", command.name)
+            json.field("value", object: { $0.field("task_id", row.child.taskID) })
+        }
+    }
+
+    private func start(
+        _ task: JSONNode, as request: ChildSpawned, under job: JobView, _ token: LeaseToken, _ call: Call
+    ) async throws(Problem) {
+        let child = try await children.prepare(task, of: call, under: job)
+        var command = request
+        command.child.taskID = child.task.taskID
+        command.spec = child.task.spec
+        if !command.child.isDetached, !command.spec.concurrencyKey.isEmpty {
+            let ancestors =
+                [job.task] + job.task.record.ancestors(of: job.task.key).compactMap { cluster.state.task($0) }
+            if ancestors.contains(where: {
+                !$0.status.isTerminal && $0.spec.concurrencyKey == command.spec.concurrencyKey
+            }) {
+                throw .invalid(
+                    "task.concurrency_key",
+                    "an ancestor keeps this key until it finishes; use another key, or detach the child")
+            }
+        }
+        let outcome: Outcome
+        do throws(RequestError) {
+            outcome = try await propose(.childSpawned(command), for: child.call)
+        } catch {
+            throw Problem(write: error)
+        }
+        switch outcome {
+        case .rejected(.wrongState):
+            throw .invalid("detached", "a task that was cancelled can start only detached children")
+        case .rejected(.invalid(field: "children")):
+            throw Problem(
+                .tooLarge,
+                "a task can start \(Limits.version1.childrenPerTask) children; let its children start the rest")
+        case .rejected(.invalid(field: "lineage")):
+            throw Problem(.tooLarge, "a task can have \(Limits.version1.ancestors) ancestors")
+        case .rejected(let rejection): throw problem(rejection, of: .childSpawned(command), under: token, call)
+        case .done(let count): spawned.increment(by: Int(count))
+        case .task, .replayed: throw Problem(.internal)
+        }
+    }
+
+    /// `POST /api/v1/work/children`
+    func readChildren(_ call: Call) async throws(Problem) -> Answer {
+        var fields = try fields(of: call, known: ["lease", "task_ids"])
+        let text = fields.requiredText("lease", Self.leaseBytes)
+        let ids = fields.texts("task_ids", 1...Limits.version1.identifierBytes, atMost: Self.childrenPerRead) ?? []
+        try fields.check()
+        guard !ids.isEmpty else { throw .invalid("task_ids", "must name at least one child") }
+        let parent = try await lease(text, call).job.task.key
+        let state = try await newest()
+        let documents = try await Problem.offLoop { () -> [[UInt8]] in
+            var documents: [[UInt8]] = []
+            var bytes = 0
+            for id in ids {
+                var document = Array("null".utf8)
+                if let child = try await tasks.child(id, of: parent, in: state) {
+                    document = try await outcome(of: child)
+                }
+                bytes += document.count
+                if bytes > Self.childPageBytes, !documents.isEmpty { break }
+                documents.append(document)
+            }
+            return documents
+        }
+        return .json { json in
+            json.name("tasks")
+            json.array(of: documents) { $0.raw($1) }
+        }
+    }
+
+    private func outcome(of child: StoredTask) async throws(Problem) -> [UInt8] {
+        var result = child.result
+        if let text = result, let file = AgentResult.DataFile(inResult: text),
+            let null = RawJSON.member("data", of: text)
+        {
+            let value = try await values.offLoop { try await $0.result(file, of: child.key) }
+            result?.replaceSubrange(null.indices, with: value)
+        }
+        return JSONWriter.document { json in
+            json.object { json in
+                child.writeChildFields(to: &json)
+                json.field("result", raw: result)
+                json.field("summary", child.summary)
+                json.name("error_details")
+                if let failure = child.failure { failure.write(to: &json) } else { json.null() }
+            }
+        }
+    }
+}
