@@ -27,6 +27,7 @@ extension StorageSchema {
                 ('system_config', 'SELECT INSERT DELETE'), ('notifications', 'SELECT'),
                 ('graph_projection', 'SELECT INSERT UPDATE'),
                 ('task_journal', 'SELECT INSERT UPDATE DELETE'), ('task_resumes', 'SELECT INSERT DELETE'),
+                ('task_streams', 'SELECT INSERT DELETE'),
                 ('usage_series', 'SELECT INSERT UPDATE DELETE'), ('usage_calls', 'SELECT INSERT DELETE'),
                 ('usage_rollups', 'SELECT INSERT UPDATE DELETE')
             LOOP

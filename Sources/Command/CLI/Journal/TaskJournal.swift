@@ -5,7 +5,8 @@ import Node
 /// The entries of a task's journal, read from as many pages as they take.
 struct TaskJournal {
     static let kindsWithoutLog = [
-        "attempt", "checkpoint", "approval", "model_call", "tool_call", "resume", "gap", "wait", "child", "message",
+        "attempt", "checkpoint", "approval", "model_call", "tool_call", "resume", "gap", "stream", "wait", "child",
+        "message",
     ]
     private static let pageEntries = 1_000
 

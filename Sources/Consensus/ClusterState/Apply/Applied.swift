@@ -16,6 +16,8 @@ public struct Applied: Sendable {
     public let changedTasks: [TaskKey]
     /// Ids of providers of which the state knows something else now.
     public let changedProviders: [String]
+    /// Tasks whose stream has new entries.
+    public let changedStreams: [TaskKey]
     /// Bytes that the state names from now on and does not hold: whoever keeps the state keeps them.
     public let payloads: [BroughtPayload]
     /// The chain's hash after the entry.

@@ -150,6 +150,7 @@ extension ClusterState {
         case .checkpointsRestored(let command): return apply(command)
         case .heldTasksDecided(let command): return apply(command)
         case .queueLimited(let command): return apply(command)
+        case .streamsWritten(let command): return apply(command)
         case .approvalRequested(let command): return apply(command)
         case .waitRequested(let command): return apply(command)
         case .stepSuspended(let command): return apply(command)
@@ -193,7 +194,7 @@ extension ClusterState {
             index: position.index, session: envelope?.session, sequence: envelope?.sequence ?? 0, outcome: outcome,
             isDuplicate: isDuplicate, events: entry.events, assignments: entry.assignments,
             changedTasks: entry.changedTasks, changedProviders: entry.changedProviders.map(\.text),
-            payloads: entry.payloads, hash: position.hash)
+            changedStreams: entry.changedStreams, payloads: entry.payloads, hash: position.hash)
         entry.reset()
         return applied
     }

@@ -21,6 +21,7 @@ extension ClusterState {
         guard var record = tables.tasks.remove(key, &entry.changes)?.record else { return nil }
         indexes.taskChanged(key, from: record, to: nil)
         removeCheckpoints(of: key, &record)
+        removeStream(of: key, &record)
         removeSpec(key)
         removeResult(key)
         forgetFeedback(on: key)

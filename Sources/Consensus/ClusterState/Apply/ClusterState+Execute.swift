@@ -69,6 +69,7 @@ extension ClusterState {
     /// until PostgreSQL has them.
     private mutating func beginAnew(_ record: inout TaskRecord, at key: TaskKey) {
         discardRun(of: key, &record)
+        removeStream(of: key, &record)
         reopen(&record, at: key)
         record.runAttempt = record.attempt
         record.approvals = []

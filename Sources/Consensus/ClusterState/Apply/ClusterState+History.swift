@@ -98,6 +98,7 @@ extension ClusterState {
         record.isResumable = status == .failed || status == .completed && hasFailedWorker
         if !record.isResumable, indexes.outboxBytes > settings.admissionLimitBytes / Self.journalShare {
             dropUnwritten(checkpointRows(of: key, step: nil).map(\.key), of: key, &record)
+            trimStream(of: key, &record, to: StreamLimits.bytesPerTaskUnderPressure)
         }
     }
 

@@ -74,6 +74,7 @@ extension ClusterState {
         record.jobs[job].lease.timeoutMilliseconds = lengthened(
             lease.timeoutMilliseconds, afterExpiries: record.jobs[job].expiries)
         record.jobs[job].claims &+= 1
+        reviewStreamParts(.openPart, ofStep: place.step, key, &record)
         if keepsJournal { record.jobs[job].agent = spec.steps[Int(place.step)].agent }
         if record.routeCode == .withWorkers, record.status != .cancelling { record.status = .executing }
         touch(&record)

@@ -46,6 +46,7 @@ extension ClusterState {
         }
         let discarded = discarded(by: request.resumption, key, record)
         for row in discarded { discardContent(at: row, of: &record) }
+        if !discarded.isEmpty { reviewStreamParts(.keptPart, ofStep: request.resumption.step, key, &record) }
         var row = CheckpointRecord()
         row.note.code = .resumed
         row.note.step = request.resumption.step
@@ -106,6 +107,7 @@ extension ClusterState {
             return .rejected(.invalid(field: "data"))
         }
         restore(part, key, &record)
+        restoreStream(part.streamRows, of: key, &record)
         record.restore.nextPart &+= 1
         if command.isLast {
             continueRun(&record, at: key, as: record.restore)

@@ -12,6 +12,7 @@ struct EntryScratch: Sendable {
     var assignments: [AssignmentChange] = []
     var changedTasks: [TaskKey] = []
     var changedProviders: [BytesKey] = []
+    var changedStreams: [TaskKey] = []
     var payloads: [BroughtPayload] = []
     var totals: TotalsRecord?
     var movesLeft = 0
@@ -27,6 +28,7 @@ struct EntryScratch: Sendable {
         assignments = []
         changedTasks = []
         changedProviders = []
+        changedStreams = []
         payloads = []
         totals = nil
     }

@@ -31,6 +31,7 @@ extension Command {
     private var bodyVersion: UInt32 {
         switch body {
         case .modelResponseSaved, .modelResponseTaken: ClusterState.journalSince
+        case .streamsWritten: ClusterState.journalSince
         case .heldTasksDecided, .queueLimited: ClusterState.teamsSince
         case _ where body?.hasTeamFields == true: ClusterState.teamsSince
         case .budgetReserved, .checkpointsRestored: ClusterState.journalSince

@@ -984,6 +984,16 @@ public nonisolated struct TaskRecord: @unchecked Sendable {
     set {_uniqueStorage()._reservations = newValue}
   }
 
+  /// Set once an agent has emitted something (since 12).
+  public var stream: StreamSummary {
+    get {_storage._stream ?? StreamSummary()}
+    set {_uniqueStorage()._stream = newValue}
+  }
+  /// Returns true if `stream` has been explicitly set.
+  public var hasStream: Bool {_storage._stream != nil}
+  /// Clears the value of `stream`. Subsequent reads from it will return its default value.
+  public mutating func clearStream() {_uniqueStorage()._stream = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -1011,6 +1021,8 @@ public nonisolated struct ResumePart: Sendable {
   public var steps: [ResumeStep] = []
 
   public var checkpoints: [ResumeCheckpoint] = []
+
+  public var streamRows: [ResumeStreamRow] = []
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -2404,7 +2416,7 @@ nonisolated extension IdempotencyRecord: SwiftProtobuf.Message, SwiftProtobuf._M
 
 nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".TaskRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}status_code\0\u{1}held\0\u{1}epoch\0\u{1}attempt\0\u{3}run_attempt\0\u{3}node_id\0\u{3}boot_id\0\u{1}revision\0\u{3}persisted_revision\0\u{3}created_revision\0\u{3}queue_tag\0\u{3}queue_index\0\u{1}unmet\0\u{3}reserved_bytes\0\u{3}stored_bytes\0\u{3}node_deaths\0\u{1}suspect\0\u{3}created_at\0\u{3}created_wall\0\u{3}updated_wall\0\u{3}started_wall\0\u{3}completed_wall\0\u{3}deadline_at\0\u{3}cancel_at\0\u{3}evict_at\0\u{1}failure\0\u{1}summary\0\u{3}quality_ppm\0\u{3}success_ppm\0\u{3}duration_milliseconds\0\u{3}input_tokens\0\u{3}output_tokens\0\u{3}cost_micro_usd\0\u{3}late_cost_micro_usd\0\u{3}steps_completed\0\u{3}cancelled_by\0\u{3}cancel_reason\0\u{1}priority\0\u{3}result_limit_bytes\0\u{1}interruptions\0\u{3}resume_at\0\u{1}approvals\0\u{3}queued_at\0\u{1}effects\0\u{1}permits\0\u{3}awaited_permit\0\u{3}spared_node_id\0\u{3}spared_attempts\0\u{1}pins\0\u{3}route_code\0\u{1}jobs\0\u{1}checkpoints\0\u{3}checkpoint_bytes\0\u{3}checkpoint_file_bytes\0\u{1}notes\0\u{3}last_sequence\0\u{3}is_resumable\0\u{1}restore\0\u{1}grant\0\u{1}revocation\0\u{1}suspensions\0\u{1}lineage\0\u{1}children\0\u{3}descendant_cost_micro_usd\0\u{1}reservations\0\u{2}\u{f}stream\0")
 
   fileprivate class _StorageClass {
     var _statusCode: TaskStatusCode = .unspecified
@@ -2472,6 +2484,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     var _children: UInt32 = 0
     var _descendantCostMicroUsd: UInt64 = 0
     var _reservations: [BudgetReservation] = []
+    var _stream: StreamSummary? = nil
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -2547,6 +2560,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       _children = source._children
       _descendantCostMicroUsd = source._descendantCostMicroUsd
       _reservations = source._reservations
+      _stream = source._stream
     }
   }
 
@@ -2630,6 +2644,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         case 63: try { try decoder.decodeSingularUInt32Field(value: &_storage._children) }()
         case 64: try { try decoder.decodeSingularUInt64Field(value: &_storage._descendantCostMicroUsd) }()
         case 65: try { try decoder.decodeRepeatedMessageField(value: &_storage._reservations) }()
+        case 80: try { try decoder.decodeSingularMessageField(value: &_storage._stream) }()
         default: break
         }
       }
@@ -2837,6 +2852,9 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       if !_storage._reservations.isEmpty {
         try visitor.visitRepeatedMessageField(value: _storage._reservations, fieldNumber: 65)
       }
+      try { if let v = _storage._stream {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 80)
+      } }()
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -2911,6 +2929,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
         if _storage._children != rhs_storage._children {return false}
         if _storage._descendantCostMicroUsd != rhs_storage._descendantCostMicroUsd {return false}
         if _storage._reservations != rhs_storage._reservations {return false}
+        if _storage._stream != rhs_storage._stream {return false}
         return true
       }
       if !storagesAreEqual {return false}
@@ -2922,7 +2941,7 @@ nonisolated extension TaskRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageI
 
 nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".ResumePart"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}steps\0\u{1}checkpoints\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}head\0\u{1}steps\0\u{1}checkpoints\0\u{4}M\u{1}stream_rows\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -2933,6 +2952,7 @@ nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 1: try { try decoder.decodeSingularMessageField(value: &self._head) }()
       case 2: try { try decoder.decodeRepeatedMessageField(value: &self.steps) }()
       case 3: try { try decoder.decodeRepeatedMessageField(value: &self.checkpoints) }()
+      case 80: try { try decoder.decodeRepeatedMessageField(value: &self.streamRows) }()
       default: break
       }
     }
@@ -2952,6 +2972,9 @@ nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.checkpoints.isEmpty {
       try visitor.visitRepeatedMessageField(value: self.checkpoints, fieldNumber: 3)
     }
+    if !self.streamRows.isEmpty {
+      try visitor.visitRepeatedMessageField(value: self.streamRows, fieldNumber: 80)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -2959,6 +2982,7 @@ nonisolated extension ResumePart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs._head != rhs._head {return false}
     if lhs.steps != rhs.steps {return false}
     if lhs.checkpoints != rhs.checkpoints {return false}
+    if lhs.streamRows != rhs.streamRows {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -45,7 +45,7 @@ extension ClusterState {
                 rows.append(.with { $0.checkpoints = [row] })
             }
         }
-        let parts = Self.packed(rows)
+        let parts = Self.packed(rows + streamResumeRows(of: task.key))
         return parts.allSatisfy { $0.count + Self.resumeCommandBytes <= limits.commandBytes } ? parts : nil
     }
 

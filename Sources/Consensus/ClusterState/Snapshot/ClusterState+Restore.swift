@@ -130,6 +130,7 @@ extension ClusterState {
             indexes.queueChanged(key, from: nil, to: record)
             return true
         case .models: return tables.models.restore(key: key, record: record) != nil
+        case .streams: return tables.streams.restore(key: key, record: record) != nil
         }
     }
 
@@ -191,6 +192,7 @@ extension ClusterState {
         }
         for (key, sums) in checkpoints where tables.tasks[key]?.hasCounts(of: sums) != true { return .checkpoints }
         for (key, _) in tables.results.rows where !tables.tasks.rows.contains(key) { return .results }
+        if !areStreamsConsistent { return .streams }
         for (_, row) in tables.providers.rows where row.record.hasProbe && !isPresent(row.record.probe) {
             return .providers
         }

@@ -57,10 +57,13 @@ struct RowCursor: Sendable {
         case .checkpoints: append(tables.checkpoints, to: &bytes, limit)
         case .revocations: append(tables.revocations, to: &bytes, limit)
         case .queues: append(tables.queues, to: &bytes, limit)
+        case .streams: append(tables.streams, to: &bytes, limit)
         }
     }
 
-    private mutating func append<Key, Held>(_ table: Table<Key, Held>, to bytes: inout [UInt8], _ limit: Int) -> (any TableKey)? {
+    private mutating func append<Key, Held>(_ table: Table<Key, Held>, to bytes: inout [UInt8], _ limit: Int) -> (
+        any TableKey
+    )? {
         var rows = (nextKey as? Key).map { table.rows.from($0).makeIterator() } ?? table.rows.makeIterator()
         while let (key, row) = rows.next() {
             guard bytes.count < limit else { return key }
@@ -69,7 +72,9 @@ struct RowCursor: Sendable {
         return nil
     }
 
-    private func append<Key, Record>(_ table: RingTable<Key, Record>, to bytes: inout [UInt8], _ limit: Int) -> (any TableKey)? {
+    private func append<Key, Record>(_ table: RingTable<Key, Record>, to bytes: inout [UInt8], _ limit: Int) -> (
+        any TableKey
+    )? {
         for (key, row) in (nextKey as? Key).map(table.from) ?? table.makeIterator() {
             guard bytes.count < limit else { return key }
             Self.append(table.id, key, row.bytes, to: &bytes)
@@ -77,7 +82,9 @@ struct RowCursor: Sendable {
         return nil
     }
 
-    private static func append(_ table: TableID, _ key: some TableKey, _ record: ArraySlice<UInt8>, to bytes: inout [UInt8]) {
+    private static func append(
+        _ table: TableID, _ key: some TableKey, _ record: ArraySlice<UInt8>, to bytes: inout [UInt8]
+    ) {
         var keyBytes: [UInt8] = []
         keyBytes.reserveCapacity(64)
         key.append(to: &keyBytes)

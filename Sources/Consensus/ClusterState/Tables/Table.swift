@@ -37,6 +37,7 @@ enum TableID: UInt8, CaseIterable, Sendable {
     case checkpoints = 33
     case revocations = 34
     case queues = 35
+    case streams = 36
 }
 
 /// One table of the replicated state. Nothing else in the state is replicated, and a row changes only here, where the
@@ -115,7 +116,9 @@ extension Table {
     mutating func restore<Value>(
         key: ArraySlice<UInt8>, record: ArraySlice<UInt8>, through packer: inout RowPacker<Key>
     ) -> (key: Key, outline: Value)? where Held == TaskRow<Value> {
-        guard let key = Key(bytes: key), let outline: Value = CanonicalDecoder.read(record, .outline) else { return nil }
+        guard let key = Key(bytes: key), let outline: Value = CanonicalDecoder.read(record, .outline) else {
+            return nil
+        }
         packer.add(record, at: key, namesPayloads: !outline.payloadParts.isEmpty)
         if packer.isFull { store(&packer) }
         return (key, outline)

@@ -35,6 +35,7 @@ struct Tables: Sendable {
     var checkpoints = Table<CheckpointKey, PackedRow<CheckpointRecord>>(.checkpoints)
     var revocations = Table<BytesKey, Row<RevocationRecord>>(.revocations)
     var queues = Table<BytesKey, Row<QueueRecord>>(.queues)
+    var streams = Table<StreamKey, Row<StreamRecord>>(.streams)
 }
 
 extension Tables {
@@ -51,7 +52,7 @@ extension Tables {
             "audit_chain": auditChain.count, "examples": examples.count, "feedback": feedback.count,
             "models": models.count, "secrets": secrets.count, "documents": documents.count,
             "deletions": deletions.count, "checkpoints": checkpoints.count, "revocations": revocations.count,
-            "queues": queues.count,
+            "queues": queues.count, "streams": streams.count,
         ]
     }
 

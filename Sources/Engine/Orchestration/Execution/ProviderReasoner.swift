@@ -48,6 +48,7 @@ public struct ProviderReasoner: Reasoner {
         if request.hasSourceText { options.providers = router.providersOfOpaqueContent(options) }
         options.maximumCost = request.maximumCostMicroUSD.map { MicroUSD($0) }
         options.hardCostLimit = options.maximumCost
+        options.showDraft = request.showDraft
         if let deadline = request.deadline { options.budget = min(deadline - .now, options.budget) }
         do throws(RoutingError) {
             let answer = try await complete(request, options)

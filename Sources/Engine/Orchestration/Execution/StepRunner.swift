@@ -31,6 +31,8 @@ public struct StepRunner: Sendable {
     public var allowsSecretFiles = true
     /// Nil: model calls and tool calls are not recorded.
     public var journal: JournalRecorder?
+    /// Redacts the start of a model's text. Nil: a stream gets the text only after its validation.
+    public var redactDraft: (@Sendable (String) -> String)?
     public var source = SourcePolicy()
     /// Nil: agents cannot run commands.
     public var sandbox: Sandbox?
@@ -69,6 +71,7 @@ public struct StepRunner: Sendable {
         var deadline: ContinuousClock.Instant?
         var inputs: StepInputs?
         var journal: StepJournal?
+        var stream: StepStream?
         var progress: @Sendable (AgentProgress) -> Void
     }
 
@@ -94,6 +97,10 @@ public struct StepRunner: Sendable {
         context.spareResultBytes = Int(Int32(clamping: surroundings.resultLimitBytes)) - limits.resultBytes
         if spec.budgetMicroUsd > 0 { context.budgetMicroUSD = Int64(clamping: spec.budgetMicroUsd) }
         if let journal = surroundings.journal { context.recordToolCall = { journal.record($0) } }
+        if let stream = surroundings.stream {
+            context.showModelText = { stream.show($0) }
+            context.showsDrafts = redactDraft != nil
+        }
         do throws(AgentError) {
             guard declaration.queue.isEmpty else {
                 throw .unavailable(

@@ -40,6 +40,7 @@ extension TaskRun {
         defer { expenses.end(ordinal) }
         let step = spec.steps[Int(ordinal)]
         let report = await counters.steps.observe(step.agent) { await runner.run(step, of: spec, in: surroundings) }
+        await surroundings.stream?.finish()
         if let report { return .reported(report) }
         // A tool may give up by itself. Without a report nobody would run the task any more, and it would never end.
         guard !Task.isCancelled, isOurs, cluster.state.task(key)?.status == .executing else { return .cancelled }
@@ -65,7 +66,8 @@ extension TaskRun {
             meter: { MeteredReasoner(reasoner: $0, run: self, ordinal: ordinal, journal: journal) },
             resultLimitBytes: view.record.resultLimitBytes,
             deadline: deadline(of: view),
-            inputs: runner.inputs.map { StepInputs(run: self, spec: view.spec, services: $0) }, journal: journal
+            inputs: runner.inputs.map { StepInputs(run: self, spec: view.spec, services: $0) }, journal: journal,
+            stream: state.keepsJournal ? StepStream(run: self, ordinal: ordinal) : nil
         ) { [self] progress in
             let done = cluster.state.task(key)?.progressPercent ?? 0
             reporter.tell(

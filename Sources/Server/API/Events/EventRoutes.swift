@@ -4,6 +4,7 @@ import HTTPTypes
 import JSON
 import NIOCore
 import NIOPosix
+import Orchestration
 import Storage
 import Synchronization
 
@@ -14,23 +15,30 @@ final class EventRoutes: StreamingRouteGroup, RequestHandler {
     /// Nil: the node has no PostgreSQL.
     let history: StoredHistory?
     let sockets: SocketGate
+    let streams: StreamReader
     /// Clients of event streams, while nothing happens.
     let streamWaits = Waits()
     private let hub: Hub
     private let accessChecks = Mutex<RepeatedTask?>(nil)
+    private let streamObserver = Mutex<ObserverToken?>(nil)
 
-    init(_ context: APIContext, tasks: TaskReader, history: StoredHistory?, accounts: AccessControl, progress: ProgressBoard) {
+    init(
+        _ context: APIContext, tasks: TaskReader, history: StoredHistory?, accounts: AccessControl,
+        progress: ProgressBoard
+    ) {
         let limits = context.configuration.limits
         let metrics = EventMetrics(registry: context.registry, refusals: context.metrics.refusals)
         self.context = context
         self.tasks = tasks
         self.history = history
+        streams = StreamReader(context, tasks: tasks, store: history?.journal)
         sockets = SocketGate(
             access: context.access, accounts: accounts, trail: context.trail, policy: context.policy,
             origins: context.origins, cluster: context.cluster, condition: context.condition, metrics: metrics,
             limits: limits)
         hub = Hub(
-            context.cluster, progress: progress, metrics: metrics, limits: limits, clock: context.clock,
+            context.cluster, progress: progress, streams: streams, metrics: metrics, limits: limits,
+            clock: context.clock,
             group: context.eventLoops, logger: context.logger)
     }
 
@@ -40,25 +48,32 @@ final class EventRoutes: StreamingRouteGroup, RequestHandler {
 
     func start() {
         hub.start()
+        let observer = cluster.observe { [signals = streams.signals] in signals.notify($0) }
+        streamObserver.withLock { $0 = observer }
         let interval = TimeAmount.milliseconds(limits.accessCheckMilliseconds)
         let checks = context.eventLoops.next().scheduleRepeatedTask(initialDelay: interval, delay: interval) {
-            [streamWaits] _ in streamWaits.check()
+            [streamWaits, signals = streams.signals] _ in
+            streamWaits.check()
+            signals.wakeAll()
         }
         accessChecks.withLock { $0 = checks }
     }
 
     func drain() async {
         streamWaits.close()
+        streams.signals.close()
         await hub.drain()
     }
 
     func stop(freesThreads: Bool) {
         hub.stop(freesThread: freesThreads)
+        streams.signals.close()
+        if let observer = streamObserver.withLock({ $0.take() }) { cluster.remove(observer) }
         accessChecks.withLock { $0?.cancel() }
     }
 
-    var routes: [Route] { [taskEvents] + socketRoutes }
-    var schemas: [NamedSchema] { Schemas.events }
+    var routes: [Route] { [taskEvents, taskStream] + socketRoutes }
+    var schemas: [NamedSchema] { Schemas.events + Schemas.streamPages }
     var parameters: [ParameterDescription] {
         [.init("Last-Event-ID", "Offset of the last event that the client received.", Schemas.position)]
     }

@@ -130,7 +130,8 @@ extension JournalEntry {
         case .modelCall:
             let prompt = content.flatMap { RawJSON.member("prompt", of: $0) }.flatMap { JSONValue.read(Array($0)) }
             return (prompt?.arrayValue ?? []).compactMap(\.stringValue).map(Position.init(message:))
-        case .approval, .log, .resume, .gap, .toolCall, .supplement, .promptMessage, .wait, .child, .message: return []
+        case .approval, .log, .resume, .gap, .toolCall, .stream, .supplement, .promptMessage, .wait, .child, .message:
+            return []
         }
     }
 }

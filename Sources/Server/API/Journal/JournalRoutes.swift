@@ -56,7 +56,7 @@ struct JournalRoutes: RouteGroup, RequestHandler {
         let (state, isStrong) = try await tasks.state(for: call, about: key)
         let task = try await tasks.document(key, state, isStrong: isStrong)
         var showsContent = false
-        for permission in [Permission.executeTasks, .cancelTasks, .approveSteps]
+        for permission in Permission.forTaskContent
         where !showsContent {
             showsContent = await allows(permission, onTaskOf: task.ownership, call)
         }

@@ -53,7 +53,7 @@ enum ChannelSnapshot {
             return state.tasks(tenant: tenant, limit: limits.snapshotTasks) { task in
                 !task.status.isTerminal && filter?.admits(EventFilter.Subject(task.spec)) ?? true && isVisible(task)
             }.tasks
-        case .providers, .cluster: return []
+        case .stream, .providers, .cluster: return []
         }
     }
 
@@ -85,6 +85,7 @@ enum ChannelSnapshot {
                     json.name("tasks")
                     json.array(of: tasks) { json, view in brief(view, &json) }
                 }
+            case .stream: json.null()
             case .providers:
                 json.object { json in
                     json.name("providers")

@@ -5,6 +5,8 @@ import ClusterState
 enum EventChannel: Hashable, Sendable {
     /// Everything about one task.
     case task(String)
+    /// What one task's agents emit. It has no events.
+    case stream(String)
     /// The life of every task.
     case tasks
     /// The steps of every task.
@@ -18,6 +20,10 @@ enum EventChannel: Hashable, Sendable {
         case "agents": self = .agents
         case "providers": self = .providers
         case "cluster": self = .cluster
+        case _ where name.hasPrefix("stream:"):
+            let id = String(name.trimmingPrefix("stream:"))
+            guard TaskKey(tenant: "t", id: id) != nil else { return nil }
+            self = .stream(id)
         default:
             guard name.hasPrefix("task:"), TaskKey(tenant: "t", id: String(name.dropFirst(5))) != nil else {
                 return nil
@@ -29,6 +35,7 @@ enum EventChannel: Hashable, Sendable {
     var name: String {
         switch self {
         case .task(let id): "task:\(id)"
+        case .stream(let id): "stream:\(id)"
         case .tasks: "tasks"
         case .agents: "agents"
         case .providers: "providers"
@@ -39,7 +46,7 @@ enum EventChannel: Hashable, Sendable {
     /// What subscribers must be allowed.
     var permission: Permission {
         switch self {
-        case .task, .tasks, .agents: .readTasks
+        case .task, .stream, .tasks, .agents: .readTasks
         case .providers: .readProviders
         case .cluster: .readCluster
         }
@@ -64,6 +71,7 @@ enum EventChannel: Hashable, Sendable {
         guard event.record.tenant.isEmpty || event.record.tenant == tenant else { return false }
         return switch self {
         case .task(let id): event.record.taskID == id
+        case .stream: false
         case .tasks, .agents, .providers, .cluster: Self.channels(of: event.record).contains(self)
         }
     }

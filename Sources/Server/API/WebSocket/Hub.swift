@@ -17,6 +17,7 @@ import Telemetry
 /// brought up to date by his shard from the same window.
 final class Hub: Sendable {
     let cluster: any ClusterService
+    let streams: StreamReader
     let metrics: EventMetrics
     let limits: APILimits
     let clock: @Sendable () -> WallTime
@@ -40,11 +41,13 @@ final class Hub: Sendable {
     }
 
     init(
-        _ cluster: any ClusterService, progress: ProgressBoard, metrics: EventMetrics, limits: APILimits,
+        _ cluster: any ClusterService, progress: ProgressBoard, streams: StreamReader, metrics: EventMetrics,
+        limits: APILimits,
         clock: @escaping @Sendable () -> WallTime, group connections: MultiThreadedEventLoopGroup, logger: Logger
     ) {
         self.cluster = cluster
         self.progress = progress
+        self.streams = streams
         self.metrics = metrics
         self.limits = limits
         self.clock = clock

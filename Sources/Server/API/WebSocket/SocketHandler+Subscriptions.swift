@@ -19,7 +19,9 @@ extension SocketHandler {
         guard !isHidden(channel, in: state) else {
             // It may have had the channel until now.
             leave(channel)
-            return refuse(channel, principal.scope == nil ? "denied by the cluster's policy" : "the task is not visible to you", id)
+            return refuse(
+                channel, principal.scope == nil ? "denied by the cluster's policy" : "the task is not visible to you",
+                id)
         }
         let epoch = StreamEpoch.name(of: state)
         let end = EventOffset.end(of: state.index)
@@ -63,6 +65,7 @@ extension SocketHandler {
     private func leave(_ channel: EventChannel) {
         if subscriptions.removeValue(forKey: channel) != nil { hub.metrics.subscriptions.add(-1) }
         shard.unsubscribe(self, channel)
+        stopFollowing(channel)
     }
 
     func unsubscribe(_ channel: EventChannel, id: String?) {

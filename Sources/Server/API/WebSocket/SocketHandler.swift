@@ -20,9 +20,10 @@ final class SocketHandler: ChannelInboundHandler {
     private(set) var principal: Principal
     /// Nil: the client hears of everybody's tasks.
     private(set) var visibility: TaskVisibility?
-    private let origin: Origin
+    let origin: Origin
     var limits: APILimits { hub.limits }
     var subscriptions: [EventChannel: Subscription] = [:]
+    var followers: [EventChannel: StreamFollower] = [:]
     var replayIsScheduled = false
     /// Questions to the policy without an answer: until they have one nothing is replayed.
     var openQuestions = 0
@@ -83,6 +84,7 @@ final class SocketHandler: ChannelInboundHandler {
         hub.metrics.subscriptions.add(-subscriptions.count)
         shard.remove(self, channels: subscriptions.keys)
         subscriptions = [:]
+        for channel in followers.keys { stopFollowing(channel) }
         hub.closed()
         place = nil
     }
@@ -129,6 +131,7 @@ final class SocketHandler: ChannelInboundHandler {
             case .send(let text): send(ServerFrame(text: text))
             case .subscribe(let channel, let since, let filter, let id):
                 subscribe(channel, since: since, filter: filter, id: id)
+            case .follow(let taskID, let cursor, let id): follow(taskID, from: cursor, id: id)
             case .unsubscribe(let channel, let id): unsubscribe(channel, id: id)
             case .refuse(let channel, let id):
                 refuse(channel, "permission \(channel.permission.rawValue) is required", id)
@@ -145,6 +148,9 @@ final class SocketHandler: ChannelInboundHandler {
         gate.noteRefusal("channel.subscribe", on: channel.name, by: principal, from: origin)
         send(ServerFrame(text: WebSocketSession.error("forbidden", reason, id: id)))
     }
+
+    /// Frees the place of a channel that has ended.
+    func forget(_ channel: EventChannel) { session.leave(channel) }
 
     /// Whether the client has asked for the channel, and not left it since.
     func wants(_ channel: EventChannel) -> Bool { session.channels.contains(channel) }

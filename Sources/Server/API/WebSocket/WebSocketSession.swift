@@ -10,6 +10,7 @@ struct WebSocketSession: Sendable {
     enum Action: Equatable, Sendable {
         case send([UInt8])
         case subscribe(EventChannel, since: ResumePoint?, filter: EventFilter?, id: String?)
+        case follow(taskID: String, from: StreamCursor, id: String?)
         case unsubscribe(EventChannel, id: String?)
         /// The client may not see this channel, and is told so.
         case refuse(EventChannel, id: String?)
@@ -98,7 +99,7 @@ struct WebSocketSession: Sendable {
             return [.renew(token: token, id: id)]
         case "subscribe", "unsubscribe":
             guard let channel = message["channel"]?.stringValue.flatMap(EventChannel.init) else {
-                let expected = "channel must be task:<id>, tasks, agents, providers or cluster"
+                let expected = "channel must be task:<id>, stream:<id>, tasks, agents, providers or cluster"
                 return [.send(Self.error("unknown_channel", expected, id: id))]
             }
             return change(channel, isWanted: type == "subscribe", message, id)
@@ -125,6 +126,11 @@ struct WebSocketSession: Sendable {
             return [.send(Self.error("too_many", limit, id: id))]
         }
         do throws(BadField) {
+            if case .stream(let taskID) = channel {
+                let cursor = try Self.streamCursor(in: message)
+                channels.insert(channel)
+                return [.follow(taskID: taskID, from: cursor, id: id)]
+            }
             let since = try Self.resumePoint(message["since"])
             let filter = try filter(message["filter"], of: channel)
             channels.insert(channel)
@@ -140,6 +146,17 @@ struct WebSocketSession: Sendable {
     private struct BadField: Error {
         var code: String
         var message: String
+    }
+
+    private static func streamCursor(in message: JSONNode) throws(BadField) -> StreamCursor {
+        guard message["filter"]?.isNull ?? true else {
+            throw BadField(code: "bad_filter", message: "a stream does not support filters")
+        }
+        guard let since = message["since"], !since.isNull else { return StreamCursor() }
+        guard let cursor = StreamCursor(since.stringValue ?? since.integerValue?.description ?? "") else {
+            throw BadField(code: "bad_since", message: "since \(StreamCursor.expectation)")
+        }
+        return cursor
     }
 
     private static func resumePoint(_ node: JSONNode?) throws(BadField) -> ResumePoint? {

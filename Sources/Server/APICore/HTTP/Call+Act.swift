@@ -60,7 +60,7 @@ extension Command.OneOf_Body {
             .modelResponseSaved, .modelResponseTaken,
             .userRemoved, .credentialPut, .credentialsRemoved, .audited, .modelCheckpoint, .commitPinned,
             .retentionAdvanced, .tasksExpired, .jobsClaimed, .jobReported, .leasesExpired, .checkpointSaved,
-            .approvalRequested, .budgetReserved, .checkpointsRestored, .heldTasksDecided:
+            .approvalRequested, .budgetReserved, .streamsWritten, .checkpointsRestored, .heldTasksDecided:
             ""
         }
     }

@@ -9,20 +9,30 @@ struct JournalSettings: SettingGroup {
             key: "journal.record_prompts", kind: .flag, standard: "false",
             meaning: "Store the prompts and responses of agents' model calls in the journal, after redaction."),
         Setting(
+            key: "journal.stream_drafts", kind: .flag, standard: "false",
+            meaning:
+                "Stream the model text of built-in and MCP agents before it is validated. journal.record_prompts implies it."
+        ),
+        Setting(
             key: "journal.resume_days", kind: .integer(14...3_650), standard: "\(JournalPolicy().resumeDays)",
             meaning: "How long PostgreSQL keeps the unredacted checkpoints of a failed task, so that it can be resumed."
         ),
     ]
 
     private(set) var policy = JournalPolicy()
+    private(set) var streamsDrafts = false
 
     init(_ reader: inout SettingReader, files: SettingFiles) {
         policy.recordsPrompts = reader.flag("journal.record_prompts")
+        streamsDrafts = reader.flag("journal.stream_drafts") || policy.recordsPrompts
         policy.resumeDays = reader.integer("journal.resume_days")
     }
 
     var description: [String] {
-        ["journal:", "  record_prompts: \(policy.recordsPrompts)", "  resume_days: \(policy.resumeDays)"]
+        [
+            "journal:", "  record_prompts: \(policy.recordsPrompts)", "  stream_drafts: \(streamsDrafts)",
+            "  resume_days: \(policy.resumeDays)",
+        ]
     }
 }
 

@@ -1,5 +1,6 @@
 import API
 import APICore
+import Access
 import Orchestration
 import Workers
 
@@ -10,10 +11,11 @@ struct WorkersFeature: NodeFeature {
     let services: [BackgroundService]
 
     init(_ settings: NoSettings, on node: NodeParts, api: BaseAPI) {
+        let work = WorkRoutes(
+            api.context, workers: node.workers, tasks: api.tasks, files: node.files, journal: node.journal,
+            children: api.children)
         routeGroups = [
-            WorkRoutes(
-                api.context, workers: node.workers, tasks: api.tasks, files: node.files, journal: node.journal,
-                children: api.children),
+            work, EmitRoute(work, redactor: node.configuration.privacy.redactor(for: .storedOutput)),
             QueueRoutes(api.context, presence: node.workers.presence),
         ]
         duties = [node.workers.leases.duty]

@@ -101,6 +101,13 @@ final class NodeParts: Sendable {
             asking: providers.router, inputs: InputServices(fetcher: fetcher, files: files, vault: vault),
             redact: journal.policy.redact)
         runner.journal = journal
+        if configuration[JournalSettings.self].streamsDrafts {
+            var privacy = configuration.privacy
+            // Each draft repeats the findings of the one before, so they are not counted.
+            privacy.observe = { _ in }
+            let redactor = privacy.redactor(for: .storedOutput)
+            runner.redactDraft = { redactor.redactUnfinished($0) }
+        }
         runner.source = configuration.inputs.sourcePolicy(under: configuration.privacy)
         runner.sandbox = agents.sandbox
         runner.actions = automation.perform

@@ -38,7 +38,7 @@ extension PIIScanner {
 
     // MARK: Credentials
 
-    private static let accessKeyBytes = 40
+    static let accessKeyBytes = 40
 
     /// The secret half of a key of AWS, which begins like nothing else: it is forty signs of Base64 behind the word.
     private func secretAccessKey(_ start: Int, _ end: Int) -> Step? {
@@ -62,7 +62,7 @@ extension PIIScanner {
     }
 
     /// What Base64 has beside letters and digits.
-    private func isBase64Sign(_ byte: UInt8) -> Bool { byte == UInt8(ascii: "/") || byte == UInt8(ascii: "+") }
+    func isBase64Sign(_ byte: UInt8) -> Bool { byte == UInt8(ascii: "/") || byte == UInt8(ascii: "+") }
 
     // MARK: Documents
 

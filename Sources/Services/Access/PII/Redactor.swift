@@ -17,6 +17,8 @@ public struct Redactor: Sendable {
     private let redactions: [PIIKind: Redaction]
     private let salt: [UInt8]
     private let isForMarkdown: Bool
+    /// Whether it removes nothing but credentials.
+    let keepsPersonalData: Bool
     /// Told of each thing that is taken out.
     var observe: @Sendable (PIIKind) -> Void = { _ in }
 
@@ -27,6 +29,7 @@ public struct Redactor: Sendable {
         redactions = Dictionary(uniqueKeysWithValues: PIIKind.allCases.map { ($0, redaction($0)) })
         self.salt = salt
         self.isForMarkdown = isForMarkdown
+        keepsPersonalData = PIIKind.allCases.allSatisfy { $0.isSecret || redaction($0) == .keep }
     }
 
     /// Takes out all that it knows.
@@ -85,7 +88,7 @@ public struct Redactor: Sendable {
     }
 
     /// Those of the findings that change the text.
-    private func changing(_ findings: [PIIFinding]) -> [PIIFinding] {
+    func changing(_ findings: [PIIFinding]) -> [PIIFinding] {
         findings.isEmpty
             ? findings
             : findings.filter { $0.score >= PIIDetector.leastScore && redactions[$0.kind] != .keep }

@@ -28,6 +28,10 @@ public struct AgentContext: Sendable {
     public var spareResultBytes = 0
     /// Called after each tool call that a model has requested. Must not block.
     public var recordToolCall: @Sendable (FinishedToolCall) -> Void = { _ in }
+    /// Receives the model's report for the task's stream. Must not block.
+    public var showModelText: @Sendable (ModelText) -> Void = { _ in }
+    /// Whether that includes text that has not been validated.
+    public var showsDrafts = false
     /// Takes out of the result's texts what may not be kept.
     public var redact: @Sendable (String) -> String
 

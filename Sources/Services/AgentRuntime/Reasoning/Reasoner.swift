@@ -39,6 +39,8 @@ public struct ReasoningRequest: Sendable {
     /// Millionths of a US dollar that all attempts together may cost; nil for no limit.
     public var maximumCostMicroUSD: Int64?
     public var deadline: ContinuousClock.Instant?
+    /// Receives the response's text so far. Must not block.
+    public var showDraft: (@Sendable (String) -> Void)?
     /// The ids that an answer may refer to.
     var knownFindings: Set<String>
     /// What was noticed in the evidence itself.

@@ -1,5 +1,6 @@
 import AnalysisKit
 import Patches
+import Synchronization
 
 /// Asks a reasoner until it has answered: it may look closer with the agent's own tools first, and may correct an answer once.
 ///
@@ -101,6 +102,7 @@ struct ReasoningLoop {
         request.hasSourceText = files != nil
         var course = Course(flags: question.flags, knownFindings: question.knownFindings)
         var hasObjected = false
+        defer { context.showModelText(.accepted(course.reply?.report ?? "")) }
         while true {
             let limit = reachedLimit(course, turns: request.turns.count)
             if files != nil { course.reachedLimit = limit }
@@ -111,7 +113,7 @@ struct ReasoningLoop {
             // A turn that the loop continues from is a checkpoint. The last one is committed with the step's result.
             let turn = "turn.\(request.turns.count + 1)"
             let saved = try await context.checkpoints?.read(turn, as: ReasoningOutcome.self)
-            let outcome = if let saved { saved } else { await reasoner.reason(request) }
+            let outcome = if let saved { saved } else { await reason(request) }
             course.add(outcome)
             try Agent.checkTime(context.deadline)
             guard let answer = outcome.answer else {
@@ -140,10 +142,26 @@ struct ReasoningLoop {
                 if saved == nil, !course.work.patch.files.isEmpty { try await save(turn, outcome) }
                 let failures = try await runPendingTests(&course, after: turn)
                 guard request.mayCall, !failures.isEmpty else { return course }
-                objection = "The tests fail. Correct your changes, or explain why they should fail.\n" + failures.joined(separator: "\n")
+                objection =
+                    "The tests fail. Correct your changes, or explain why they should fail.\n"
+                    + failures.joined(separator: "\n")
             }
-            request.turns.append(.misfit(answer: answer.text.shortened(toBytes: limits.toolResultBytes), objection: objection))
+            request.turns.append(
+                .misfit(answer: answer.text.shortened(toBytes: limits.toolResultBytes), objection: objection))
         }
+    }
+
+    private func reason(_ request: ReasoningRequest) async -> ReasoningOutcome {
+        guard context.showsDrafts else { return await reasoner.reason(request) }
+        // A hedged call that has lost keeps running.
+        let isAwaited = Mutex(true)
+        var request = request
+        request.showDraft = { [show = context.showModelText, isJSON = !declaration.needsModel] text in
+            isAwaited.withLock { if $0 { show(.draft(text, isJSON: isJSON)) } }
+        }
+        let outcome = await reasoner.reason(request)
+        isAwaited.withLock { $0 = false }
+        return outcome
     }
 
     /// Nil while the model may call tools.
@@ -178,11 +196,16 @@ struct ReasoningLoop {
     }
 
     /// Records the answer as the reply, or returns why it cannot be used.
-    private func accept(_ answer: ReasoningOutcome.Answer, to request: ReasoningRequest, _ course: inout Course) -> String? {
+    private func accept(_ answer: ReasoningOutcome.Answer, to request: ReasoningRequest, _ course: inout Course)
+        -> String?
+    {
         // A patch is the work, so a closing sentence will do as its report.
-        let isPlain = declaration.needsModel || (!course.work.patch.files.isEmpty && !answer.text.contains("\"summary\""))
+        let isPlain =
+            declaration.needsModel || (!course.work.patch.files.isEmpty && !answer.text.contains("\"summary\""))
         do throws(ReasoningReply.Misfit) {
-            let reply = try isPlain ? ReasoningReply(plain: answer.text) : ReasoningReply(text: answer.text, limits: context.limits)
+            let reply =
+                try isPlain
+                ? ReasoningReply(plain: answer.text) : ReasoningReply(text: answer.text, limits: context.limits)
             if !reply.keyFindings.allSatisfy(course.knownFindings.contains) { course.flag("unknown_finding_cited") }
             if !isPlain { try reply.check(citing: course.knownFindings, instruction: request.instruction) }
             guard files?.tools.contains(.cite) != true || course.work.hasAllCitations(in: answer.text) else {

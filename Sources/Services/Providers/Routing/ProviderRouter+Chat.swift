@@ -29,12 +29,13 @@ extension ProviderRouter {
         let call = try call(request, options, .unary)
         // The next provider may write to the end what our own limit has cut; if none does, a part is better than nothing.
         let cut = Mutex<RoutedAnswer<ChatCompletion>?>(nil)
+        let drafts = options.showDraft.map { DraftFollower(show: $0) }
         let won: Won<ChatCompletion>
         do throws(RoutingError) {
             won = try await route(call) { provider, key, deadlines -> ProviderCall.Answer<ChatCompletion> in
                 let fitted = provider.contextTokens.flatMap { fit?($0) } ?? request
                 let request = self.affordable(fitted, at: provider, options)
-                var answer = await self.ask(request, provider, key, deadlines)
+                var answer = await self.ask(request, provider, key, deadlines, showing: drafts)
                 guard case .success(let completion) = answer.result else { return answer }
                 if answer.usage?.input ?? 0 == 0, answer.usage?.output ?? 0 == 0 {
                     let bytes = completion.events.reduce(0) { $0 + $1.textBytes }

@@ -25,6 +25,8 @@ public struct RoutingOptions: Sendable {
     public var hardCostLimit: MicroUSD?
     /// The maximum age of a cached response to the same request. Nil bypasses the cache.
     public var cacheLifetime: Duration?
+    /// Makes a whole response arrive as a stream, and receives its text so far. After a failover the text starts again.
+    public var showDraft: (@Sendable (String) -> Void)?
 
     public init(account: SpendingAccount, budget: Duration = .seconds(60)) {
         self.account = account

@@ -1,4 +1,5 @@
 import ClusterState
+import FoundationEssentials
 import Postgres
 import Secrets
 import Telemetry
@@ -14,6 +15,8 @@ struct JournalBatch: Sendable {
         /// Empty if the task cannot be resumed.
         var parts: [SealedBytes] = []
         var resumableUntil: WallTime
+        /// Nil if PostgreSQL's stream stays as it is.
+        var stream: StoredStream?
 
         /// Nil if there is nothing to write.
         init?(_ task: TaskView, in state: ClusterState, policy: JournalPolicy) throws(PayloadError) {
@@ -23,17 +26,21 @@ struct JournalBatch: Sendable {
             let keepsStoredParts = record.isResumable && record.hasRestore
             replacesValues =
                 !keepsStoredParts && (record.isResumable || record.attempt > 1 || record.checkpointFileBytes > 0)
-            guard replacesValues || record.checkpoints > 0 || record.notes > 0 else { return nil }
+            guard replacesValues || record.hasStream || record.checkpoints > 0 || record.notes > 0 else { return nil }
             key = task.key
             completedAt = WallTime(stored: record.completedWall)
             resumableUntil = WallTime(stored: min(record.completedWall, 1 << 60) + UInt64(policy.resumeDays) * day)
             let journal = StateJournal(task, in: state, policy: policy)
             for row in journal.rows { entries.append(try journal.entry(row, in: state)) }
+            stream = StreamSQL.stream(of: task, in: state)
             guard record.isResumable, replacesValues else { return }
             parts = try state.resumeParts(of: task)?.map { SealedBytes(keyID: "", bytes: $0) } ?? []
         }
 
-        var bytes: Int { entries.reduce(0) { $0 + $1.bytes } + parts.reduce(0) { $0 + $1.bytes.count } }
+        var bytes: Int {
+            let streamBytes: Int = stream?.chunks.reduce(0) { $0 + $1.lines.count } ?? 0
+            return entries.reduce(streamBytes) { $0 + $1.bytes } + parts.reduce(0) { $0 + $1.bytes.count }
+        }
     }
 
     /// A statement ends with the part that takes it past this.
@@ -74,7 +81,9 @@ struct JournalBatch: Sendable {
     var statements: [(statement: PostgresStatement, bytes: Int)] {
         let entries = tasks.flatMap { task in task.entries.map { (task: task.key, entry: $0) } }
         let replaced = tasks.filter(\.replacesValues)
-        return JournalSQL.writing(entries) + (replaced.isEmpty ? [] : replacing(replaced) + storingParts(of: replaced))
+        let streams = tasks.compactMap { task in task.stream.map { (task: task.key, stream: $0) } }
+        let shown = JournalSQL.writing(entries) + StreamSQL.replacing(streams)
+        return shown + (replaced.isEmpty ? [] : replacing(replaced) + storingParts(of: replaced))
     }
 
     /// Deletes the parts of an earlier failure, and lets large checkpoints last a day longer than the new parts.

@@ -2,7 +2,7 @@ public import ClusterState
 public import Postgres
 public import Secrets
 
-/// The tables `task_journal` and `task_resumes`, outside the task projection.
+/// The tables `task_journal`, `task_streams` and `task_resumes`, outside the task projection.
 public struct JournalStore: Sendable {
     public enum ResumeError: Error, Sendable {
         case store(StorageError)
@@ -57,6 +57,15 @@ public struct JournalStore: Sendable {
     {
         try await pool.rows(statement, of: cluster, operation: "journal_read", timeout: Self.timeout)
             .decoded(JournalSQL.entry).compactMap(\.self)
+    }
+
+    /// The part of a finished task's stream that has this offset, or the nearest one.
+    public func stream(of task: TaskKey, from offset: UInt64, in cluster: ClusterIdentity) async throws(StorageError)
+        -> StoredStream
+    {
+        let statement = StreamSQL.reading(from: offset, of: task)
+        return try await pool.rows(statement, of: cluster, operation: "journal_read", timeout: Self.timeout)
+            .decoded(StreamSQL.decode).first ?? StoredStream()
     }
 
     // MARK: Resuming

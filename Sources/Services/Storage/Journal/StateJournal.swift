@@ -42,6 +42,7 @@ public struct StateJournal: Sendable {
         }
         rows += state.mailbox(of: task.key).map { Self.row(ofMessageIn: $0.record, step: 0) }
         rows += (state.notes(of: task.key) + state.openNotes(of: task)).compactMap(Self.row)
+        if task.record.hasStream { rows.append(Self.streamRow(of: task, in: state)) }
     }
 
     public static func position(ofAttempt attempt: UInt32, step: UInt32, claimedWall: UInt64) -> JournalEntry.Position {
@@ -60,6 +61,17 @@ public struct StateJournal: Sendable {
     /// The position of a checkpoint.
     public static func position(of record: CheckpointRecord, step: UInt32) -> JournalEntry.Position {
         JournalEntry.Position(start(of: record), id: "checkpoint.\(step).\(Hexadecimal.text(record.sequence))")
+    }
+
+    /// One entry for each run, which counts the items and markers of its stream.
+    private static func streamRow(of task: TaskView, in state: ClusterState) -> Row {
+        var record = CheckpointRecord()
+        record.note.count = UInt32(clamping: state.streamEnd(of: task.key))
+        let start = WallTime(stored: task.record.startedWall)
+        return Row(
+            kind: .stream, position: JournalEntry.Position(start, id: "stream.\(task.record.runAttempt)"),
+            endedAt: task.status.isTerminal ? WallTime(stored: task.record.completedWall) : nil, step: 0, name: "",
+            record: record)
     }
 
     private static func start(of record: CheckpointRecord) -> WallTime {
@@ -140,6 +152,11 @@ public struct StateJournal: Sendable {
             }
             if !row.record.hasWait { entry.step = nil }
             return entry
+        case .stream:
+            let summary = JournalEntry.Summary(status: row.endedAt == nil ? "running" : "completed")
+            return JournalEntry(.stream, at: row.position, until: row.endedAt, step: nil, summary) {
+                $0.field("count", note.count)
+            }
         case .resume:
             var entry = entry(row, name: row.name) { json in
                 json.field("resumed_by", note.actor)

@@ -97,6 +97,8 @@ final class TestNode: Sendable {
             configuration, cluster: cluster, access: access ?? accounts, trail: trail, policy: others.policy,
             registry: registry, tracer: nil, logger: logger)
         api = BaseAPI(context, services)
+        let work = WorkRoutes(
+            context, workers: workers, tasks: api.tasks, files: files, journal: journal, children: api.children)
         server = api.makeServer(
             adding: [
                 UploadRoutes(context, files: services.files), SecretRoutes(context, vault: vault),
@@ -108,8 +110,7 @@ final class TestNode: Sendable {
                 ModelRoutes(
                     context, learner: services.learner, store: history?.learning, sizes: api.sizes,
                     catalog: services.catalog),
-                WorkRoutes(
-                    context, workers: workers, tasks: api.tasks, files: files, journal: journal, children: api.children),
+                work, EmitRoute(work, redactor: .ofSecrets),
                 QueueRoutes(context, presence: workers.presence),
             ], health: { [] })
     }

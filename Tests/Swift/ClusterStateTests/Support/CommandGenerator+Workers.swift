@@ -38,6 +38,7 @@ extension CommandGenerator {
             let task = running(state)
             (holder.taskID, holder.epoch, holder.step) = (taskID(task), epoch(task), UInt32(random.below(2)))
         }
+        if state.keepsJournal, random.chance(12) { return streamCommand(for: holder) }
         let (name, value) = ("c\(random.below(4))", payload(40))
         switch random.below(100) {
         case 0..<30:

@@ -53,8 +53,11 @@ enum Invariants {
         compare("waiting jobs", kept.jobs.waiting.elementsEqual(right.jobs.waiting))
         compare("job classes", kept.jobs.waitingCounts.elementsEqual(right.jobs.waitingCounts) { $0 == $1 })
         compare("restoring", kept.restoring.elementsEqual(right.restoring))
-        compare("leases", kept.jobs.leases.elementsEqual(right.jobs.leases) { $0.key == $1.key && $0.value == $1.value })
-        compare("job counts", kept.jobs.counts.elementsEqual(right.jobs.counts) { $0.key == $1.key && $0.value == $1.value })
+        compare(
+            "leases", kept.jobs.leases.elementsEqual(right.jobs.leases) { $0.key == $1.key && $0.value == $1.value })
+        compare(
+            "job counts", kept.jobs.counts.elementsEqual(right.jobs.counts) { $0.key == $1.key && $0.value == $1.value }
+        )
         compare("job resumptions", kept.timers.jobResumptions.elementsEqual(right.timers.jobResumptions))
         compare("dependents", kept.dependents.elementsEqual(right.dependents))
         compare("assigned", kept.assigned.elementsEqual(right.assigned))
@@ -121,14 +124,17 @@ enum Invariants {
             ]
             if places.count(where: { $0 }) != 1 { problems.append("\(key) is in \(places)") }
             if waiting.contains(key) != !record.unmet.isEmpty { problems.append("\(key) waits for nothing") }
-            if !record.revocation.isEmpty, record.isOnNode || !record.jobs.isEmpty { problems.append("\(key) runs although revoked") }
+            if !record.revocation.isEmpty, record.isOnNode || !record.jobs.isEmpty {
+                problems.append("\(key) runs although revoked")
+            }
             if !record.isSound { problems.append("\(key) is unsound") }
             var bytes = Int(
                 (state.tables.specs.rows[key]?.footprint ?? 0) + (state.tables.results.rows[key]?.footprint ?? 0))
             for (place, checkpoint) in state.checkpointRows(of: key, step: nil) {
                 bytes += Int(checkpoint.footprint)
                 let isSettled = state.currentStep(place.step, of: key, record)?.step.status.isSettled == true
-                if state.keepsJournal ? record.isRetained && !record.isResumable : record.status.isTerminal || isSettled {
+                if state.keepsJournal ? record.isRetained && !record.isResumable : record.status.isTerminal || isSettled
+                {
                     problems.append("\(key) keeps a checkpoint of a step that has ended")
                 }
             }
@@ -144,7 +150,9 @@ enum Invariants {
             for (stepKey, step) in state.stepRows(of: key) {
                 bytes += Int(step.footprint)
                 if stepKey.attempt > record.attempt { problems.append("\(key) has a step of a later attempt") }
-                if step.record.status == .running && (step.record.nodeID == 0 ? record.status.isTerminal : !record.isOnNode) {
+                if step.record.status == .running
+                    && (step.record.nodeID == 0 ? record.status.isTerminal : !record.isOnNode)
+                {
                     problems.append("\(key) runs a step on no node")
                 }
                 if step.record.status == .completed && stepKey.attempt >= record.runAttempt {
@@ -152,6 +160,7 @@ enum Invariants {
                 }
             }
             if completed.count != Int(record.stepsCompleted) { problems.append("\(key) miscounts its steps") }
+            bytes += Int(record.stream.storedBytes)
             if bytes != Int(record.storedBytes) { problems.append("\(key) miscounts its bytes") }
             if record.persistedRevision > record.revision { problems.append("\(key) is persisted ahead") }
             if (record.evictAt != 0) != record.isRetained { problems.append("\(key) has the wrong eviction") }
@@ -194,7 +203,9 @@ enum Invariants {
 
     private static func tableProblems(_ state: ClusterState) -> [String] {
         var problems: [String] = []
-        if let table = state.inconsistentTable(plannedSteps: { state.tables.specs[$0]?.steps.count }) { problems.append("table \(table) is inconsistent") }
+        if let table = state.inconsistentTable(plannedSteps: { state.tables.specs[$0]?.steps.count }) {
+            problems.append("table \(table) is inconsistent")
+        }
         for (key, _) in state.tables.outcomes.rows {
             let session = state.tables.sessions[key.session]
             let isForgotten = state.tables.work[WorkKey(.forget(key.session))] != nil

@@ -1,0 +1,56 @@
+import FoundationEssentials
+import SwiftProtobuf
+
+extension ClusterState {
+    /// The offset of the next entry of a task's stream.
+    public func streamEnd(of key: TaskKey) -> UInt64 { tables.streams[StreamKey(key, .head)]?.chunk.endOffset ?? 0 }
+
+    /// The chunks that end after an offset, up to the one that takes them past `bytes`.
+    public func streamChunks(of key: TaskKey, from offset: UInt64, bytes: Int) -> [StreamChunk] {
+        guard let head = tables.streams[StreamKey(key, .head)]?.chunk, offset < head.endOffset else { return [] }
+        guard offset < head.firstOffset else { return [head] }
+        var chunks: [StreamChunk] = []
+        var bytesLeft = bytes
+        for (place, row) in streamRows(from: StreamKey(key, .chunk, number: offset + 1)) {
+            guard !place.isPart, bytesLeft > 0 else { break }
+            chunks.append(row.record.chunk)
+            bytesLeft -= row.byteCount
+        }
+        return chunks
+    }
+
+    public func streamPart(_ name: String, ofStep step: UInt32, of key: TaskKey) -> StreamPart? {
+        var place = StreamKey(key, .openPart, number: UInt64(step), name: Array(name.utf8))
+        if let row = tables.streams[place] { return row.part }
+        place.kind = .keptPart
+        return tables.streams[place]?.part
+    }
+
+    /// The rest of one task's rows.
+    func streamRows(from start: StreamKey) -> some Sequence<(key: StreamKey, value: Row<StreamRecord>)> {
+        tables.streams.rows.from(start).lazy.prefix { $0.key.task == start.task }
+    }
+
+    /// One part for each row.
+    func streamResumeRows(of key: TaskKey) -> [ResumePart] {
+        streamRows(from: StreamKey(key, .chunk)).map { place, row in
+            var suffix: [UInt8] = []
+            place.appendSuffix(to: &suffix)
+            var stored = ResumeStreamRow()
+            stored.key = Data(suffix)
+            stored.record = row.record
+            return .with { $0.streamRows = [stored] }
+        }
+    }
+
+    /// Whether every row belongs to a task whose record counts it.
+    var areStreamsConsistent: Bool {
+        var summaries = OrderedMap<TaskKey, StreamSummary>()
+        for (place, row) in tables.streams.rows {
+            var summary = summaries[place.task] ?? StreamSummary()
+            summary.count(row.record, at: place)
+            summaries.updateValue(summary, forKey: place.task)
+        }
+        return summaries.allSatisfy { tables.tasks[$0.key]?.stream == $0.value }
+    }
+}
