@@ -1,9 +1,20 @@
 """Client and worker for AMAS. The manual is docs/workers.md in the repository."""
 
+from ._operations import Selected
 from .checkpoint import Checkpoint, RetryPolicy
 from .client import Client, Task, TaskFailed
-from .context import Approval, Context
-from .errors import AccessDenied, APIError, Error, Interrupted, NonRetryableError, RetryLater, Unavailable
+from .context import Approval, Context, current
+from .errors import (
+    AccessDenied,
+    APIError,
+    Cancelled,
+    Error,
+    Interrupted,
+    NonRetryableError,
+    Rejected,
+    RetryLater,
+    Unavailable,
+)
 from .outcome import Result
 from .worker import Worker
 
@@ -11,17 +22,21 @@ __all__ = [
     "APIError",
     "AccessDenied",
     "Approval",
+    "Cancelled",
     "Checkpoint",
     "Client",
     "Context",
     "Error",
     "Interrupted",
     "NonRetryableError",
+    "Rejected",
     "Result",
     "RetryLater",
     "RetryPolicy",
+    "Selected",
     "Task",
     "TaskFailed",
     "Unavailable",
     "Worker",
+    "current",
 ]

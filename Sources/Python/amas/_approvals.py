@@ -1,9 +1,10 @@
-"""Requests approvals, and recognises the granted ones in a replay."""
+"""Requests approvals, and recognises the decided ones in a replay."""
 
 import json
 from collections.abc import Mapping
 from typing import Any
 
+from . import _cancellation
 from ._attempt import Attempt
 from ._branches import UNKNOWN
 from ._call import Call
@@ -12,13 +13,19 @@ from ._lease import checked_json
 from ._matching import AmbiguousCall, Matcher
 from ._store import Store
 from .checkpoint import Checkpoint
-from .errors import NonRetryableError
+from .errors import Cancelled, NonRetryableError, Rejected
 
 
 def request(
-    attempt: Attempt, store: Store, name: str, subject: str | None, details: Mapping[str, object], site: tuple[str, int]
+    attempt: Attempt,
+    store: Store,
+    name: str,
+    subject: str | None,
+    details: Mapping[str, object],
+    terms: Mapping[str, object],
+    site: tuple[str, int],
 ) -> dict[str, Any]:
-    """Returns the granted request, or suspends the attempt."""
+    """Returns the granted request, raises `Rejected`, or suspends the attempt. `terms` are further fields."""
     if not name:
         raise invalid_name(name)
     details = json.loads(checked_json(dict(details), f"the approval request {name!r}"))
@@ -27,17 +34,24 @@ def request(
     arguments = (details or subject,) if branch.path == UNKNOWN else (subject, details)
     call = Call(Checkpoint(name), branch, request, arguments, {}, site)
     _name(attempt, call)
-    granted = attempt.history.granted.get(call.name, {})
+    decision = attempt.history.decisions.get(call.name, {})
     # Compared as text, because True == 1 in Python. The subject is not compared: the cluster may have redacted it.
-    if json.dumps(granted.get("details"), sort_keys=True) == json.dumps(details, sort_keys=True):
+    if json.dumps(decision.get("details"), sort_keys=True) == json.dumps(details, sort_keys=True):
         attempt.check()
         with attempt.lease.lock:
             attempt.caught.note_value(call)
-        return granted
+        if "approved_by" not in decision:
+            raise Rejected(call.name, decision["rejected_by"] or None, decision["reason"] or "", decision["timed_out"])
+        return decision
+    if attempt.lease.is_cancelling:
+        # No user can decide it any more, so a replay also ends up here.
+        attempt.check()
+        _cancellation.note_raised(branch)
+        raise Cancelled
     with attempt.lease.lock:
         if attempt.suspension is None:
             attempt.before_completion = lambda: _record_owner(attempt, store, call)
-        attempt.suspend({"approval": {"name": call.name, "subject": subject or call.name, "details": details}})
+        attempt.suspend({"approval": {"name": call.name, "subject": subject or call.name, "details": details, **terms}})
 
 
 def _name(attempt: Attempt, call: Call) -> None:
@@ -57,6 +71,10 @@ def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
     """Without this, the first branch to request that name in the replay would get the approval."""
     store.prepare(call)
     name = APPROVAL_PREFIX + call.name
-    if call.branch.level.is_parallel and not call.entry and len(name.encode()) <= NAME_BYTES:
+    # After a cancellation, the record also shows that the enclosing checkpoint has begun.
+    is_needed = call.branch.level.is_parallel or (
+        call.branch.level.call and attempt.lease.job.get("cancel_grace_seconds")
+    )
+    if is_needed and not call.entry and len(name.encode()) <= NAME_BYTES:
         fields: dict[str, object] = {"name": name, "call": call.identity.to_text(), "value": None}
         attempt.lease.post("checkpoint", fields, f"the approval request {call.name!r}")

@@ -4,8 +4,9 @@ import asyncio
 import threading
 import time
 from collections.abc import Callable
-from typing import NoReturn
+from typing import TYPE_CHECKING, NoReturn
 
+from ._activity import Activity
 from ._branches import Branch, Inside, Level, current_branch
 from ._call import Call
 from ._caught import CaughtErrors
@@ -13,7 +14,11 @@ from ._failures import SpreadingFailures
 from ._history import History
 from ._lease import Lease
 from ._logs import LogBuffer
+from ._slots import Slots
 from .errors import Interrupted
+
+if TYPE_CHECKING:
+    from .context import Context
 
 POLL_SECONDS: float = 0.01
 RELEASE: dict[str, object] = {"release": True}
@@ -22,14 +27,22 @@ Suspension = dict[str, object] | BaseException
 
 
 class Attempt:
-    def __init__(self, lease: Lease, settle_seconds: float, on_overdue: Callable[["Attempt"], None]) -> None:
+    def __init__(
+        self, lease: Lease, slots: Slots, settle_seconds: float, on_overdue: Callable[["Attempt"], None]
+    ) -> None:
         self.lease: Lease = lease
+        self.slots: Slots = slots
+        self.context: Context | None = None
         self.history: History = History()
         self.caught: CaughtErrors = CaughtErrors()
         self.failures: SpreadingFailures = SpreadingFailures()
         self.lines: LogBuffer = LogBuffer(lease)
         self.top: Level = Level(self, None)
+        self.activity: Activity = Activity(self.top)
         self.running: set[Call] = set()
+        # When a wait or a checkpoint last began, ended or ran.
+        self.worked_at: float = 0
+        self.has_raised_cancelled: bool = False
         # Once set, it decides the outcome, even if the agent catches `Interrupted`.
         self.suspension: Suspension | None = None
         # What must be stored before the completion is sent.
@@ -64,8 +77,20 @@ class Attempt:
             self.check()
             self.running.add(call)
             self.caught.note_start(call)
+            self.note_work()
+
+    def note_work(self) -> None:
+        """The caller holds the attempt's lock."""
+        self.activity.note_change()
+        self.worked_at = time.monotonic()
+        if self.suspension is None and not self.slots.is_held_by(self.lease):
+            self.slots.occupy(self.lease)
 
     def suspend(self, suspension: Suspension) -> NoReturn:
+        self.begin_suspension(suspension)
+        self.interrupt()
+
+    def begin_suspension(self, suspension: Suspension) -> None:
         with self.lease.lock:
             if self.stop_admitting(suspension) and not self.is_closed:
                 # The agent may never return, for example if it waits for a pool with a hung thread.
@@ -73,7 +98,6 @@ class Attempt:
                 self._timer.daemon = True
                 with Inside(None):
                     self._timer.start()
-        self.interrupt()
 
     def stop_admitting(self, suspension: Suspension) -> bool:
         """Returns false if there is an earlier suspension, which takes precedence."""
@@ -115,6 +139,7 @@ class Attempt:
             self.history = History()
             self.caught = CaughtErrors()
             self.top.checkpoints = None
+            self.context = None
             if self._timer:
                 self._timer.cancel()
             for call in self.running if cancels_checkpoints else ():

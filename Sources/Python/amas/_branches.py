@@ -5,9 +5,11 @@ import hashlib
 import itertools
 import threading
 import weakref
-from collections.abc import Hashable
+from collections.abc import Hashable, Mapping
 from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any
+
+from ._cancellation import is_compensating
 
 if TYPE_CHECKING:
     from ._attempt import Attempt
@@ -31,6 +33,7 @@ class Level:
         self.prefix: str = f"{call.name}/" if call else ""
         self.is_open: bool = True
         self.root: Branch = Branch(self, call.branch if call else None, "", "")
+        self.root.is_compensating = bool(call and call.is_compensation)
         self.branches: dict[str, Branch] = {"": self.root}
         # These are created by the first call, because most checkpoints have none inside.
         self.checkpoints: Matcher | None = None
@@ -63,6 +66,8 @@ class Branch:
         self.is_finished: bool = False
         self.has_failed: bool = False
         self.is_interrupted: bool = False
+        # True once it knows that the task is cancelled. Its checkpoints then run again.
+        self.is_compensating: bool = False
         # True once a call has run again that had no value. The later calls may differ from the stored ones.
         self.has_diverged: bool = False
         # The call that waits for other branches: for its name, or for its turn to return.
@@ -87,6 +92,7 @@ class Branch:
             child = Branch(self.level, self, path, _digest(self.shape + function))
             self.level.branches[path] = child
         child.is_shared = self.is_shared
+        child.is_compensating = is_compensating(self)
         return child
 
     def lineage(self) -> list["Branch"]:
@@ -137,6 +143,10 @@ def current_branch() -> Branch | None:
     if branch or not inherited:
         return branch
     return inherited if inherited.is_shared else inherited.level.unknown_branch()
+
+
+def branch_of_context(context: Mapping[Any, Branch | None]) -> Branch | None:
+    return context.get(_of_context)
 
 
 class Inside:

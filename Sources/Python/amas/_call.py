@@ -1,4 +1,4 @@
-"""One call of `ctx.step` or `ctx.astep`, and the identity with which a replay recognises it."""
+"""One call of a checkpoint or a wait, and the identity with which a replay recognises it."""
 
 import functools
 import json
@@ -7,6 +7,7 @@ from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
 from ._branches import Branch, tick
+from ._cancellation import is_compensating
 from ._details import Details
 from ._fingerprint import MUTATED, Fingerprint, fingerprint
 from ._handlers import caught_error
@@ -44,10 +45,13 @@ class Identity(NamedTuple):
     details: Details = ()
     # True if the call has no value, but may have used its idempotency key.
     is_in_doubt: bool = False
+    # The cancelled wait whose message this one has got.
+    source: str = ""
 
     def to_text(self) -> str:
         """The prefix and the base are the start of the stored name, so their lengths are enough."""
-        return encode([FORMAT, len(self.prefix), len(self.base), *self[2:]]).decode()
+        fields = self[2:] if self.source else self[2:-1]
+        return encode([FORMAT, len(self.prefix), len(self.base), *fields]).decode()
 
     @staticmethod
     def from_text(name: str, text: str | None) -> "Identity | None":
@@ -84,6 +88,7 @@ class Call:
         self.started: int = tick()
         # Set for a call from an `except` clause.
         self.reacts_to: BaseException | None = caught_error()
+        self.is_compensation: bool = is_compensating(branch)
         reading = fingerprint(function, args, kwargs)
         digests = reading.digests
         self.has_data: bool = reading.has_data
@@ -105,6 +110,8 @@ class Call:
         # True while a replay could give the name, and so the idempotency key, to another call.
         self.needs_reservation: bool = False
         self.is_reserved: bool = False
+        # False for the package's own calls, which use no idempotency key.
+        self.has_key: bool = True
         self.has_read_key: bool = False
         # True once its function was interrupted. Whatever the function then returns is not its real value.
         self.is_spoiled: bool = False

@@ -2,6 +2,8 @@
 
 import asyncio
 
+from .errors import Cancelled
+
 # Task groups and frameworks cancel the other branches within this many iterations of the event loop.
 LOOP_ITERATIONS: int = 50
 
@@ -16,7 +18,9 @@ class SpreadingFailures:
 
     def note(self, error: BaseException | None) -> None:
         """Called on the event loop when an error leaves a checkpoint or a task."""
-        if not isinstance(error, Exception) or isinstance(error.__cause__ or error.__context__, asyncio.CancelledError):
+        if not isinstance(error, Exception | Cancelled):
+            return
+        if isinstance(error.__cause__ or error.__context__, asyncio.CancelledError):
             # A timeout is the result of a cancellation, and others may expire at the same moment.
             return
         loop = asyncio.get_running_loop()

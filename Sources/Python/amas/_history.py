@@ -1,5 +1,6 @@
 """The checkpoints and approvals that earlier attempts have stored, and the names that this attempt has given out."""
 
+import itertools
 from collections import defaultdict
 from dataclasses import dataclass
 from typing import Any
@@ -30,6 +31,15 @@ class Entry:
     @property
     def error(self) -> dict[str, Any] | None:
         return self.content.get("error")
+
+    @property
+    def was_abandoned(self) -> bool:
+        """Whether the agent cancelled the call, by a timeout or because it lost a race."""
+        return bool(self.error and self.error.get("type") == "CancelledError" and self.attribute("seconds") is not None)
+
+    def attribute(self, name: str) -> Any:
+        """A plain attribute of the stored error, or None."""
+        return (self.error or {}).get("attributes", {}).get(name, {}).get("value")
 
 
 class Names:
@@ -76,7 +86,8 @@ class History:
         self.checkpoints: Names = Names("#")
         # The cluster itself appends "#2" to a request that is made again with other details.
         self.requests: Names = Names(".")
-        self.granted: dict[str, dict[str, Any]] = {}
+        # The latest approval or rejection of each request.
+        self.decisions: dict[str, dict[str, Any]] = {}
         self.last_sequence: int = 0
 
     def load(self, lease: Lease) -> None:
@@ -85,12 +96,17 @@ class History:
             page = lease.post("checkpoints", fields, "the request for the checkpoints")
             for stored in page["checkpoints"]:
                 self._add(stored)
-            for name, approval in page["approvals"].items():
-                self.granted[name] = approval
-                self.last_sequence = max(self.last_sequence, approval["sequence"])
+            for name, decision in [*page["approvals"].items(), *page.get("rejections", {}).items()]:
+                if decision["sequence"] >= self.decisions.get(name, decision)["sequence"]:
+                    self.decisions[name] = decision
+                self.last_sequence = max(self.last_sequence, decision["sequence"])
             if not page["next_cursor"]:
                 return
             fields = {"cursor": page["next_cursor"]}
+
+    def has_calls_inside(self, name: str) -> bool:
+        names = itertools.chain(self.checkpoints.entries, self.requests.entries, self.decisions)
+        return any(other.startswith(f"{name}/") for other in names)
 
     def _add(self, stored: dict[str, Any]) -> None:
         name = stored.pop("name")

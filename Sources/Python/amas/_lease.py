@@ -35,6 +35,8 @@ class Lease:
         self.on_end: Callable[[], object] = lambda: None
         # Set at shutdown: the step goes back to its queue instead of starting another checkpoint.
         self.should_release: bool = False
+        # Set once the task is cancelled, while its agent may still run compensating checkpoints.
+        self.is_cancelling: bool = bool(job.get("cancelling"))
         self.progress: dict[str, object] = {}
         self.sent_progress: dict[str, object] = self.progress
         self._claimed_at: float = time.monotonic()
@@ -64,6 +66,7 @@ class Lease:
         subject: str,
         encoded: tuple[str, bytes] | None = None,
         timeout: float = CALL_SECONDS,
+        headers: dict[str, str] | None = None,
     ) -> Any:
         """Repeats the call until the cluster responds or the lease ends.
 
@@ -73,7 +76,7 @@ class Lease:
         if encoded:
             body = b'%b,"%b":%b}' % (body[:-1], encoded[0].encode(), encoded[1])
         try:
-            return self.transport.call("POST", f"/work/{call}", body, timeout=timeout, retry=self._is_held)
+            return self.transport.call("POST", f"/work/{call}", body, headers, timeout=timeout, retry=self._is_held)
         except Error as error:
             self._raise(error, subject)
 
@@ -129,7 +132,9 @@ def renew(transport: Transport, leases: Sequence[Lease]) -> None:
     entries = [{"lease": lease.token, **({} if new is lease.sent_progress else new)} for lease, new in reports]
     body = encode({"leases": entries})
     try:
-        transport.call("POST", "/work/heartbeat", body, timeout=HEARTBEAT_TIMEOUT_SECONDS, retry=lambda: False)
+        reply = transport.call("POST", "/work/heartbeat", body, timeout=HEARTBEAT_TIMEOUT_SECONDS, retry=lambda: False)
+        for index in reply["cancelling"] if reply else ():
+            leases[index].is_cancelling = True
     except APIError as error:
         if error.code != "stale_lease":
             raise

@@ -28,6 +28,7 @@ class EventLoop:
         async def guarded() -> tuple[object, BaseException | None]:
             task = asyncio.current_task()
             assert task
+            branch.level.attempt.activity.add_task(task)
             lease.on_end = lambda: self._loop.call_soon_threadsafe(task.cancel)
             if lease.ended.is_set():
                 task.cancel()

@@ -189,7 +189,7 @@ class Matcher:
             for path, stored in free.items()
             if stored and path != call.branch.path and not self._is_running(path, call.branch)
             for entry in stored
-            if may_be_only or not entry.is_pending
+            if (may_be_only or not entry.is_pending) and (call.has_key or not entry.was_abandoned)
         ]
         if not orphans:
             return self._allocate(call)
@@ -207,7 +207,11 @@ class Matcher:
         others = (entry for entry in entries if not entry.taken_by and _identity(entry).path != call.branch.path)
         others = (entry for entry in others if self._has_same_data(_identity(entry), call.identity))
         # A name that another branch has reserved and left is no evidence for a call without data.
-        return [entry for entry in others if call.has_data or not entry.is_pending or self._is_only(entry)]
+        return [entry for entry in others if call.has_data or _has_returned(entry) or self._may_have_moved(entry, call)]
+
+    def _may_have_moved(self, entry: Entry, call: Call) -> bool:
+        """A replay can cancel a branch before it reaches the wait in which its first run was cancelled."""
+        return call.has_key if entry.was_abandoned else self._is_only(entry)
 
     def _is_only(self, entry: Entry) -> bool:
         stored = _identity(entry)
@@ -276,6 +280,10 @@ class Matcher:
 
 def _identity(entry: Entry) -> Identity:
     return cast(Identity, entry.identity)
+
+
+def _has_returned(entry: Entry) -> bool:
+    return not entry.is_pending and not entry.was_abandoned
 
 
 def _is_bound(entry: Entry) -> bool:

@@ -11,6 +11,7 @@ from ._call import Ticket
 # How long the calls wait for an earlier one that does not come, for example because the code has changed.
 FIRST_STALL_SECONDS: float = 2
 LATER_STALL_SECONDS: float = 0.1
+CALLS_PER_CHECK: int = 50
 # How long the agent gets to react to one value before it receives the next.
 LOOP_ITERATIONS: int = 12
 THREAD_SECONDS: float = 0.003
@@ -52,7 +53,7 @@ class Order:
                 loop.call_soon_threadsafe(turn.set_result, None)
 
         if not self._join(ticket, wake):
-            while not (await asyncio.wait([turn], timeout=LATER_STALL_SECONDS))[0]:
+            while not (await asyncio.wait([turn], timeout=self._check_interval()))[0]:
                 self._skip_if_stalled()
         for _ in range(LOOP_ITERATIONS):
             await asyncio.sleep(0)
@@ -62,6 +63,10 @@ class Order:
             self._outstanding.discard(ticket)
             self._waiting.pop(ticket, None)
             self._advance()
+
+    def _check_interval(self) -> float:
+        """Thousands of waiting calls must not fill the event loop with their checks."""
+        return LATER_STALL_SECONDS * (1 + len(self._waiting) // CALLS_PER_CHECK)
 
     def _join(self, ticket: Ticket, wake: Callable[[], object]) -> bool:
         """Returns true if it is the ticket's turn, or if its turn was skipped."""

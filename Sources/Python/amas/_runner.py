@@ -13,6 +13,7 @@ from ._attempt import RELEASE, Attempt
 from ._branches import Inside
 from ._lease import DOWNLOAD_SECONDS, Lease
 from ._loop import EventLoop
+from ._slots import Slots
 from ._tracing import join_trace
 from ._transport import log
 from .context import Context
@@ -24,11 +25,11 @@ UNKNOWN_AGENT_SECONDS: float = 1
 
 
 class Runner:
-    def __init__(self, agents: Mapping[str, Callable[[Context], object]], slots: int, settle_seconds: float) -> None:
+    def __init__(self, agents: Mapping[str, Callable[[Context], object]], slots: Slots, settle_seconds: float) -> None:
         self._agents: Mapping[str, Callable[[Context], object]] = agents
-        self._slots: int = slots
+        self._slots: Slots = slots
         self._settle_seconds: float = settle_seconds
-        self._executor: ThreadPoolExecutor = ThreadPoolExecutor(32 + 2 * slots, "amas-store")
+        self._executor: ThreadPoolExecutor = ThreadPoolExecutor(32 + 2 * slots.count, "amas-store")
         self._lock: threading.Lock = threading.Lock()
         self._loop: EventLoop | None = None
         self._attempts: set[Attempt] = set()
@@ -39,7 +40,9 @@ class Runner:
 
     def run(self, lease: Lease) -> None:
         """Never raises, whatever the agent does."""
-        attempt = Attempt(lease, self._settle_seconds, self._report_overdue)
+        # An agent that waited in memory may have taken the slot for which this step was claimed.
+        self._slots.acquire(lease)
+        attempt = Attempt(lease, self._slots, self._settle_seconds, self._report_overdue)
         with self._lock:
             self._attempts.add(attempt)
         try:
@@ -47,6 +50,7 @@ class Runner:
             value, error = contextvars.Context().run(self._call_agent, attempt)
             self._report(attempt, value, error)
         finally:
+            self._slots.remove(lease)
             with self._lock:
                 self._attempts.discard(attempt)
 
@@ -75,8 +79,9 @@ class Runner:
         try:
             function = self._load(attempt)
             join_trace(lease.job["traceparent"])
-            with Inside(attempt.top.root):
-                value = function(Context(lease, attempt, self._executor))
+            context = attempt.context = Context(lease, attempt, self._executor)
+            with Inside(attempt.top.root), attempt.activity.in_this_thread():
+                value = function(context)
             if inspect.isawaitable(value):
                 value = self._event_loop().run(value, lease, attempt.top.root)
         except BaseException as error:
@@ -87,6 +92,7 @@ class Runner:
 
     def _load(self, attempt: Attempt) -> Callable[[Context], object]:
         lease = attempt.lease
+        lease.check()
         if lease.job["agent"] not in self._agents:
             log.warning(
                 "releasing the step of %s: this worker has no agent %s", lease.job["task_id"], lease.job["agent"]
@@ -102,7 +108,7 @@ class Runner:
 
     def _event_loop(self) -> EventLoop:
         with self._lock:
-            self._loop = self._loop or EventLoop(self._slots)
+            self._loop = self._loop or EventLoop(self._slots.count)
             return self._loop
 
     def _report_overdue(self, attempt: Attempt) -> None:

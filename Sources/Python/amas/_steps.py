@@ -8,15 +8,16 @@ from collections.abc import Awaitable, Callable, Iterator
 from concurrent.futures import Executor
 from typing import TypeVar
 
+from . import _cancellation
 from ._attempt import POLL_SECONDS, RELEASE, Attempt
-from ._branches import Inside, Level, is_on_event_loop, tick
+from ._branches import Inside, Level, current_branch, is_on_event_loop, tick
 from ._call import Call, Ticket
 from ._history import Entry, invalid_name
 from ._matching import AmbiguousCall, Matcher
 from ._order import Order
 from ._store import Store
 from ._tracing import checkpoint_span
-from .errors import Error, Interrupted, NonRetryableError
+from .errors import Cancelled, Error, Interrupted, NonRetryableError
 
 Value = TypeVar("Value")
 Outcome = tuple[object, BaseException | None]
@@ -26,7 +27,6 @@ MATCH_SECONDS: float = 2
 LATER_MATCH_SECONDS: float = 0.1
 # How much later than in its first run a cancelled checkpoint may be cancelled in a replay.
 CANCEL_MARGIN_SECONDS: float = 10
-CANCELLED: str = "CancelledError"
 
 
 class Steps:
@@ -53,39 +53,36 @@ class Steps:
 
     def run(self, call: Call, function: Callable[[], object]) -> object:
         may_block = not is_on_event_loop()
-        for delay in self._match(call, may_block):
+        for delay in self.match(call, may_block):
             time.sleep(delay)
-        entry = _finished_entry(call)
+        entry = finished_entry(call)
         try:
             if entry:
                 self._attempt.check()
                 outcome = _outcome_of(self.store.replay, call, entry)
             else:
                 outcome = self._execute(call, function)
-            if (order := _order_of(call)) and call.identity.ticket and may_block:
-                call.branch.waiting = call
-                order.wait(call.identity.ticket, yields=bool(entry and call.branch.path))
+            if may_block:
+                wait_for_turn(call, is_replay=bool(entry))
         finally:
-            _pass_turn(call)
-        return _unwrap(outcome)
+            pass_turn(call)
+        return unwrap(outcome)
 
     async def run_async(self, call: Call, function: Callable[[], object]) -> object:
-        for delay in self._match(call, may_wait=True):
+        for delay in self.match(call, may_wait=True):
             await asyncio.sleep(delay)
         try:
-            if entry := _finished_entry(call):
-                outcome = await self._replay_async(call, entry)
+            if entry := finished_entry(call):
+                outcome = await self.replay_async(call, entry)
             else:
                 outcome = await self._supervise(call, function)
-            if (order := _order_of(call)) and call.identity.ticket:
-                call.branch.waiting = call
-                await order.wait_async(call.identity.ticket)
+            await wait_for_turn_async(call)
         finally:
-            _pass_turn(call)
+            pass_turn(call)
         if isinstance(outcome[1], Interrupted):
             await self._attempt.settle_async()
         self._attempt.failures.note(outcome[1])
-        return _unwrap(outcome)
+        return unwrap(outcome)
 
     def bind_key(self, call: Call) -> None:
         """Records whose idempotency key this is, so that a replay notices if another call would get it."""
@@ -98,7 +95,7 @@ class Steps:
         call.needs_reservation |= is_unrecorded
         self.store.reserve(call)
 
-    def _match(self, call: Call, may_wait: bool) -> Iterator[float]:
+    def match(self, call: Call, may_wait: bool) -> Iterator[float]:
         """Yields delays until the call has its name."""
         deadline = time.monotonic() + self._match_seconds.get(call.options.name, MATCH_SECONDS)
         delay = POLL_SECONDS / 8
@@ -125,6 +122,8 @@ class Steps:
         self._admit(call)
         try:
             self.store.prepare(call)
+            if _cancellation.replaces(call):
+                raise Cancelled
             with checkpoint_span(self._attempt.lease, call.name):
                 value = self._try_repeatedly(call, function)
         except BaseException as error:
@@ -150,15 +149,15 @@ class Steps:
             for pause in self._back_off(call, delay):
                 time.sleep(pause)
 
-    async def _replay_async(self, call: Call, entry: Entry) -> Outcome:
+    async def replay_async(self, call: Call, entry: Entry) -> Outcome:
         self._attempt.check()
-        if entry.error and entry.error.get("type") == CANCELLED and "seconds" in entry.error.get("attributes", {}):
-            await self._await_cancellation(call, entry, entry.error["attributes"]["seconds"]["value"])
+        if entry.was_abandoned:
+            await self.await_cancellation(call, entry, entry.attribute("seconds"))
         if "value_bytes" in entry.content:
-            return await self._in_thread(call, _outcome_of, self.store.replay, call, entry)
+            return await self.in_thread(call, _outcome_of, self.store.replay, call, entry)
         return _outcome_of(self.store.replay, call, entry)
 
-    async def _await_cancellation(self, call: Call, entry: Entry, seconds: float) -> None:
+    async def await_cancellation(self, call: Call, entry: Entry, seconds: float) -> None:
         """The agent cancelled this call, by a timeout or because it lost a race, and is expected to do so again."""
         problem = Error(f"checkpoint {call.name!r} was cancelled in an earlier attempt but not in this one")
         try:
@@ -173,6 +172,7 @@ class Steps:
         self._admit(call)
         # `create_task` would make it a branch.
         task = asyncio.Task(self._execute_async(call, function))
+        self._attempt.activity.add_task(task)
         cancel = call.cancel = _canceller(call, task)
         try:
             await asyncio.wait([task])
@@ -190,7 +190,9 @@ class Steps:
         value, failure = None, None
         try:
             if not self.store.is_prepared(call):
-                await self._in_thread(call, self._prepare_and_reserve, call)
+                await self.in_thread(call, self._prepare_and_reserve, call)
+            if _cancellation.replaces(call):
+                raise Cancelled
             with checkpoint_span(self._attempt.lease, call.name):
                 value = await self._try_repeatedly_async(call, function)
         except GeneratorExit:
@@ -198,7 +200,7 @@ class Steps:
         except BaseException as error:
             failure = error
         call.cancel = None
-        return await self._in_thread(call, self._finish, call, value, failure)
+        return await self.in_thread(call, self._finish, call, value, failure)
 
     async def _try_repeatedly_async(self, call: Call, function: Callable[[], object]) -> object:
         failures = 0
@@ -225,7 +227,7 @@ class Steps:
         call.started_seconds = self._attempt.lease.elapsed()
         if call.entry:
             call.branch.has_diverged = True
-        else:
+        elif call.has_key and not _cancellation.applies_to(call):
             call.needs_reservation = level.is_parallel or bool(level.checkpoints and level.checkpoints.is_reordered)
 
     @contextlib.contextmanager
@@ -248,6 +250,8 @@ class Steps:
             if attempt.suspension is not None or attempt.lease.should_release or attempt.lease.ended.is_set():
                 call.is_spoiled = True
                 attempt.suspend(RELEASE)
+            if _cancellation.applies_to(call):
+                raise Cancelled
             with attempt.lease.lock:
                 is_busy = any(call in other.branch.enclosing_calls() for other in attempt.running)
                 remaining = earliest - time.monotonic()
@@ -266,10 +270,10 @@ class Steps:
                 raise Interrupted("the step continues in a later claim")
             call.discount_mutations()
             if error is None:
-                self._take_ticket(call)
+                self.take_ticket(call)
                 try:
                     return self.store.save_value(call, value), None
-                except NonRetryableError as rejection:
+                except (NonRetryableError, Cancelled) as rejection:
                     error = rejection
             self._save_error(call, error)
             return None, error
@@ -286,14 +290,15 @@ class Steps:
             for outer in call.branch.enclosing_calls():
                 outer.is_spoiled = True
         elif isinstance(error, asyncio.CancelledError) and call.is_cancelled:
-            marker = asyncio.CancelledError("the agent has cancelled the call")
-            vars(marker)["seconds"] = self._attempt.lease.elapsed()
-            self.store.save_error(call, marker)
+            self.store.save_abandonment(call)
+        elif isinstance(error, Cancelled):
+            self.take_ticket(call)
+            self.store.save_cancellation(call)
         elif isinstance(error, Exception):
-            self._take_ticket(call)
+            self.take_ticket(call)
             self.store.save_error(call, error)
 
-    def _take_ticket(self, call: Call) -> None:
+    def take_ticket(self, call: Call) -> None:
         if not call.identity.ticket and (order := call.branch.level.order):
             with self._attempt.lease.lock:
                 ticket = (self._attempt.lease.job["attempt"], tick())
@@ -301,7 +306,7 @@ class Steps:
                 if not call.has_returned:
                     order.append(ticket)
 
-    def _in_thread(self, call: Call, function: Callable[..., Value], *args: object) -> Awaitable[Value]:
+    def in_thread(self, call: Call, function: Callable[..., Value], *args: object) -> Awaitable[Value]:
         """The function runs to its end even if the caller is cancelled."""
 
         def work() -> Value:
@@ -313,7 +318,7 @@ class Steps:
         return asyncio.shield(asyncio.wrap_future(job))
 
 
-def _finished_entry(call: Call) -> Entry | None:
+def finished_entry(call: Call) -> Entry | None:
     return call.entry if call.entry and not call.entry.is_pending else None
 
 
@@ -327,7 +332,19 @@ def _order_of(call: Call) -> Order | None:
     return level.order if level.is_parallel else None
 
 
-def _pass_turn(call: Call) -> None:
+def wait_for_turn(call: Call, is_replay: bool) -> None:
+    if (order := _order_of(call)) and call.identity.ticket:
+        call.branch.waiting = call
+        order.wait(call.identity.ticket, yields=is_replay and bool(call.branch.path))
+
+
+async def wait_for_turn_async(call: Call) -> None:
+    if (order := _order_of(call)) and call.identity.ticket:
+        call.branch.waiting = call
+        await order.wait_async(call.identity.ticket)
+
+
+def pass_turn(call: Call) -> None:
     with call.branch.level.attempt.lease.lock:
         call.has_returned = True
         call.branch.waiting = None
@@ -360,8 +377,10 @@ def _outcome_of(function: Callable[..., object], *args: object) -> Outcome:
         return None, error
 
 
-def _unwrap(outcome: Outcome) -> object:
+def unwrap(outcome: Outcome) -> object:
     value, error = outcome
+    if isinstance(error, Cancelled) and (branch := current_branch()):
+        _cancellation.note_raised(branch)
     if error is not None:
         raise error
     return value

@@ -1,17 +1,27 @@
 """Writes the outcome of a checkpoint to the cluster, and turns a stored one back into a value or an exception."""
 
+import asyncio
 import copy
 import json
+from dataclasses import dataclass
 from typing import Any, NoReturn
 
-from . import _exceptions, _values
+from . import _cancellation, _exceptions, _values
 from ._annotations import return_annotation
 from ._attempt import Attempt
 from ._call import Call
 from ._history import Entry
 from ._json import encode
 from ._lease import DOWNLOAD_SECONDS, check_size
-from .errors import Error, NonRetryableError
+from .errors import Cancelled, Error, NonRetryableError
+
+
+@dataclass(frozen=True)
+class NewChild:
+    """As the value of a checkpoint, it makes the cluster create the task and store its ID in one commit."""
+
+    task: dict[str, Any]
+    is_detached: bool
 
 
 class Store:
@@ -51,6 +61,8 @@ class Store:
 
     def save_value(self, call: Call, value: object) -> object:
         """Returns the value as a replay will return it."""
+        if isinstance(value, NewChild):
+            return self._spawn(call, value)
         encoded, restored = self._encode(call, value)
         self._write(call, {}, encoded)
         return restored
@@ -62,12 +74,30 @@ class Store:
         else:
             self._write_error(call, error)
 
+    def save_abandonment(self, call: Call, topic: str | None = None) -> None:
+        """Records that the agent has cancelled the call. `topic` is that of a message which it has left unread."""
+        marker = asyncio.CancelledError("the agent has cancelled the call")
+        vars(marker)["seconds"] = self._attempt.lease.elapsed()
+        if topic:
+            vars(marker)["topic"] = topic
+            self._write_error(call, marker)
+        else:
+            self.save_error(call, marker)
+
+    def save_cancellation(self, call: Call) -> None:
+        """Records that the call has raised `Cancelled`."""
+        self._write(call, {"error": _cancellation.STORED})
+        with self._attempt.lease.lock:
+            self._attempt.caught.note_value(call)
+
     def replay(self, call: Call, entry: Entry) -> object:
         """Blocks only for an entry with `value_bytes`."""
+        if entry.error and entry.error.get("task_cancelled"):
+            raise Cancelled
         if entry.error is not None:
             self._raise_again(call, entry, entry.error)
         if "value_bytes" in entry.content:
-            stored = self._fetch(call)
+            stored = self.fetch(call.name)
         elif call.is_inside_retry:
             stored = copy.deepcopy(entry.content["value"])
         else:
@@ -97,13 +127,33 @@ class Store:
             self._attempt.caught.note_error(call, error, entry.sequence)
         raise error
 
-    def _fetch(self, call: Call) -> object:
-        subject = f"the request for the value of checkpoint {call.name!r}"
+    def fetch(self, name: str) -> object:
+        subject = f"the request for the value of checkpoint {name!r}"
         try:
-            return self._attempt.lease.post("value", {"name": call.name}, subject, timeout=DOWNLOAD_SECONDS)
+            return self._attempt.lease.post("value", {"name": name}, subject, timeout=DOWNLOAD_SECONDS)
         except (NonRetryableError, Error) as error:
             # An agent that caught this would take a branch that its first run did not take.
             self._attempt.suspend(error)
+
+    def _spawn(self, call: Call, child: NewChild) -> object:
+        fields: dict[str, object] = {
+            "name": call.name,
+            "call": call.identity.to_text(),
+            "started": call.started_seconds,
+        }
+        fields |= {"task": child.task, "detached": child.is_detached}
+        try:
+            value = self._attempt.lease.post("spawn", fields, f"the child of type {child.task['task_type']!r}")["value"]
+        except NonRetryableError:
+            # The cause may be a cancellation that no heartbeat has reported yet. This response reports it.
+            self.write_reservation(call)
+            if _cancellation.applies_to(call):
+                raise Cancelled from None
+            raise
+        except Error as error:
+            self._attempt.suspend(error)
+        self.note_stored(call, {}, encode(value))
+        return value
 
     def _encode(self, call: Call, value: object) -> tuple[bytes, object]:
         subject = f"checkpoint {call.name!r}"
@@ -140,7 +190,7 @@ class Store:
         """Raises `NonRetryableError` if the cluster rejects the value. Any other failure ends the attempt."""
         lease = self._attempt.lease
         identity = call.identity
-        if "pending" in content or ("error" in content and call.has_read_key):
+        if ("pending" in content and call.has_key) or ("error" in content and call.has_read_key):
             identity = identity._replace(is_in_doubt=True)
         fields = {"name": call.name, "call": identity.to_text(), "started": call.started_seconds, **content}
         if "pending" not in content:
@@ -154,7 +204,13 @@ class Store:
             self._attempt.suspend(error)
         if not response["stored"] and "pending" not in content:
             self._attempt.suspend(Error(f"checkpoint {call.name!r} already has other content; the step must replay it"))
-        with lease.lock:
+        if response.get("cancelling"):
+            lease.is_cancelling = True
+        self.note_stored(call, content, value)
+
+    def note_stored(self, call: Call, content: dict[str, Any], value: bytes | None) -> None:
+        """Does not block."""
+        with self._attempt.lease.lock:
             if value:
                 self._attempt.caught.note_value(call)
             is_late = "pending" in content and call.name in self._attempt.history.checkpoints.entries

@@ -11,6 +11,7 @@ from collections.abc import Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
+from ._activity import ThreadWork
 from ._branches import Branch, Inside, current_branch
 from .errors import Interrupted
 
@@ -38,7 +39,9 @@ def _wrap(owner: type, name: str, replacement: Callable[..., object]) -> None:
 def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, coro: Any, **options: object) -> Any:
     frame = coro.cr_frame if inspect.iscoroutine(coro) else None
     if frame is None:
-        return original(loop, coro, **options)
+        task = original(loop, coro, **options)
+        parent.level.attempt.activity.add_task(task)
+        return task
     variables = frame.f_locals
     arguments = tuple(variables.get(name) for name in frame.f_code.co_varnames[: frame.f_code.co_argcount])
     branch = parent.spawn(coro.__qualname__, arguments)
@@ -56,6 +59,7 @@ def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, 
             task.exception()
 
     task.add_done_callback(finish)
+    parent.level.attempt.activity.add_task(task)
     return task
 
 
@@ -73,23 +77,32 @@ async def _await_as(branch: Branch, coroutine: Coroutine[Any, Any, object]) -> o
         raise
 
 
-def _submit(original: Callable[..., Any], parent: Branch, pool: object, job: Any, /, *args: Any, **kwargs: Any) -> Any:
+def _submit(original: Callable[..., Any], parent: Branch, pool: Any, job: Any, /, *args: Any, **kwargs: Any) -> Any:
     bound = job.args if isinstance(job, functools.partial) else ()
     branch = parent.spawn(_name_of(job), bound + args)
+    work = ThreadWork(pool=pool)
     # The threads that the pool starts are not branches.
     with Inside(None):
-        return original(pool, _call_as, branch, functools.partial(job, *args, **kwargs))
+        future = original(pool, _call_as, branch, work, functools.partial(job, *args, **kwargs))
+    work.future = future
+    activity = parent.level.attempt.activity
+    activity.add_thread(work)
+    future.add_done_callback(lambda _: activity.remove_thread(work))
+    return future
 
 
 def _start(original: Callable[..., Any], parent: Branch, thread: Any, /) -> Any:
     target = getattr(thread, "_target", None) or thread
     branch = parent.spawn(_name_of(target), tuple(getattr(thread, "_args", ())))
     branch.is_shared = True
-    thread.run = functools.partial(_call_as, branch, thread.run)
+    work = ThreadWork()
+    parent.level.attempt.activity.add_thread(work)
+    thread.run = functools.partial(_call_as, branch, work, thread.run)
     return original(thread)
 
 
-def _call_as(branch: Branch, job: Callable[[], object]) -> object:
+def _call_as(branch: Branch, work: ThreadWork, job: Callable[[], object]) -> object:
+    work.thread = threading.get_ident()
     try:
         with Inside(branch):
             return job()
@@ -98,6 +111,8 @@ def _call_as(branch: Branch, job: Callable[[], object]) -> object:
         raise
     finally:
         branch.is_finished = True
+        if not work.pool:
+            branch.level.attempt.activity.remove_thread(work)
 
 
 def _name_of(function: object) -> str:

@@ -2,29 +2,35 @@
 
 import functools
 import io
+import math
 import os
 import sys
+import time
 import uuid
-from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from collections.abc import Awaitable, Callable, Coroutine, Iterable, Mapping
 from concurrent.futures import Executor
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, ParamSpec, TypeVar, cast
 
-from . import _approvals, _uploads
+from . import _approvals, _cancellation, _operations, _uploads
 from ._attempt import Attempt
 from ._branches import Branch, current_branch
 from ._call import Call
+from ._conditions import When, seconds_of
 from ._fingerprint import Opaque
 from ._json import clean
 from ._lease import Lease
+from ._operations import Operations, Selected
 from ._steps import Steps
 from .checkpoint import Checkpoint
-from .errors import NonRetryableError
+from .client import Task
+from .errors import Interrupted, NonRetryableError
 
 Arguments = ParamSpec("Arguments")
 Value = TypeVar("Value")
 PROGRESS_BYTES: int = 500
+CANCELLATION_CHECK_SECONDS: float = 0.25
 
 
 @dataclass(frozen=True)
@@ -41,7 +47,9 @@ class Context(Opaque):
         self._lease: Lease = lease
         self._attempt: Attempt = attempt
         self._steps: Steps = Steps(attempt, executor)
+        self._operations: Operations = Operations(attempt, self._steps)
         self.task_id: str = job["task_id"]
+        self.parent_id: str | None = job.get("parent_id")
         self.step_id: str = job["step"]
         self.agent: str = job["agent"]
         self.attempt: int = job["attempt"]
@@ -93,9 +101,21 @@ class Context(Opaque):
         """Whether the lease has ended, so that nothing more will be stored."""
         return self._lease.ended.is_set()
 
+    @property
+    def cancelling(self) -> bool:
+        """Whether the time for compensation is running. A replay may get another value, so read it in checkpoints."""
+        return self._lease.is_cancelling
+
     def sleep(self, seconds: float) -> None:
-        """Like `time.sleep`, but raises `Interrupted` as soon as the lease ends."""
-        self._lease.ended.wait(seconds)
+        """Like `time.sleep`, but raises `Interrupted` as soon as the lease ends. It holds the slot; see `delay`.
+
+        Inside a checkpoint it also raises `Cancelled`.
+        """
+        end = time.monotonic() + seconds
+        while (left := end - time.monotonic()) > 0 and not self.cancelled:
+            if self.cancelling:
+                _cancellation.interrupt_checkpoint(self._attempt.branch())
+            self._lease.ended.wait(min(left, CANCELLATION_CHECK_SECONDS))
         self._attempt.check()
 
     def progress(self, percent: float, message: str = "") -> None:
@@ -135,14 +155,81 @@ class Context(Opaque):
         )
 
     def request_approval(
-        self, name: str, subject: str | None = None, details: Mapping[str, object] | None = None
+        self,
+        name: str,
+        subject: str | None = None,
+        details: Mapping[str, object] | None = None,
+        *,
+        timeout: When | None = None,
+        catch_rejection: bool = False,
     ) -> Approval:
-        """Returns if a user has approved this request with these details. A rejection fails the step.
+        """Returns if a user has approved this request with these details.
 
         Otherwise it raises `Interrupted` and frees the slot. After the approval, the agent runs again from its start.
+        A rejection or the timeout fails the step, or with `catch_rejection` raises `Rejected`.
         """
-        granted = _approvals.request(self._attempt, self._steps.store, name, subject, details or {}, _caller(1))
+        terms: dict[str, object] = {"return_rejection": True} if catch_rejection else {}
+        if timeout is not None:
+            terms["timeout_seconds"] = max(1, math.ceil(seconds_of(timeout)))
+        granted = _approvals.request(self._attempt, self._steps.store, name, subject, details or {}, terms, _caller(1))
         return Approval(granted["approved_by"], granted["reason"])
+
+    def delay(self, when: When, /) -> None:
+        """Waits durably and without a slot: for seconds or a `timedelta`, or until a `datetime` with a time zone."""
+        self._operations.run(_operations.delay(when), _caller(1))
+
+    def adelay(self, when: When, /) -> Coroutine[Any, Any, None]:
+        return self._operations.run_async(_operations.delay(when), _caller(1))
+
+    def receive(self, topic: str, timeout: When | None = None) -> Any:
+        """Returns the value of the topic's next message, or None after the timeout."""
+        return self._operations.run(_operations.receive(topic, timeout), _caller(1))
+
+    def areceive(self, topic: str, timeout: When | None = None) -> Coroutine[Any, Any, Any]:
+        """If it is cancelled, the message stays for the next call."""
+        return self._operations.run_async(_operations.receive(topic, timeout), _caller(1))
+
+    def select(
+        self, topics: Iterable[str] = (), *, children: Iterable[str] = (), timeout: When | None = None
+    ) -> Selected:
+        """Waits for the first of: a message on one of the topics, the end of one of the children, and the timeout."""
+        return self._operations.run(_operations.select(topics, children, timeout), _caller(1))
+
+    def aselect(
+        self, topics: Iterable[str] = (), *, children: Iterable[str] = (), timeout: When | None = None
+    ) -> Coroutine[Any, Any, Selected]:
+        return self._operations.run_async(_operations.select(topics, children, timeout), _caller(1))
+
+    def spawn(
+        self,
+        task_type: str,
+        parameters: Mapping[str, object] | None = None,
+        *,
+        detached: bool = False,
+        **fields: object,
+    ) -> str:
+        """Starts a child task once, and returns its ID. `fields` are those of POST /api/v1/tasks.
+
+        A detached child is not cancelled with this task.
+        """
+        return self._operations.run(_operations.spawn(task_type, parameters, detached, fields), _caller(1))
+
+    def aspawn(
+        self,
+        task_type: str,
+        parameters: Mapping[str, object] | None = None,
+        *,
+        detached: bool = False,
+        **fields: object,
+    ) -> Coroutine[Any, Any, str]:
+        return self._operations.run_async(_operations.spawn(task_type, parameters, detached, fields), _caller(1))
+
+    def join(self, children: Iterable[str]) -> list[Task]:
+        """Waits until all the children have finished, and returns them in this order, whatever their status."""
+        return self._operations.run(_operations.join(children), _caller(1))
+
+    def ajoin(self, children: Iterable[str]) -> Coroutine[Any, Any, list[Task]]:
+        return self._operations.run_async(_operations.join(children), _caller(1))
 
     def read_upload(self, upload: str | None = None) -> bytes:
         """The bytes of an `upload:ID` in the task's target or parameters. The default is the target."""
@@ -175,6 +262,19 @@ class Context(Opaque):
         call = Call(options, self._attempt.branch(), function, args, kwargs, _caller(2))
         self._steps.begin(call)
         return call
+
+
+def current() -> Context:
+    """The running agent's context, also in its asyncio tasks and executor jobs. Raises `RuntimeError` elsewhere."""
+    branch = current_branch()
+    if branch is None:
+        raise RuntimeError("amas.current() was called outside of an agent")
+    if branch.is_shared:
+        raise RuntimeError("amas.current() was called in a plain thread, which may serve any task; pass it the context")
+    attempt = branch.level.attempt
+    if (context := attempt.context) is None:
+        raise Interrupted(attempt.lease.end_reason)
+    return context
 
 
 def _has_own_key(branch: Branch | None) -> bool:

@@ -47,8 +47,35 @@ class RetryLater(Exception):
         self.seconds: float = seconds
 
 
+class Rejected(NonRetryableError):
+    """A request with `catch_rejection=True` was rejected or has timed out. Uncaught, it fails the step."""
+
+    def __init__(self, request: str, rejected_by: str | None, reason: str, timed_out: bool) -> None:
+        super().__init__(request, rejected_by, reason, timed_out)
+        self.request: str = request
+        self.rejected_by: str | None = rejected_by
+        self.reason: str = reason
+        self.timed_out: bool = timed_out
+
+    def __str__(self) -> str:
+        if self.timed_out:
+            return f"the approval request {self.request!r} has timed out"
+        reason = f": {self.reason}" if self.reason else ""
+        return f"{self.rejected_by} has rejected the request {self.request!r}{reason}"
+
+
+class Cancelled(BaseException):
+    """The task was cancelled, and the agent has its `cancel_grace_seconds` for compensating checkpoints.
+
+    It is not an `Exception`, so that `except Exception` lets it pass. Raise it again to end the task as cancelled.
+    """
+
+    def __str__(self) -> str:
+        return "the task was cancelled"
+
+
 class Interrupted(BaseException):
-    """Unwinds an agent whose lease has ended, that waits for an approval, or whose worker is shutting down.
+    """Unwinds an agent whose lease has ended, that is suspended while it waits, or whose worker is shutting down.
 
     It is not an `Exception`, so that `except Exception` lets it pass.
     """

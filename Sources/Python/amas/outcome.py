@@ -11,7 +11,7 @@ from ._json import clean, encode
 from ._lease import check_size
 from ._transport import log
 from ._values import to_plain_json
-from .errors import NonRetryableError, RetryLater
+from .errors import Cancelled, NonRetryableError, RetryLater
 
 ERROR_BYTES: int = 4_000
 TRACEBACK_CHARACTERS: int = 16_000
@@ -53,7 +53,7 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
         else:
             if attempt.before_completion:
                 attempt.before_completion()
-            _complete(attempt, suspension, "the approval request")
+            _complete(attempt, suspension, "the approval request" if "approval" in suspension else "the suspension")
     except NonRetryableError as rejection:
         _fail(attempt, rejection)
     return True
@@ -90,18 +90,19 @@ def _encode_result(value: object) -> bytes:
 
 def _fail(attempt: Attempt, error: BaseException) -> None:
     lease = attempt.lease
-    log.warning("agent %s failed on %s", lease.job["agent"], lease.job["task_id"], exc_info=error)
     leaves = _leaves(error)
     decisive = min(leaves, key=_precedence)
+    if not isinstance(decisive, Cancelled):
+        log.warning("agent %s failed on %s", lease.job["agent"], lease.job["task_id"], exc_info=error)
     message = message_of(decisive)
-    if not (message and isinstance(decisive, NonRetryableError | RetryLater)):
+    if not (message and isinstance(decisive, NonRetryableError | RetryLater | Cancelled)):
         message = f"{type(decisive).__name__}: {message}"
     if len(leaves) > 1:
         message += f" (and {len(leaves) - 1} more in the exception group)"
     trace = lease.redact(traceback_of(error))
     failure: dict[str, object] = {
         "message": clean(lease.redact(message), ERROR_BYTES),
-        "retry": not isinstance(decisive, NonRetryableError),
+        "retry": not isinstance(decisive, NonRetryableError | Cancelled),
         "traceback": clean(trace[-TRACEBACK_CHARACTERS:], 4 * TRACEBACK_CHARACTERS),
     }
     if (delay := _delay(decisive)) is not None:
@@ -120,15 +121,19 @@ def _unwrapped(error: BaseException) -> BaseException:
     """Frameworks raise an error of their own from that of a tool."""
     cause = error
     for _ in range(MOST_CAUSES):
-        if isinstance(cause, NonRetryableError | RetryLater):
+        if isinstance(cause, NonRetryableError | RetryLater | Cancelled):
             return cause
         cause = cause.__cause__ or cause
     return error
 
 
-def _precedence(error: BaseException) -> tuple[bool, bool, float]:
-    """In a group, an error that forbids a retry comes first, and then the one that asks for the longest delay."""
-    return not isinstance(error, NonRetryableError), not isinstance(error, RetryLater), -(_delay(error) or 0)
+def _precedence(error: BaseException) -> tuple[bool, bool, float, bool]:
+    """In a group, an error that forbids a retry comes first, and then the one that asks for the longest delay.
+
+    A cancellation comes last, so that a failed compensation is retried.
+    """
+    is_retryable = not isinstance(error, NonRetryableError)
+    return is_retryable, not isinstance(error, RetryLater), -(_delay(error) or 0), isinstance(error, Cancelled)
 
 
 def _delay(error: BaseException) -> float | None:
