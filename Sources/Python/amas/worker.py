@@ -18,6 +18,7 @@ from ._lease import CALL_SECONDS, Lease, renew
 from ._logs import capture_logging
 from ._runner import Runner
 from ._signals import stopping_on_signals
+from ._slots import Slots
 from ._tracking import track_branches
 from ._transport import Transport, log, within
 from .context import Context
@@ -55,6 +56,7 @@ class Worker:
         lease_seconds: int = 3,
         grace_seconds: float = 20,
         settle_seconds: float = 30,
+        idle_seconds: float = 5,
         name: str | None = None,
         url: str | Sequence[str] | None = None,
         token: str | None = None,
@@ -66,15 +68,17 @@ class Worker:
             raise ValueError(f"lease_seconds is {lease_seconds}; it must be at least {SHORTEST_LEASE_SECONDS}")
         if not settle_seconds >= 0:
             raise ValueError(f"settle_seconds is {settle_seconds}; it must be at least 0")
+        if not idle_seconds >= 0:
+            raise ValueError(f"idle_seconds is {idle_seconds}; it must be at least 0")
         self.queue: str = queue
         self.name: str = name or f"{socket.gethostname()[:64]}-{os.getpid()}-{uuid.uuid4().hex[:4]}"
-        self._slots: int = slots
+        self._slots: Slots = Slots(slots, idle_seconds, self._wake_claims)
         self._lease_seconds: int = lease_seconds
         self._grace_seconds: float = grace_seconds
         # Connected by `run`, so that a module with agents can be imported without credentials.
         self._connect: Callable[[], Transport] = lambda: Transport(url, token, tls)
         self._agents: dict[str, Callable[[Context], object]] = {}
-        self._runner: Runner = Runner(self._agents, slots, min(settle_seconds, threading.TIMEOUT_MAX))
+        self._runner: Runner = Runner(self._agents, self._slots, min(settle_seconds, threading.TIMEOUT_MAX))
         self._definitions: list[dict[str, object]] = []
         # Requests to stop, each with the error that caused it. `put` is safe in a signal handler.
         self._stops: queues.SimpleQueue[BaseException | None] = queues.SimpleQueue()
@@ -198,8 +202,15 @@ class Worker:
     def _await_slots(self) -> int:
         """The number of free slots, or 0 at shutdown."""
         with self._changed:
-            self._changed.wait_for(lambda: len(self._leases) < self._slots or self._stopping.is_set())
-            return 0 if self._stopping.is_set() else self._slots - len(self._leases)
+            while not self._stopping.is_set():
+                if free := self._slots.claimable(len(self._leases)):
+                    return free
+                self._changed.wait()
+            return 0
+
+    def _wake_claims(self) -> None:
+        with self._changed:
+            self._changed.notify()
 
     def _claim(self, transport: Transport, count: int) -> list[dict[str, Any]]:
         fields = {"queues": [self.queue], "worker": self.name, "max": count, "lease_seconds": self._lease_seconds}
@@ -245,12 +256,13 @@ class Worker:
             if lease not in self._leases:
                 return
             self._leases.remove(lease)
+            self._slots.remove(lease)
             self._hung.add(lease)
             self._threads -= 1
             self._changed.notify()
             count = len(self._hung)
         log.warning("agent %s still runs after the end of its lease on %s", lease.job["agent"], lease.job["task_id"])
-        if count > MOST_HUNG_THREADS + self._slots:
+        if count > MOST_HUNG_THREADS + self._slots.count:
             raise RuntimeError(f"{count} agents hang after the end of their leases; restart the worker")
 
     def _send_logs(self) -> None:
@@ -275,8 +287,8 @@ class Worker:
             delay = max(0, start + interval - time.monotonic())
 
     def _drain(self, claims: threading.Thread) -> None:
-        with self._changed:
-            self._changed.notify()
+        self._slots.idle_seconds = 0
+        self._wake_claims()
         log.info("worker %s is stopping with %d running steps", self.name, len(self._held()))
         is_hurried = self._await_stop(lambda: bool(self._leases), self._grace_seconds)
         # The last claim would take the steps that are released here, and keep them until their leases expire.
