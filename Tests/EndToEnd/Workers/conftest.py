@@ -11,15 +11,17 @@ from pathlib import Path
 
 import amas
 import pytest
+from amas.testing._cluster import MemoryCluster
+from amas.testing._task import MemoryTask
+from amas.testing._transport import MemoryTransport
 from harness import Cluster, free_port_range, running_cluster, unique
-from memory_cluster import MemoryCluster, MemoryTask
 from receiver import Receiver
 from support import TIMEOUT, create_agent
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     """A failed drill may leave a node down."""
-    items.sort(key=lambda item: item.path.name == "test_drill.py")
+    items.sort(key=lambda item: item.path.name.endswith("drill.py"))
 
 
 @pytest.fixture(autouse=True)
@@ -50,9 +52,9 @@ def serve(cluster: Cluster) -> Iterator[Callable[..., str]]:
     """Runs a function as a new agent in a worker of this process, and returns the agent's ID."""
     with contextlib.ExitStack() as stack:
 
-        def start(function: Callable, **options: object) -> str:
+        def start(function: Callable, definition: dict | None = None, **options: object) -> str:
             name = unique("agent_")
-            create_agent(cluster, name, name)
+            create_agent(cluster, name, name, **(definition or {}))
             worker = amas.Worker(name, url=cluster.url, token=cluster.key, grace_seconds=0, **options)
             worker.agent(name)(function)
             threading.Thread(target=worker.run, daemon=True).start()
@@ -64,8 +66,10 @@ def serve(cluster: Cluster) -> Iterator[Callable[..., str]]:
 
 @pytest.fixture
 def memory(monkeypatch: pytest.MonkeyPatch) -> MemoryCluster:
-    cluster = MemoryCluster()
-    monkeypatch.setattr(amas.worker, "Transport", lambda *_: cluster)
+    """The cluster of `amas.testing`, for tests that choose the worker's options or end its leases."""
+    cluster = MemoryCluster(approves_all=True)
+    monkeypatch.setattr("amas.testing._transport.PAGE_ENTRIES", 7)
+    monkeypatch.setattr(amas.worker, "Transport", lambda *_: MemoryTransport(cluster))
     return cluster
 
 
@@ -74,9 +78,9 @@ def serve_in_memory(memory: MemoryCluster) -> Iterator[Callable[..., str]]:
     """Like `serve`, for one agent in each test."""
     with contextlib.ExitStack() as stack:
 
-        def start(function: Callable, **options: object) -> str:
+        def start(function: Callable, definition: dict | None = None, **options: object) -> str:
             worker = amas.Worker("memory", grace_seconds=0, **options)
-            worker.agent("agent")(function)
+            worker.agent("agent", **(definition or {}))(function)
             threading.Thread(target=worker.run, daemon=True).start()
             stack.callback(worker.stop)
             return "agent"

@@ -45,8 +45,8 @@ def fail_once(ctx: amas.Context) -> None:
         raise amas.RetryLater("once", seconds=0)
 
 
-def create_agent(cluster: Cluster, name: str, queue: str) -> None:
-    cluster.api("POST", "/agents", {"agent_id": name, "name": name, "queue": queue})
+def create_agent(cluster: Cluster, name: str, queue: str, **definition: object) -> None:
+    cluster.api("POST", "/agents", {"agent_id": name, "name": name, "queue": queue, **definition})
 
 
 @functools.cache

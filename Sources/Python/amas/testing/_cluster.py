@@ -1,0 +1,138 @@
+"""The life of tasks in memory, on a clock that moves only when it is told to."""
+
+import itertools
+import json
+import math
+import threading
+import time
+import uuid
+from collections import deque
+from collections.abc import Mapping
+
+from .._json import encode
+from ._task import Json, MemoryTask
+
+
+class MemoryCluster:
+    """Retries without a backoff. `changed` guards all its state."""
+
+    def __init__(self, approves_all: bool = False) -> None:
+        self.changed: threading.Condition = threading.Condition()
+        self.now: float = time.time()
+        self.definitions: dict[str, Json] = {}
+        self.tasks: list[MemoryTask] = []
+        self.queue: deque[MemoryTask] = deque()
+        self.leases: dict[str, MemoryTask] = {}
+        self.sequence: itertools.count[int] = itertools.count(1)
+        self._approves_all: bool = approves_all
+
+    def submit(self, agent: str, parameters: Mapping[str, object] | None = None, /, **fields: object) -> MemoryTask:
+        body = json.loads(encode({"parameters": dict(parameters or {}), **fields}))
+        with self.changed:
+            task = MemoryTask(agent, body, self.definitions.get(agent, {}))
+            self.tasks.append(task)
+            self.move(task, "queued")
+            return task
+
+    def send(self, task: MemoryTask, topic: str, value: object, user: str = "test") -> None:
+        with self.changed:
+            task.mailbox.append(
+                {"kind": "message", "topic": topic, "value": json.loads(encode(value)), "sent_by": user}
+            )
+            self.review(task)
+
+    def expire(self, lease: str) -> None:
+        """As if the worker had died."""
+        with self.changed:
+            if task := self.leases.get(lease):
+                self.move(task, "queued")
+
+    def advance_to(self, moment: float) -> None:
+        with self.changed:
+            self.now = max(self.now, moment)
+            for task in self.tasks:
+                self.review(task)
+
+    def next_deadline(self) -> float:
+        deadlines = (moment for task in self.tasks if not task.finished_sequence for moment in task.deadlines())
+        return min((moment for moment in deadlines if moment > self.now), default=math.inf)
+
+    def cancel(self, task: MemoryTask) -> None:
+        with self.changed:
+            if task.finished_sequence or task.is_cancelling:
+                return
+            if task.claims and (grace := task.definition.get("cancel_grace_seconds")):
+                task.grace_deadline = self.now + grace
+                self.review(task)
+            else:
+                self.finish(task, "cancelled", "the task was cancelled")
+            for child in task.children.values():
+                if not child.is_detached:
+                    self.cancel(child)
+
+    def claim(self) -> MemoryTask:
+        task = self.queue.popleft()
+        task.status = "running"
+        task.claims += 1
+        task.lease = uuid.uuid4().hex
+        task.definition = self.definitions.get(task.agent, {})
+        self.leases[task.lease] = task
+        return task
+
+    def request_approval(self, task: MemoryTask, request: Json) -> None:
+        self.move(task, "waiting_approval")
+        task.request = request
+        task.request_deadline = self.now + request.get("timeout_seconds", math.inf)
+        self.review(task)
+        if self._approves_all and task.request:
+            self.approve(task, "test", request["subject"])
+
+    def approve(self, task: MemoryTask, user: str, reason: str) -> None:
+        self._decide(task, task.approvals, {"approved_by": user, "reason": reason})
+
+    def reject(self, task: MemoryTask, user: str | None, reason: str) -> None:
+        """Without a user, the request has timed out."""
+        assert task.request
+        if task.request.get("return_rejection"):
+            self._decide(task, task.rejections, {"rejected_by": user, "reason": reason, "timed_out": user is None})
+        else:
+            self.finish(task, "failed", f"the request {task.request['name']} was rejected: {reason}")
+
+    def review(self, task: MemoryTask) -> None:
+        """Acts on a message, the end of a child, a cancellation or the time."""
+        if task.finished_sequence:
+            return
+        if task.grace_deadline <= self.now:
+            self.finish(task, "cancelled", "the task was cancelled")
+        elif task.request and task.is_cancelling:
+            self.move(task, "queued")
+        elif task.request_deadline <= self.now:
+            self.reject(task, None, "timed out")
+        elif task.status == "waiting" and any(task.is_ready(name, self.now) for name in task.awaited):
+            self.move(task, "queued")
+        self.changed.notify_all()
+
+    def finish(self, task: MemoryTask, status: str, error: str | None = None) -> None:
+        if task.status == "queued":
+            self.queue.remove(task)
+        self.move(task, status)
+        task.error = error
+        task.finished_sequence = next(self.sequence)
+        task.finished.set()
+        if task.parent:
+            self.review(task.parent)
+
+    def move(self, task: MemoryTask, status: str) -> None:
+        """Ends the task's lease and its approval request."""
+        self.leases.pop(task.lease, None)
+        task.status = status
+        task.request = None
+        task.request_deadline = math.inf
+        if status == "queued":
+            self.queue.append(task)
+        self.changed.notify_all()
+
+    def _decide(self, task: MemoryTask, decisions: dict[str, Json], decision: Json) -> None:
+        assert task.request
+        decisions[task.request["name"]] = task.request | decision | {"sequence": next(self.sequence)}
+        self.move(task, "queued")

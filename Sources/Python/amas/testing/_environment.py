@@ -1,0 +1,236 @@
+"""A worker and a cluster in memory, and the handle with which a test drives a task."""
+
+import datetime
+import math
+import threading
+import time
+from collections.abc import Callable, Mapping
+from dataclasses import dataclass
+from typing import Any
+
+from .._attempt import Attempt
+from ..client import Task, TaskFailed
+from ..context import Context
+from ..worker import Worker
+from ._cluster import MemoryCluster
+from ._interruptions import InterruptingTransport
+from ._task import MemoryTask
+from ._transport import NO_MODELS_URL, MemoryTransport
+
+POLL_SECONDS: float = 0.02
+
+
+class ReplayError(AssertionError):
+    """A replay of an agent did not do what its earlier run did."""
+
+
+@dataclass(frozen=True)
+class ApprovalRequest:
+    name: str
+    subject: str
+    details: dict[str, Any]
+
+
+class Environment:
+    """Runs the given functions, and the agents of the given workers. Use it in a `with` statement.
+
+    Every action returns when all tasks have finished or wait, or raises `TimeoutError` after `timeout` real seconds.
+    With `interrupt`, each agent loses its lease after every checkpoint and before its result.
+    `models_url` is a server of your own that gets the calls to `ctx.base_url` under /v1.
+    """
+
+    def __init__(
+        self,
+        *agents: Worker | Callable[[Context], object],
+        interrupt: bool = False,
+        approve_all: bool = False,
+        timeout: float = 60,
+        models_url: str = NO_MODELS_URL,
+    ) -> None:
+        self._cluster: MemoryCluster = MemoryCluster(approve_all)
+        self._started_at: float = self._cluster.now
+        self._timeout: float = timeout
+        self._worker: Worker = Worker("test", grace_seconds=0, idle_seconds=0)
+        self._thread: threading.Thread = threading.Thread(target=self._worker.run, name="amas-test", daemon=True)
+        self._problems: list[str] = []
+        transport = MemoryTransport(self._cluster, models_url)
+        if interrupt:
+            transport = InterruptingTransport(self._cluster, models_url, self._worker._runner.attempts)
+            self._problems = transport.problems
+        self._worker._connect = lambda: transport
+        for agent in agents:
+            if isinstance(agent, Worker):
+                for definition in agent._definitions:
+                    agent_id = str(definition["agent_id"])
+                    self.add(agent._agents[agent_id], agent_id, **definition)
+            else:
+                self.add(agent)
+
+    def __enter__(self) -> "Environment":
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self.close()
+
+    def close(self) -> None:
+        # The second request ends the wait for running checkpoints.
+        self._worker.stop()
+        self._worker.stop()
+
+    def add(self, function: Callable[[Context], object], agent_id: str | None = None, /, **definition: object) -> None:
+        """Registers or replaces an agent, also a built-in one that children use. `definition` as in `Worker.agent`."""
+        agent_id = agent_id or function.__name__
+        self._worker._agents[agent_id] = function
+        self._cluster.definitions[agent_id] = definition
+
+    @property
+    def elapsed(self) -> datetime.timedelta:
+        """The simulated time since the environment was created."""
+        return datetime.timedelta(seconds=round(self._cluster.now - self._started_at, 3))
+
+    def submit(self, task_type: str, parameters: Mapping[str, object] | None = None, **fields: object) -> "Run":
+        if task_type not in self._cluster.definitions:
+            raise ValueError(f"the test has no agent {task_type}; it has {sorted(self._cluster.definitions)}")
+        if self._thread.ident is None:
+            self._thread.start()
+        task = self._cluster.submit(task_type, parameters, **fields)
+        self._settle()
+        return Run(self, task)
+
+    def advance(self, duration: float | datetime.timedelta) -> None:
+        """Lets simulated time pass. The agents run at each deadline on the way."""
+        seconds = duration.total_seconds() if isinstance(duration, datetime.timedelta) else duration
+        end = self._cluster.now + seconds
+        while self._cluster.now < end:
+            with self._cluster.changed:
+                self._cluster.advance_to(min(end, self._cluster.next_deadline()))
+            self._settle()
+
+    def _finish(self, task: MemoryTask) -> None:
+        cluster = self._cluster
+        deadline = time.monotonic() + self._timeout
+        while not task.finished.is_set():
+            with cluster.changed:
+                if (moment := cluster.next_deadline()) < math.inf:
+                    cluster.advance_to(moment)
+                elif cluster.leases or cluster.queue:
+                    cluster.changed.wait(POLL_SECONDS)
+                elif not task.finished.is_set():
+                    raise AssertionError(f"{task.agent} cannot finish: {self._describe_waits()}")
+            self._settle()
+            if time.monotonic() > deadline and not task.finished.is_set():
+                raise TimeoutError(f"{task.agent} has not finished after {self.elapsed} of simulated time")
+
+    def _describe_waits(self) -> str:
+        waits = set()
+        for task in self._cluster.tasks:
+            if task.request:
+                waits.add(f"{task.agent} waits for the approval {task.request['name']}")
+            elif not task.finished.is_set():
+                waits.add(f"{task.agent} waits in {', '.join(task.awaited)}")
+        return "; ".join(sorted(waits))
+
+    def _settle(self) -> None:
+        cluster = self._cluster
+        deadline = time.monotonic() + self._timeout
+        while True:
+            # Read before the cluster's lock is taken, which a thread with an attempt's lock may be waiting for.
+            parked = {attempt.lease.token: _parked_names(attempt) for attempt in self._worker._runner.attempts()}
+            with cluster.changed:
+                if self._problems:
+                    raise ReplayError(self._problems[0])
+                busy = [task for lease, task in cluster.leases.items() if self._can_go_on(task, parked.get(lease))]
+                if not busy and not cluster.queue:
+                    return
+                if time.monotonic() > deadline:
+                    raise TimeoutError(f"{(busy or cluster.queue)[0].agent} still runs after {self._timeout} s")
+                cluster.changed.wait(POLL_SECONDS)
+
+    def _can_go_on(self, task: MemoryTask, parked: list[str] | None) -> bool:
+        return not parked or any(task.is_ready(name, self._cluster.now) for name in parked)
+
+
+def _parked_names(attempt: Attempt) -> list[str]:
+    """The waits of an agent that stays in memory without a slot, because of a background task."""
+    with attempt.lease.lock:
+        if not attempt.context or attempt.slots.is_held_by(attempt.lease):
+            return []
+        return attempt.context._operations.waits.parking.names()
+
+
+class Run:
+    """One task of an `Environment`."""
+
+    def __init__(self, environment: Environment, task: MemoryTask) -> None:
+        self.id: str = task.id
+        self.task_type: str = task.agent
+        self.parameters: dict[str, Any] = task.fields["parameters"]
+        self._environment: Environment = environment
+        self._cluster: MemoryCluster = environment._cluster
+        self._task: MemoryTask = task
+
+    @property
+    def status(self) -> str:
+        """`waiting`, `waiting_approval`, `completed`, `failed` or `cancelled`."""
+        return "waiting" if self._task.status in ("queued", "running") else self._task.status
+
+    @property
+    def error(self) -> str | None:
+        return self._task.error
+
+    @property
+    def attempts(self) -> int:
+        """How often the agent has run from its first line."""
+        return self._task.claims
+
+    @property
+    def checkpoints(self) -> dict[str, Any]:
+        """The JSON of the stored values, by name."""
+        with self._cluster.changed:
+            return {name: entry["value"] for name, entry in self._task.checkpoints.items() if "value" in entry}
+
+    @property
+    def children(self) -> list["Run"]:
+        with self._cluster.changed:
+            return [Run(self._environment, child) for child in self._task.children.values()]
+
+    @property
+    def approval(self) -> ApprovalRequest | None:
+        """The request that awaits a decision."""
+        request = self._task.request
+        return ApprovalRequest(request["name"], request["subject"], request["details"]) if request else None
+
+    def send(self, topic: str, value: object, *, user: str = "test") -> None:
+        if self._task.finished.is_set():
+            raise self._wrong_state("get a message")
+        self._cluster.send(self._task, topic, value, user)
+        self._environment._settle()
+
+    def approve(self, *, reason: str = "", user: str = "test") -> None:
+        self._decide(self._cluster.approve, user, reason)
+
+    def reject(self, *, reason: str = "", user: str = "test") -> None:
+        self._decide(self._cluster.reject, user, reason)
+
+    def cancel(self) -> None:
+        self._cluster.cancel(self._task)
+        self._environment._settle()
+
+    def result(self) -> Any:
+        """Skips time until the task has finished, and returns its data. Raises `TaskFailed` unless it completes."""
+        self._environment._finish(self._task)
+        if self._task.status != "completed":
+            cause = Exception(f"in the agent:\n{self._task.traceback}") if self._task.traceback else None
+            raise TaskFailed(Task(self._task.document())) from cause
+        return self._task.data
+
+    def _decide(self, decide: Callable[[MemoryTask, str, str], None], user: str, reason: str) -> None:
+        with self._cluster.changed:
+            if not self._task.request:
+                raise self._wrong_state("be approved or rejected")
+            decide(self._task, user, reason)
+        self._environment._settle()
+
+    def _wrong_state(self, action: str) -> AssertionError:
+        error = f" ({self.error})" if self.error else ""
+        return AssertionError(f"{self.task_type} cannot {action}: its status is {self.status}{error}")

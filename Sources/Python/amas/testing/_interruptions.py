@@ -1,0 +1,57 @@
+"""Ends the lease after every checkpoint and before the result, and checks that each replay repeats the earlier runs."""
+
+from collections.abc import Callable
+
+from .._attempt import Attempt
+from .._json import encode
+from ._cluster import MemoryCluster
+from ._task import Json, MemoryTask
+from ._transport import MemoryTransport
+
+SHOWN_CHARACTERS: int = 500
+
+
+class InterruptingTransport(MemoryTransport):
+    def __init__(self, cluster: MemoryCluster, models_url: str, attempts: Callable[[], list[Attempt]]) -> None:
+        super().__init__(cluster, models_url)
+        self.problems: list[str] = []
+        self._attempts: Callable[[], list[Attempt]] = attempts
+        self._results: dict[MemoryTask, object] = {}
+
+    def store(self, task: MemoryTask, request: Json, content: Json) -> None:
+        super().store(task, request, content)
+        if "pending" not in content:
+            self._interrupt(task, self._skipped(task, f"it stored {request['name']!r}", is_final=False))
+
+    def complete(self, task: MemoryTask, request: Json) -> None:
+        if "result" in request:
+            is_first = task not in self._results
+            first = self._results.setdefault(task, request["result"])
+            problem = self._skipped(task, "it returned", is_final=True)
+            if first != request["result"]:
+                problem = f"it returned {_shown(request['result'])}, but its earlier run {_shown(first)}"
+            if is_first or problem:
+                self._interrupt(task, problem)
+        super().complete(task, request)
+
+    def _interrupt(self, task: MemoryTask, problem: str | None) -> None:
+        """Raises the error that a worker gets for a lost lease."""
+        if problem:
+            self.problems.append(f"the replay of {task.agent} differs: {problem}. Put what varies into a checkpoint.")
+            self.cluster.finish(task, "failed", self.problems[-1])
+        else:
+            self.cluster.expire(task.lease)
+        self.leased(task.lease)
+
+    def _skipped(self, task: MemoryTask, event: str, is_final: bool) -> str | None:
+        """After a failure an agent may rightly take another path, and a parallel branch may merely be late."""
+        for attempt in self._attempts():
+            if attempt.lease.token == task.lease and not task.failures and (is_final or not attempt.top.is_parallel):
+                for entry in attempt.history.checkpoints.identified(""):
+                    if entry.identity and "value" in entry.content and not entry.taken_by:
+                        return f"{event} without {entry.identity.describe()}, which an earlier run made"
+        return None
+
+
+def _shown(value: object) -> str:
+    return encode(value).decode()[:SHOWN_CHARACTERS]

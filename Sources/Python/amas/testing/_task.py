@@ -1,0 +1,119 @@
+"""What the cluster in memory knows about one task."""
+
+import math
+import threading
+import uuid
+from dataclasses import dataclass, field
+from typing import Any
+
+Json = dict[str, Any]
+
+
+@dataclass
+class PendingWait:
+    topics: list[str]
+    children: list["MemoryTask"]
+    needs_all: bool
+    deadline: float
+
+
+@dataclass(eq=False)
+class MemoryTask:
+    agent: str
+    # The body of POST /api/v1/tasks.
+    fields: Json
+    definition: Json
+    parent: "MemoryTask | None" = None
+    is_detached: bool = False
+    id: str = field(default_factory=lambda: f"task_{uuid.uuid4().hex}")
+    # One of: queued, running, waiting, waiting_approval, completed, failed, cancelled.
+    status: str = "queued"
+    lease: str = ""
+    claims: int = 0
+    failures: int = 0
+    retry_after_seconds: float | None = None
+    checkpoints: dict[str, Json] = field(default_factory=dict)
+    waits: dict[str, PendingWait] = field(default_factory=dict)
+    # The waits that end its suspension.
+    awaited: list[str] = field(default_factory=list)
+    mailbox: list[Json] = field(default_factory=list)
+    children: dict[str, "MemoryTask"] = field(default_factory=dict)
+    request: Json | None = None
+    request_deadline: float = math.inf
+    approvals: dict[str, Json] = field(default_factory=dict)
+    rejections: dict[str, Json] = field(default_factory=dict)
+    grace_deadline: float = math.inf
+    data: Any = None
+    summary: str | None = None
+    error: str | None = None
+    traceback: str = ""
+    finished: threading.Event = field(default_factory=threading.Event)
+    # Orders the ends of tasks.
+    finished_sequence: int = 0
+
+    @property
+    def is_cancelling(self) -> bool:
+        return self.grace_deadline < math.inf
+
+    def deadlines(self) -> list[float]:
+        return [self.request_deadline, self.grace_deadline, *(wait.deadline for wait in self.waits.values())]
+
+    def outcome_of(self, wait: PendingWait, now: float) -> Json | None:
+        if self.is_cancelling:
+            return {"kind": "cancelled"}
+        for message in self.mailbox:
+            if message["topic"] in wait.topics:
+                return message
+        if wait.children and wait.needs_all:
+            # Forgetting the finished ones keeps a large join linear.
+            while len(wait.children) > 1 and wait.children[-1].finished_sequence:
+                wait.children.pop()
+            if wait.children[-1].finished_sequence:
+                return {"kind": "children"}
+        elif finished := [child for child in wait.children if child.finished_sequence]:
+            return {"kind": "children", "task_id": min(finished, key=lambda child: child.finished_sequence).id}
+        return {"kind": "timeout"} if wait.deadline <= now else None
+
+    def is_ready(self, name: str, now: float) -> bool:
+        return name not in self.waits or self.outcome_of(self.waits[name], now) is not None
+
+    def job(self) -> Json:
+        return {
+            "lease": self.lease,
+            "task_id": self.id,
+            "parent_id": self.parent.id if self.parent else None,
+            "step": self.agent,
+            "agent": self.agent,
+            "task_type": self.agent,
+            "attempt": self.claims,
+            "idempotency_key": self.id,
+            "title": self.fields.get("title", self.agent),
+            "description": self.fields.get("description", ""),
+            "target": self.fields.get("target"),
+            "parameters": self.fields["parameters"],
+            "inputs": self.fields.get("inputs", {}),
+            "budget_left_usd": self.fields.get("budget_usd"),
+            "created_by": "test",
+            "prompt": self.definition.get("prompt", ""),
+            "model": self.definition.get("model", "auto"),
+            "replay_model_calls": self.definition.get("replay_model_calls", False),
+            "cancel_grace_seconds": self.definition.get("cancel_grace_seconds", 0),
+            "cancelling": self.is_cancelling,
+            "deadline": None,
+            "traceparent": None,
+            "deferred": False,
+            "has_checkpoints": bool(self.checkpoints or self.approvals or self.rejections),
+        }
+
+    def document(self) -> Json:
+        """The task as a join returns it."""
+        return {
+            "task_id": self.id,
+            "title": self.fields.get("title", self.agent),
+            "task_type": self.agent,
+            "status": self.status,
+            "result": {"data": self.data} if self.status == "completed" else None,
+            "summary": self.summary,
+            "error_details": {"reason": self.status, "message": self.error} if self.error else None,
+            "cost_usd": 0,
+        }

@@ -1,0 +1,178 @@
+"""Serves the worker protocol from a cluster in memory."""
+
+import datetime
+import json
+import math
+from collections.abc import Callable, Mapping
+from typing import Any, NoReturn
+
+from .._transport import Body, Transport
+from ..errors import APIError
+from ._cluster import MemoryCluster
+from ._task import Json, MemoryTask, PendingWait
+
+PAGE_ENTRIES: int = 500
+CLAIM_SECONDS: float = 0.3
+POLL_SECONDS: float = 1
+DEFAULT_ATTEMPTS: int = 3
+# Nothing listens on the discard port, so a model call fails at once.
+NO_MODELS_URL: str = "http://127.0.0.1:9"
+
+
+class MemoryTransport(Transport):
+    def __init__(self, cluster: MemoryCluster, models_url: str = NO_MODELS_URL) -> None:
+        super().__init__(models_url, "memory-key", None)
+        self.cluster: MemoryCluster = cluster
+        self._calls: dict[str, Callable[[MemoryTask, Json], object]] = {
+            "/work/checkpoint": self._checkpoint,
+            "/work/checkpoints": self._checkpoints,
+            "/work/wait": self._wait,
+            "/work/spawn": self._spawn,
+            "/work/children": self._children,
+            "/work/complete": self.complete,
+            # The test's own handlers already have the lines.
+            "/work/log": lambda *_: None,
+        }
+
+    def call(
+        self, method: str, path: str, body: Body = b"", headers: Mapping[str, str] | None = None, **_: object
+    ) -> Any:
+        assert isinstance(body, bytes)
+        with self.cluster.changed:
+            return json.loads(json.dumps(self._serve(path, json.loads(body), "Prefer" in (headers or {}))))
+
+    def stream(self, path: str, *_: object, **__: object) -> NoReturn:
+        raise _refusal(f"amas.testing does not serve {path}")
+
+    def store(self, task: MemoryTask, request: Json, content: Json) -> None:
+        name = request["name"]
+        task.waits.pop(name, None)
+        task.checkpoints[name] = {"name": name, "call": request.get("call"), "sequence": next(self.cluster.sequence)}
+        task.checkpoints[name].update(content)
+        self.cluster.changed.notify_all()
+
+    def complete(self, task: MemoryTask, request: Json) -> None:
+        if "result" in request:
+            task.data = request["result"]
+            task.summary = request.get("summary")
+            self.cluster.finish(task, "completed")
+        elif "error" in request:
+            self._fail(task, request["error"])
+        elif "approval" in request:
+            self.cluster.request_approval(task, request["approval"])
+        elif "wait" in request:
+            task.awaited = request["wait"]
+            self.cluster.move(task, "waiting")
+            self.cluster.review(task)
+        else:
+            self.cluster.move(task, "queued")
+
+    def leased(self, lease: str) -> MemoryTask:
+        if lease not in self.cluster.leases:
+            raise APIError(409, {"type": "stale_lease", "title": "the lease has ended"})
+        return self.cluster.leases[lease]
+
+    def _serve(self, path: str, request: Json, may_block: bool) -> object:
+        if path == "/agents":
+            return self.cluster.definitions.setdefault(request["agent_id"], request)
+        if path == "/work/claim":
+            has_task = self.cluster.changed.wait_for(lambda: self.cluster.queue, CLAIM_SECONDS)
+            return {"jobs": [self.cluster.claim().job()]} if has_task else None
+        if path == "/work/heartbeat":
+            return self._heartbeat([entry["lease"] for entry in request["leases"]])
+        if path not in self._calls:
+            raise _refusal(f"amas.testing does not serve {path}")
+        if may_block:
+            self._poll(self.leased(request["lease"]), request["lease"], request["name"])
+        return self._calls[path](self.leased(request["lease"]), request)
+
+    def _heartbeat(self, leases: list[str]) -> Json:
+        held = self.cluster.leases
+        if stale := [index for index, lease in enumerate(leases) if lease not in held]:
+            errors = [{"field": f"leases[{index}]", "message": "the lease has ended"} for index in stale]
+            raise APIError(409, {"type": "stale_lease", "errors": errors})
+        return {"cancelling": [index for index, lease in enumerate(leases) if held[lease].is_cancelling]}
+
+    def _checkpoint(self, task: MemoryTask, request: Json) -> Json:
+        known = task.checkpoints.get(request["name"])
+        is_free = not known or ("pending" in known and "pending" not in request)
+        if is_free:
+            self.store(task, request, {key: request[key] for key in ("value", "error", "pending") if key in request})
+        return {"stored": is_free, "cancelling": task.is_cancelling}
+
+    def _checkpoints(self, task: MemoryTask, request: Json) -> Json:
+        start = int(request.get("cursor", 0))
+        end = start + PAGE_ENTRIES
+        return {
+            "checkpoints": [task.checkpoints[name] for name in sorted(task.checkpoints)[start:end]],
+            "approvals": task.approvals,
+            "rejections": task.rejections,
+            "next_cursor": str(end) if end < len(task.checkpoints) else None,
+        }
+
+    def _poll(self, task: MemoryTask, lease: str, name: str) -> None:
+        """Time passes while an agent works beside a wait, so that a delay can end a race with a hung checkpoint."""
+        cluster = self.cluster
+        start = cluster.now
+        if not cluster.changed.wait_for(
+            lambda: lease not in cluster.leases or task.is_ready(name, cluster.now), POLL_SECONDS
+        ):
+            cluster.advance_to(start + POLL_SECONDS)
+
+    def _wait(self, task: MemoryTask, request: Json) -> Json:
+        name = request["name"]
+        known = task.checkpoints.get(name)
+        if known and "pending" not in known:
+            return {"ready": True, "value": known.get("value"), "seconds_left": None}
+        if name not in task.waits:
+            self.store(task, request, {"pending": True})
+            task.waits[name] = self._new_wait(task, request)
+        left = task.waits[name].deadline - self.cluster.now
+        outcome = task.outcome_of(task.waits[name], self.cluster.now)
+        if outcome and request["take"]:
+            if outcome["kind"] == "message":
+                task.mailbox.remove(outcome)
+            self.store(task, request, {"value": outcome})
+        return {"ready": bool(outcome), "value": outcome, "seconds_left": left if left < math.inf else None}
+
+    def _new_wait(self, task: MemoryTask, request: Json) -> PendingWait:
+        deadline = self.cluster.now + request.get("seconds", math.inf)
+        if "until" in request:
+            deadline = datetime.datetime.fromisoformat(request["until"].replace("Z", "+00:00")).timestamp()
+        ids = request.get("children", [])
+        if unknown := set(ids) - task.children.keys():
+            raise _refusal(f"{min(unknown)} is not a child of this task")
+        children = [task.children[task_id] for task_id in ids]
+        return PendingWait(request.get("topics", []), children, not request.get("any"), deadline)
+
+    def _spawn(self, task: MemoryTask, request: Json) -> Json:
+        agent = request["task"]["task_type"]
+        if agent not in self.cluster.definitions:
+            raise _refusal(f"the test has no agent {agent}; register one with Environment.add")
+        if task.is_cancelling and not request["detached"]:
+            raise _refusal("a cancelled task can start only detached children")
+        child = self.cluster.submit(agent, **request["task"])
+        child.parent = task
+        child.is_detached = request["detached"]
+        task.children[child.id] = child
+        self.store(task, request, {"value": {"task_id": child.id}})
+        return task.checkpoints[request["name"]]
+
+    def _children(self, task: MemoryTask, request: Json) -> Json:
+        return {"tasks": [task.children[task_id].document() for task_id in request["task_ids"]]}
+
+    def _fail(self, task: MemoryTask, error: Json) -> None:
+        for name in error.get("forget", []):
+            if task.checkpoints.get(name, {}).pop("error", None):
+                task.checkpoints[name]["pending"] = True
+        task.failures += 1
+        task.traceback = error["traceback"]
+        task.retry_after_seconds = error.get("retry_after_seconds")
+        if error["retry"] and task.failures < task.fields.get("max_attempts", DEFAULT_ATTEMPTS):
+            self.cluster.move(task, "queued")
+        else:
+            self.cluster.finish(task, "cancelled" if task.is_cancelling else "failed", error["message"])
+
+
+def _refusal(detail: str) -> APIError:
+    return APIError(422, {"type": "validation", "detail": detail})
