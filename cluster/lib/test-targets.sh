@@ -19,7 +19,7 @@ install_target_python() {
 # Each target has its own process, so that its servers, signals and exit tests cannot affect another, and a timeout, so
 # that a hanging test cannot hide the other results. usage: run_target TARGET PATTERN [ARGUMENT...]
 run_target() {
-  local minutes=30 code=0 tests_per_core=8
+  local minutes=30 code=0 tests_per_core=8 log="$test_logs/$1${2:+.filtered}.full.log"
   [ "$1" != RaftSimulationTests ] || minutes=60
   # One of these tests runs up to three nodes.
   [ "$1" != AmasTests ] || tests_per_core=3
@@ -28,14 +28,14 @@ run_target() {
   env -u AMAS_TEST_TARGETS NO_COLOR=1 SWT_EXPERIMENTAL_MAXIMUM_PARALLELIZATION_WIDTH=$((tests_per_core * $(nproc))) \
     timeout --foreground --kill-after=10 "${minutes}m" \
     .build/debug/amasPackageTests.xctest --testing-library swift-testing --filter "^$1\\.${2:+.*($2)}" "${@:3}" \
-    >"$test_logs/$1.full.log" 2>&1 || code=$?
-  report_target "$1" $code
+    >"$log" 2>&1 || code=$?
+  report_target "$1" $code "$log"
   return $code
 }
 
-# usage: report_target TARGET EXIT_CODE
+# usage: report_target TARGET EXIT_CODE LOG
 report_target() {
-  local log="$test_logs/$1.full.log"
+  local log=$3
   if [ "$2" = 0 ]; then
     # The total, skipped tests, and the statistics that some tests print.
     grep -E '^PII |^contract: | through the API: |^[0-9]+ plans, |" skipped: |Test run with' "$log"
