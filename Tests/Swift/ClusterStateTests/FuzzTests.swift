@@ -42,6 +42,54 @@ struct FuzzTests {
         try run(seed: seed, entries: 12_500 * Fuzz.factor, checkingEach: 500, restoringEach: 2_500)
     }
 
+    @Test("tasks that wait, get messages and start children keep every invariant", arguments: Fuzz.seeds(1...4))
+    func waits(seed: UInt64) throws {
+        var generator = CommandGenerator(seed: seed)
+        var random = SeededGenerator(seed: seed &+ 1)
+        var cluster = try Cluster.withJournal(settings: .with { $0.tasksPerUser = seed.isMultiple(of: 2) ? 3 : 0 })
+        try cluster.request(.defining("careful", graceSeconds: 30))
+        var outcomes: Set<WaitOutcomeCode> = []
+        for step in 0..<1_000 * Fuzz.factor {
+            let state = cluster.state
+            let job = Array(state.leasedJobs).randomElement(using: &random)
+            let live = state.tasks(tenant: "default", limit: .max) { !$0.status.isTerminal }.tasks
+            let task = live.randomElement(using: &random)
+            switch random.below(100) {
+            case 0..<30 where live.count < 6:
+                try cluster.submit("t\(step)") { spec in
+                    spec.steps = TaskSpec.steps(1 + random.below(2))
+                    generator.addWorkerFields(to: &spec)
+                    spec.steps[0].agent = random.chance(50) ? "careful" : "plain"
+                    spec.budgetMicroUsd = 50
+                }
+            case 0..<30: try cluster.request(generator.workerCommand(state))
+            case 30..<40: _ = try cluster.claim("q\(random.below(2))") { $0.isProtocolTwo = true }
+            case 40..<46: try cluster.cancel(task?.key.id ?? "none")
+            case 46..<49: try cluster.decide(task?.key.id ?? "none", random.chance(50))
+            case 49..<58:
+                guard let id = live.first(where: { $0.assignment != nil })?.key.id else { continue }
+                try cluster.complete(id, step: UInt32(random.below(2)))
+                if try cluster.park(id).rejection == nil, try cluster.node(of: id) != nil {
+                    try cluster.finish(id, .failed)
+                }
+            case 58..<66:
+                try cluster.persistAll()
+                cluster.pass(milliseconds: random.chance(20) ? 600_000 : 10_000)
+                try cluster.fireAllTimers()
+            case 66: try cluster.restart()
+            case 67..<75:
+                let recipient = job?.task ?? task
+                try cluster.request(.sending("text", on: "t\(random.below(2))", to: recipient?.key.id ?? "none"))
+            default: try cluster.request(generator.waitCommand(state, job))
+            }
+            Invariants.check(cluster.state, "AMAS_FUZZ_SEED=\(seed) step \(step)")
+            guard let job else { continue }
+            outcomes.formUnion(
+                cluster.state.checkpoints(of: job.task.key, step: job.record.step).map(\.record.wait.outcomeCode))
+        }
+        #expect(outcomes.isSuperset(of: [.message, .timeout]), "seed \(seed)")
+    }
+
     /// The first replica sees every entry. The second is a restored snapshot that follows for as long as `following`
     /// entries: so what it computed anew from the tables is compared with what the first kept up to date.
     private func run(seed: UInt64, entries: Int, checkingEach: Int, restoringEach: Int, following: Int = 300) throws {

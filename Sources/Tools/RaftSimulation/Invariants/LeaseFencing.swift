@@ -9,6 +9,7 @@ struct LeaseFencing {
     private var live: Set<Data> = []
     private var checkpointed: Set<String> = []
     private var completed: Set<String> = []
+    private var emitted: Set<String> = []
     private var parents: Set<String> = []
     private var recipients: Set<String> = []
     private var finished: Set<String> = []
@@ -41,6 +42,10 @@ struct LeaseFencing {
         case (.jobReported(let job), .rejected(.fenced)):
             try require(!live.contains(job.leaseSha256), "a live lease is refused")
             return .staleLeaseRefused
+        case (.streamsWritten(let batch), .done(let count)):
+            let holder = batch.writes[0].holder
+            let isFirst = live.contains(holder.leaseSha256) && emitted.insert(holder.taskID).inserted
+            try require(isFirst == (count == 1), "an item of a stream is lost or doubled")
         case (.messageSent(let message), .task): recipients.insert(message.taskID)
         case (.childSpawned(let spawn), .done(let count)):
             try require(live.contains(spawn.holder.leaseSha256), "an ended lease starts a child")

@@ -1,8 +1,9 @@
 import ClusterState
+import FoundationEssentials
 import Raft
 import SwiftProtobuf
 
-// Some of the workers' tasks get a message, start a child, join it and receive the message. Each process proposes a
+// Some of the workers' tasks emit an item, get a message, start a child, join it and receive the message. Each process proposes a
 // message and a child of its own, so the log has to choose.
 extension Process {
     private static let topic = "topic"
@@ -10,6 +11,7 @@ extension Process {
     /// Nil when the step can complete.
     func nextDurableCall(_ holder: StepHolder, of key: TaskKey) -> Command.OneOf_Body? {
         guard let task = machine.task(key), task.record.createdRevision.isMultiple(of: 3) else { return nil }
+        if machine.streamEnd(of: key) == 0 { return item(by: holder) }
         let unique = "\(id)-\(boot.rawValue)-\(proposals.next)"
         guard let child = machine.checkpoint("spawn", of: key, step: 0)?.child else {
             return machine.mailbox(of: key).isEmpty
@@ -17,6 +19,15 @@ extension Process {
         }
         return wait("join", .with { $0.children = [child.taskID] }, holder, task)
             ?? wait("receive", .with { $0.topics = [Self.topic] }, holder, task)
+    }
+
+    private func item(by holder: StepHolder) -> Command.OneOf_Body {
+        var write = StreamWrite()
+        write.holder = holder
+        write.part = "part"
+        write.values = Data("\(id)\n".utf8)
+        write.ends = true
+        return .streamsWritten(.with { $0.writes = [write] })
     }
 
     private func message(_ text: String, to key: TaskKey) -> Command.OneOf_Body {

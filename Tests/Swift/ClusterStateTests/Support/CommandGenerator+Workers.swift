@@ -20,6 +20,7 @@ extension CommandGenerator {
     mutating func workerCommand(_ state: ClusterState) -> Command.OneOf_Body {
         let job = Array(state.leasedJobs).randomElement(using: &random)
         if state.supportsTeams, random.chance(12) { return sharingCommand(state) }
+        if state.keepsJournal, random.chance(15) { return waitCommand(state, job) }
         if state.keepsJournal, random.chance(25), let command = journalCommand(state, job) { return command }
         if random.chance(job == nil ? 70 : 15) {
             var claim = JobsClaimed()

@@ -59,6 +59,11 @@ enum Invariants {
             "job counts", kept.jobs.counts.elementsEqual(right.jobs.counts) { $0.key == $1.key && $0.value == $1.value }
         )
         compare("job resumptions", kept.timers.jobResumptions.elementsEqual(right.timers.jobResumptions))
+        compare("timeouts", kept.waits.timeouts.elementsEqual(right.waits.timeouts))
+        compare("descendants", kept.waits.descendants.elementsEqual(right.waits.descendants))
+        compare("reserving", kept.waits.reserving.elementsEqual(right.waits.reserving))
+        compare("key holders", kept.waits.keyHolders.elementsEqual(right.waits.keyHolders))
+        compare("suspended steps", kept.waits.suspendedSteps == right.waits.suspendedSteps)
         compare("dependents", kept.dependents.elementsEqual(right.dependents))
         compare("assigned", kept.assigned.elementsEqual(right.assigned))
         compare("permit waits", kept.permitWaits.elementsEqual(right.permitWaits))
@@ -120,7 +125,9 @@ enum Invariants {
                     || record.isRestoring || !record.revocation.isEmpty)
             let places = [
                 queued.contains(key), onNode.contains(key), isWaiting, record.status == .waitingApproval,
-                record.status.isTerminal, record.routeCode == .withWorkers && !record.jobs.isEmpty,
+                record.status.isTerminal,
+                record.routeCode == .withWorkers
+                    && (!record.jobs.isEmpty || !record.suspensions.isEmpty || record.cancelAt != 0),
             ]
             if places.count(where: { $0 }) != 1 { problems.append("\(key) is in \(places)") }
             if waiting.contains(key) != !record.unmet.isEmpty { problems.append("\(key) waits for nothing") }
@@ -163,7 +170,9 @@ enum Invariants {
             bytes += Int(record.stream.storedBytes)
             if bytes != Int(record.storedBytes) { problems.append("\(key) miscounts its bytes") }
             if record.persistedRevision > record.revision { problems.append("\(key) is persisted ahead") }
-            if (record.evictAt != 0) != record.isRetained { problems.append("\(key) has the wrong eviction") }
+            if (record.evictAt != 0) != (record.isRetained && !state.hasUnfinishedDescendants(key)) {
+                problems.append("\(key) has the wrong eviction")
+            }
             let held =
                 [state.tables.specs.rows[key]?.isPacked, state.tables.results.rows[key]?.isPacked]
                 + state.stepRows(of: key).map { $0.value.isPacked }
@@ -183,6 +192,15 @@ enum Invariants {
             if record.status == .waitingApproval {
                 if awaited.isEmpty { problems.append("\(key) waits for nobody") }
                 if record.nodeID != 0 { problems.append("\(key) waits and has a node") }
+            }
+            for suspension in record.suspensions {
+                let waits = suspension.names.compactMap { state.checkpoint($0, of: key, step: suspension.step)?.wait }
+                if waits.count < suspension.names.count
+                    || waits.contains(where: { state.outcome(of: $0, key, record, atWall: 0) != nil })
+                {
+                    problems.append("\(key) has missed the end of a wait")
+                }
+                if record.job(ofStep: suspension.step) != nil { problems.append("\(key) offers a suspended step") }
             }
             guard !record.approvals.isEmpty else { continue }
             let plan = state.spec(of: key).steps

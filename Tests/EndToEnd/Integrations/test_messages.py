@@ -1,0 +1,42 @@
+"""Rules that send a message to a waiting task."""
+
+import webhooks
+from harness import NODES, unique
+from mocks.slack import Slack
+
+THREAD = "slack:{{event.thread_ts}}"
+
+
+def test_the_replies_of_a_slack_thread_reach_its_task_once_and_in_order(amas, start):
+    mock = start(Slack)
+    integration = amas.connect(mock)
+    agent = unique("chat_")
+    amas.api("POST", "/agents", {"name": agent, "queue": agent})
+    amas.rule(
+        integration["name"],
+        ["app_mention"],
+        message={"concurrency_key": THREAD, "topic": "chat", "value": {"text": "{{event.text}}"}},
+        task={"title": "{{event.text}}", "task_type": agent, "concurrency_key": THREAD},
+    )
+    for thread, text in [("1.1", "first"), ("2.2", "second"), ("1.1", "a"), ("2.2", "b"), ("1.1", "c")]:
+        payload = webhooks.mention(text)
+        payload["event"]["thread_ts"] = thread
+        for node in NODES:
+            webhooks.slack(mock.webhook_secret, payload).deliver(amas, integration, node)
+    amas.settle()
+    received = {}
+    for task in amas.api("GET", f"/tasks?task_type={agent}&consistency=strong")["tasks"]:
+        entries = amas.api("GET", f"/tasks/{task['task_id']}/journal?kind=message&consistency=strong")["entries"]
+        received[task["title"].split()[-1]] = [entry["value"]["text"].split()[-1] for entry in entries]
+        amas.api("POST", f"/tasks/{task['task_id']}/cancel")
+    assert received == {"first": ["a", "c"], "second": ["b"]}
+
+
+def test_a_message_without_a_recipient_fails_its_firing(amas, start):
+    mock = start(Slack)
+    integration = amas.connect(mock)
+    amas.rule(integration["name"], ["app_mention"], message={"task_id": "{{event.text}}", "topic": "chat", "value": 1})
+    webhooks.slack(mock.webhook_secret, webhooks.mention("no task")).deliver(amas, integration)
+    amas.settle()
+    (firing,) = amas.events(integration)[0]["firings"]
+    assert firing["outcome"] == "failed" and "no unfinished task" in firing["error"]
