@@ -16,12 +16,14 @@ from .errors import (
     Unavailable,
 )
 from .outcome import Result
+from .streams import AsyncStream, Stream, StreamItem, Transcript
 from .worker import Worker
 
 __all__ = [
     "APIError",
     "AccessDenied",
     "Approval",
+    "AsyncStream",
     "Cancelled",
     "Checkpoint",
     "Client",
@@ -34,8 +36,11 @@ __all__ = [
     "RetryLater",
     "RetryPolicy",
     "Selected",
+    "Stream",
+    "StreamItem",
     "Task",
     "TaskFailed",
+    "Transcript",
     "Unavailable",
     "Worker",
     "current",

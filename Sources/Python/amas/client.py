@@ -1,7 +1,9 @@
 """Submits and follows tasks."""
 
+import asyncio
 import contextlib
 import functools
+import http.client
 import json
 import math
 import os
@@ -16,6 +18,7 @@ from urllib.parse import quote, urlencode
 from ._json import encode
 from ._transport import CONNECTION_ERRORS, Transport, within
 from .errors import Error
+from .streams import AsyncStream, Pages, Stream
 
 FINISHED: frozenset[str] = frozenset({"completed", "failed", "cancelled"})
 FINAL_EVENTS: frozenset[str] = frozenset(f"task_{status}" for status in FINISHED)
@@ -25,6 +28,8 @@ LONG_POLL_SECONDS: int = 10
 # A node that has too many waiting requests responds at once.
 SHORTEST_POLL_SECONDS: float = 0.2
 STREAM_IDLE_SECONDS: float = 45
+# A node sends a heartbeat every 2 s in a task's stream.
+ITEMS_IDLE_SECONDS: float = 7
 UPLOAD_SECONDS: float = 70
 
 
@@ -217,6 +222,24 @@ class Client:
                 return
             time.sleep(SHORTEST_POLL_SECONDS)
 
+    def stream(self, task_id: str, offset: int = 0) -> Stream:
+        """What the task's agents emit, from this offset until the task finishes. It reconnects by itself."""
+        return Stream(self._pages(task_id, offset))
+
+    def astream(self, task_id: str, offset: int = 0) -> AsyncStream:
+        """`stream` for `async for`."""
+        return AsyncStream(self._pages(task_id, offset))
+
+    def send(self, task_id: str, topic: str, value: object, idempotency_key: str | None = None) -> None:
+        """Adds a message to the task's mailbox once, however often the request is repeated."""
+        path = f"{_path(task_id)}/messages"
+        body = encode({"topic": topic, "value": value})
+        headers = {"Idempotency-Key": idempotency_key or uuid.uuid4().hex}
+        self._transport.call("POST", path, body, headers, timeout=REQUEST_SECONDS, retry=within(self._retry_seconds))
+
+    async def asend(self, task_id: str, topic: str, value: object, idempotency_key: str | None = None) -> None:
+        await asyncio.to_thread(self.send, task_id, topic, value, idempotency_key)
+
     def upload(self, source: str | os.PathLike[str] | bytes, *, name: str | None = None) -> str:
         """Uploads a file or bytes, and returns `upload:ID` for a task's `target`."""
         body = source if isinstance(source, bytes) else Path(source)
@@ -230,6 +253,23 @@ class Client:
         retry = within(self._retry_seconds)
         upload = self._transport.call("POST", path, body, headers, timeout=UPLOAD_SECONDS, retry=retry)
         return f"upload:{upload['upload_id']}"
+
+    def _pages(self, task_id: str, offset: int) -> Pages:
+        """Yields an empty page for a heartbeat, so that no read blocks for long."""
+        cursor = str(offset)
+        headers = {"Accept": "text/event-stream"}
+        while True:
+            path = f"{_path(task_id)}/stream?{urlencode({'consistency': 'strong', 'from': cursor})}"
+            retry = within(self._retry_seconds)
+            response = self._transport.stream(path, headers, timeout=ITEMS_IDLE_SECONDS, retry=retry)
+            with response, contextlib.suppress(*CONNECTION_ERRORS):
+                for message in _messages(_lines(response)):
+                    page = json.loads(message.get("data", "{}"))
+                    cursor = page.get("cursor", cursor)
+                    yield page
+                    if "status" in page:
+                        return
+            time.sleep(SHORTEST_POLL_SECONDS)
 
     def _submit(
         self,
@@ -271,8 +311,17 @@ def _poll_seconds(deadline: float) -> int:
     return int(max(0, min(LONG_POLL_SECONDS, deadline - time.monotonic())))
 
 
+def _lines(response: http.client.HTTPResponse) -> Iterator[bytes]:
+    """Much cheaper than iterating over a chunked response."""
+    rest = b""
+    while piece := response.read1():
+        *lines, rest = (rest + piece).split(b"\n")
+        for line in lines:
+            yield line + b"\n"
+
+
 def _messages(lines: Iterable[bytes]) -> Iterator[dict[str, str]]:
-    """Parses server-sent events, and drops an incomplete last one."""
+    """Parses server-sent events, and drops an incomplete last one. A heartbeat is an empty message."""
     message: dict[str, str] = {}
     for line in lines:
         if not line.endswith(b"\n"):
@@ -281,6 +330,6 @@ def _messages(lines: Iterable[bytes]) -> Iterator[dict[str, str]]:
         value = value.removeprefix(" ")
         if name:
             message[name] = f"{message[name]}\n{value}" if name == "data" and name in message else value
-        elif not colon and message:
+        elif not colon:
             yield message
             message = {}

@@ -108,6 +108,8 @@ package struct EmitRoute: RouteGroup, RequestHandler {
     private func writes(of call: Call) throws(Problem) -> [EmittedWrite] {
         var bounds = limits.json
         bounds.takesNUL = true
+        // The size of the body is limit enough, and a batch can have many small values.
+        bounds.values = max(bounds.values, StreamLimits.writeBytes / 2)
         let body: JSONNode
         do throws(JSONError) {
             body = try JSONReader.read(call.body, limits: bounds)

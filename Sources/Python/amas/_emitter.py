@@ -1,0 +1,211 @@
+"""Divides what an agent emits into parts that have the same names in every replay.
+
+A part is what one branch emits between two of its calls. It ends just before something that follows it is stored. The
+cluster ignores a replay's items for a part that has ended, and discards the other parts when the step starts again.
+"""
+
+import sys
+from dataclasses import dataclass
+from typing import TYPE_CHECKING
+
+from ._branches import UNKNOWN, Branch, is_on_event_loop, tick
+from ._call import Call
+from ._lease import checked_json
+from ._sender import Outbox, Part
+from .errors import NonRetryableError
+
+if TYPE_CHECKING:
+    from ._attempt import Attempt
+
+ITEM_BYTES: int = 64 << 10
+# A longer string becomes several items. A character takes at most six bytes of JSON.
+ITEM_CHARACTERS: int = 10_000
+# With more unsent bytes, `emit` waits.
+BACKLOG_BYTES: int = 1 << 20
+# `emit` cannot wait on an event loop, so it fails at this size.
+LOOP_BACKLOG_BYTES: int = 64 << 20
+
+
+@dataclass(eq=False, slots=True)
+class _Segment:
+    """A part that has not ended, and its place in the agent."""
+
+    part: Part
+    branch: Branch
+    # The call before it. If that runs again, the agent may emit something else here.
+    previous: Call | None
+    starts_in_handler: bool
+    last_emitted: int = 0
+
+
+class Emitter:
+    """The attempt's lock guards it."""
+
+    def __init__(self, attempt: "Attempt") -> None:
+        self._attempt: Attempt = attempt
+        # Created by the first item.
+        self._outbox: Outbox | None = None
+        self._segments: list[_Segment] = []
+        # The segment that takes each branch's next item.
+        self._current: dict[Branch, _Segment] = {}
+        # Only the next try of a checkpoint reaches a part twice in one attempt.
+        self._versions: dict[str, int] = {}
+        self._ended: set[str] = set()
+
+    @property
+    def is_backlogged(self) -> bool:
+        self._check()
+        return self._outbox is not None and self._outbox.size > BACKLOG_BYTES
+
+    def emit(self, value: object) -> None:
+        """Does not block."""
+        lease = self._attempt.lease
+        encoded = lease.redact(checked_json(value, "an emitted item").decode()).encode()
+        if len(encoded) > ITEM_BYTES:
+            self._emit_in_pieces(value, len(encoded))
+            return
+        branch = _known(self._attempt.branch())
+        with lease.lock:
+            self._check()
+            outbox = self._outbox = self._outbox or Outbox(lease)
+            if outbox.size > LOOP_BACKLOG_BYTES:
+                raise NonRetryableError("the agent emits faster than the cluster accepts; use await ctx.aemit(...)")
+            segment = self._current.get(branch)
+            if not segment or _has_submitted_job(segment):
+                segment = self._open(branch, outbox)
+            segment.last_emitted = tick()
+            if segment.part.identity not in self._ended:
+                outbox.add(segment.part, encoded)
+
+    def note_call(self, call: Call, is_approval: bool = False) -> None:
+        """Starts a new part after a checkpoint, a wait or an approval request. The caller holds the lock."""
+        call.is_unwinding = sys.exc_info()[1] is not None
+        branch = call.branch
+        kind = "approval" if is_approval else "checkpoint"
+        branch.place = kind, call.options.name, branch.count(("stream", kind, call.options.name))
+        if not is_approval:
+            branch.last_call = call
+        if not self._outbox:
+            return
+        self._close(branch)
+        while branch.parent and branch.parent.level is branch.level:
+            # What a parent has emitted before it started this branch comes before this branch's checkpoints.
+            segment = self._current.get(branch.parent)
+            if segment and segment.last_emitted < branch.started:
+                self._close(branch.parent)
+            branch = branch.parent
+        if is_approval:
+            self._end_before(call, self._outbox, is_wait=True)
+
+    def commit_before(self, call: Call, is_wait: bool = False) -> None:
+        """Blocks until the cluster has the items that a replay would no longer emit once this call is stored."""
+        if outbox := self._outbox:
+            with self._attempt.lease.lock:
+                self._end_before(call, outbox, is_wait)
+            outbox.flush()
+            if outbox.failure:
+                self._attempt.suspend(outbox.failure)
+
+    def restart(self, call: Call) -> None:
+        """Discards the unfinished items of a checkpoint before its next try. The caller holds the lock."""
+        for segment in [each for each in self._segments if call in each.branch.enclosing_calls()]:
+            identity = segment.part.identity
+            version = self._versions[identity] = self._versions.get(identity, 0) + 1
+            self._segments.remove(segment)
+            self._current.pop(segment.branch, None)
+            empty = Part(self._attempt.lease, identity, version)
+            empty.may_continue = False
+            if self._outbox:
+                self._outbox.replace(segment.part, empty)
+
+    def finish(self) -> Exception | None:
+        """Blocks until the cluster has all items. Returns the error if it has rejected one."""
+        if not (outbox := self._outbox):
+            return None
+        with self._attempt.lease.lock:
+            is_paused = isinstance(self._attempt.suspension, dict)
+            for segment in self._segments:
+                branch = segment.branch
+                if is_paused and branch.is_finished and not branch.has_failed and not branch.level.call:
+                    self._end(segment, outbox, _stored(segment.previous))
+                outbox.release(segment.part)
+            self._segments = []
+        outbox.flush()
+        return outbox.failure
+
+    def _check(self) -> None:
+        self._attempt.check()
+        if self._outbox and self._outbox.failure:
+            self._attempt.suspend(self._outbox.failure)
+
+    def _emit_in_pieces(self, value: object, size: int) -> None:
+        if not isinstance(value, str):
+            raise NonRetryableError(f"an emitted item has {size} bytes of JSON; the limit is {ITEM_BYTES}. Split it.")
+        text = self._attempt.lease.redact(value)
+        for start in range(0, len(text), ITEM_CHARACTERS):
+            self.emit(text[start : start + ITEM_CHARACTERS])
+
+    def _open(self, branch: Branch, outbox: Outbox) -> _Segment:
+        self._close(branch)
+        lineage = branch.lineage()
+        for other in self._current.values():
+            # Held items must not be overtaken by those that follow them in the program.
+            if other.branch.is_finished or (other.branch in lineage and other.last_emitted < branch.started):
+                outbox.release(other.part)
+        self._current = {each: segment for each, segment in self._current.items() if not each.is_finished}
+        identity = repr((branch.level.prefix, branch.path, branch.place, branch.count(("part", branch.place))))
+        previous = next((each.last_call for each in lineage if each.level is branch.level and each.last_call), None)
+        part = Part(self._attempt.lease, identity, self._versions.get(identity, 0))
+        segment = self._current[branch] = _Segment(part, branch, previous, sys.exc_info()[1] is not None)
+        if identity not in self._ended:
+            self._segments.append(segment)
+        return segment
+
+    def _close(self, branch: Branch) -> None:
+        if (segment := self._current.pop(branch, None)) and self._outbox:
+            self._outbox.release(segment.part)
+
+    def _end_before(self, call: Call, outbox: Outbox, is_wait: bool) -> None:
+        followers = {each.branch.level: each for each in (call, *call.branch.enclosing_calls())}
+        remaining = []
+        for segment in self._segments:
+            follower = followers.get(segment.branch.level)
+            if call in segment.branch.enclosing_calls():
+                self._end(segment, outbox, [call.name])
+            elif follower and self._precedes(segment, follower, is_wait):
+                own = [call.name] if follower is call and not is_wait else []
+                self._end(segment, outbox, _stored(segment.previous) + own)
+            else:
+                remaining.append(segment)
+        self._segments = remaining
+
+    def _precedes(self, segment: _Segment, call: Call, is_wait: bool) -> bool:
+        # An exception may have cut the segment short, and may yet end the attempt.
+        may_be_cut = call.is_unwinding and not segment.starts_in_handler and not is_wait
+        if call.started < segment.last_emitted or may_be_cut:
+            return False
+        if segment.branch.is_finished and call.branch in segment.branch.lineage():
+            return True
+        return self._current.get(segment.branch) is not segment and segment.branch in call.branch.lineage()
+
+    def _end(self, segment: _Segment, outbox: Outbox, checkpoints: list[str]) -> None:
+        self._ended.add(segment.part.identity)
+        if self._current.get(segment.branch) is segment:
+            del self._current[segment.branch]
+        outbox.end(segment.part, checkpoints)
+
+
+def _known(branch: Branch) -> Branch:
+    return branch.level.root if branch.path == UNKNOWN else branch
+
+
+def _has_submitted_job(segment: _Segment) -> bool:
+    """A job's first call races with the next item, so the submission itself ends the part."""
+    child = segment.branch.last_child
+    if not child or child.started < segment.last_emitted:
+        return False
+    return not child.is_task and not child.is_shared and not is_on_event_loop()
+
+
+def _stored(call: Call | None) -> list[str]:
+    return [call.name] if call and (call.is_stored or (call.entry and not call.entry.is_pending)) else []
