@@ -10,6 +10,7 @@ from ._activity import Activity
 from ._branches import Branch, Inside, Level, current_branch
 from ._call import Call
 from ._caught import CaughtErrors
+from ._emitter import Emitter
 from ._failures import SpreadingFailures
 from ._history import History
 from ._lease import Lease
@@ -37,6 +38,7 @@ class Attempt:
         self.caught: CaughtErrors = CaughtErrors()
         self.failures: SpreadingFailures = SpreadingFailures()
         self.lines: LogBuffer = LogBuffer(lease)
+        self.stream: Emitter = Emitter(self)
         self.top: Level = Level(self, None)
         self.activity: Activity = Activity(self.top)
         self.running: set[Call] = set()

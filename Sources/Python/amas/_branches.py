@@ -73,6 +73,10 @@ class Branch:
         # The call that waits for other branches: for its name, or for its turn to return.
         self.waiting: Call | None = None
         self.counts: dict[Hashable, int] = {}
+        # Where the branch is, for the parts of the stream.
+        self.place: tuple[str, str, int] | None = None
+        self.last_call: Call | None = None
+        self.last_child: Branch | None = None
 
     def count(self, key: Hashable) -> int:
         """Numbers the calls with this key from 1."""
@@ -92,6 +96,7 @@ class Branch:
             child = Branch(self.level, self, path, _digest(self.shape + function))
             self.level.branches[path] = child
         child.is_shared = self.is_shared
+        self.last_child = child
         child.is_compensating = is_compensating(self)
         return child
 

@@ -120,6 +120,9 @@ class Call:
         self.cancel: Callable[[], object] | None = None
         self.is_cancelled: bool = False
         self.has_returned: bool = False
+        self.is_stored: bool = False
+        # True for a call from an `except` or `finally` clause during an exception.
+        self.is_unwinding: bool = False
 
     def discount_mutations(self) -> None:
         """A replay skips the function, so a list or a counter that the function changes will differ there."""

@@ -42,6 +42,7 @@ class Steps:
             raise invalid_name("")
         level = call.branch.level
         with self._attempt.lease.lock:
+            self._attempt.stream.note_call(call)
             if not level.checkpoints:
                 names = self._attempt.history.checkpoints
                 level.checkpoints = Matcher(level, names)
@@ -259,6 +260,7 @@ class Steps:
                     self.store.discard_deferred(call)
                     attempt.history.checkpoints.rewind(f"{call.name}/")
                     attempt.history.requests.rewind(f"{call.name}/")
+                    attempt.stream.restart(call)
                     return
             yield min(max(remaining, POLL_SECONDS), 10 * POLL_SECONDS)
 

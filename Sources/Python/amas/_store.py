@@ -142,6 +142,7 @@ class Store:
             "started": call.started_seconds,
         }
         fields |= {"task": child.task, "detached": child.is_detached}
+        self._attempt.stream.commit_before(call)
         try:
             value = self._attempt.lease.post("spawn", fields, f"the child of type {child.task['task_type']!r}")["value"]
         except NonRetryableError:
@@ -195,6 +196,7 @@ class Store:
         fields = {"name": call.name, "call": identity.to_text(), "started": call.started_seconds, **content}
         if "pending" not in content:
             fields["ended"] = lease.elapsed()
+            self._attempt.stream.commit_before(call)
         try:
             encoded = ("value", value) if value else None
             response = lease.post("checkpoint", fields, f"checkpoint {call.name!r}", encoded)
@@ -213,6 +215,7 @@ class Store:
         with self._attempt.lease.lock:
             if value:
                 self._attempt.caught.note_value(call)
+            call.is_stored |= "pending" not in content
             is_late = "pending" in content and call.name in self._attempt.history.checkpoints.entries
             if call.is_inside_retry and not is_late:
                 stored = {"value": json.loads(value)} if value else content

@@ -145,6 +145,7 @@ class Waits:
         if attempt.lease.should_release:
             attempt.suspend(RELEASE)
         self._steps.store.prepare(wait.call)
+        attempt.stream.commit_before(wait.call, is_wait=True)
         try:
             response = self._post(wait, take, seconds=0)
         except (NonRetryableError, Error) as error:

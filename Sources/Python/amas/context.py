@@ -1,5 +1,6 @@
 """What an agent's function receives."""
 
+import asyncio
 import functools
 import io
 import math
@@ -14,8 +15,8 @@ from pathlib import Path
 from typing import Any, ParamSpec, TypeVar, cast
 
 from . import _approvals, _cancellation, _operations, _uploads
-from ._attempt import Attempt
-from ._branches import Branch, current_branch
+from ._attempt import POLL_SECONDS, Attempt
+from ._branches import Branch, current_branch, is_on_event_loop
 from ._call import Call
 from ._conditions import When, seconds_of
 from ._fingerprint import Opaque
@@ -122,6 +123,21 @@ class Context(Opaque):
         """Does not block: the next heartbeat carries the latest report."""
         text = {"message": clean(message, PROGRESS_BYTES)} if message else {}
         self._lease.progress = {"percent": int(max(0, min(100, percent))), **text}
+
+    def emit(self, value: object) -> None:
+        """Adds a JSON value to the task's stream. It waits only if the cluster is far behind, and never on an event loop.
+
+        A replay does not repeat the items of finished work, and a new attempt discards the others.
+        """
+        while self._attempt.stream.is_backlogged and not is_on_event_loop():
+            self._lease.ended.wait(POLL_SECONDS)
+        self._attempt.stream.emit(value)
+
+    async def aemit(self, value: object) -> None:
+        """`emit` for an async agent that may produce items faster than the cluster accepts them."""
+        while self._attempt.stream.is_backlogged:
+            await asyncio.sleep(POLL_SECONDS)
+        self._attempt.stream.emit(value)
 
     def step(
         self,

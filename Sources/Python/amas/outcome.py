@@ -44,7 +44,7 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
             return False
         attempt.is_reported = True
     attempt.lease.check()
-    suspension = attempt.suspension
+    suspension = attempt.stream.finish() or attempt.suspension
     try:
         if suspension is None:
             _succeed(attempt, value)
