@@ -41,7 +41,8 @@ def request(
         with attempt.lease.lock:
             attempt.caught.note_value(call)
         if "approved_by" not in decision:
-            raise Rejected(call.name, decision["rejected_by"] or None, decision["reason"] or "", decision["timed_out"])
+            user = None if decision["timed_out"] else decision["rejected_by"]
+            raise Rejected(call.name, user, decision["reason"] or "", decision["timed_out"])
         return decision
     if attempt.lease.is_cancelling:
         # No user can decide it any more, so a replay also ends up here.

@@ -1,4 +1,4 @@
-"""Random agents with branches, loops, nesting, caught errors and approvals, and the world on which they have effects.
+"""Random agents with branches, loops, nesting, caught errors, waits and children, and the world of their effects.
 
 A program is a tree of lists: [KIND, LABEL, ...]. Few names are used, so that most of them repeat.
 """
@@ -19,20 +19,51 @@ NAMES = ["fetch", "send"]
 # How a call tells its function what to do. With "hidden", all calls look the same.
 STYLES = ["argument", "dataclass", "lambda", "hidden"]
 LEAVES = ["effect", "effect", "fallback", "retry loop", "retry policy", "approval"]
+WAITS = ["delay", "receive", "timeout", "children", "race", "rejection"]
 COMPOSITES = ["sequence", "loop", "nested", "parallel", "parallel", "group", "pool", "as completed"]
 JITTER_SECONDS = 0.002
+WAIT_SECONDS = 0.03
 
 
-def generate(seed):
+def generate(seed, has_waits=False):
     choices, labels = random.Random(seed), itertools.count()
 
     def node(depth):
         kind = choices.choice(COMPOSITES if depth == 0 else LEAVES if depth == 3 else LEAVES + COMPOSITES[: 8 // depth])
+        if has_waits and kind in LEAVES:
+            kind = choices.choice([kind, *WAITS])
         head = [kind, f"n{next(labels)}", choices.choice(NAMES), choices.choice(STYLES)]
         count = {"sequence": 2, "loop": 1, "nested": 1, "parallel": choices.randint(2, 3), "group": 2}.get(kind, 0)
         return head + [node(depth + 1) for _ in range(count)]
 
     return ["sequence", "top", "", "", node(0), node(1)]
+
+
+def topics_of(node, scope=""):
+    """The topics on which the program receives. Each needs two messages."""
+    kind, label, _, _, *children = node
+    label = f"{scope}.{label}"
+    if kind in ("receive", "race"):
+        return [label] if kind == "receive" else [f"{label} a", f"{label} b"]
+    if kind in ("sequence", "loop"):
+        repeated = enumerate(children * (2 if kind == "loop" else 1))
+        return [topic for number, child in repeated for topic in topics_of(child, f"{label}[{number}]")]
+    return [topic for child in children for topic in topics_of(child, label)]
+
+
+def child_agent(ctx, world):
+    return ctx.step("work", world.effect, ctx, Work(ctx.parameters["child"], ctx.parameters["previous"]))
+
+
+def children_of(ctx, label, previous):
+    return [(ctx.agent, ctx.parameters | {"child": f"{label}[{number}]", "previous": previous}) for number in range(2)]
+
+
+def rejection(ctx, name, label):
+    try:
+        return ctx.request_approval(name, f"reject {label}", catch_rejection=True).reason
+    except amas.Rejected as error:
+        return f"not {error.reason}"
 
 
 class Declined(Exception):
@@ -112,6 +143,11 @@ def shaped(style, function, work):
     }[style]
 
 
+def by_topic(messages):
+    """Keeps the order within each topic. A message is its topic and a digit."""
+    return "+".join(sorted(messages, key=lambda message: message[:-1]))
+
+
 def jitter():
     return random.random() * JITTER_SECONDS
 
@@ -157,6 +193,26 @@ class ThreadedAgent:
             case "retry policy":
                 inner = name, style, f"{label} policy", previous
                 return self.ctx.step(amas.Checkpoint(name, retry=POLICY), self.step, *inner)
+            case "delay":
+                self.ctx.delay(WAIT_SECONDS)
+                return self.step(name, style, label, previous)
+            case "receive":
+                first = self.step(name, style, label, self.ctx.receive(label))
+                return first + self.ctx.receive(label)
+            case "timeout":
+                return self.step(name, style, label, str(self.ctx.receive("silence", WAIT_SECONDS)))
+            case "children":
+                ids = [self.ctx.spawn(*child) for child in children_of(self.ctx, label, previous)]
+                self.world.point(self.ctx)
+                return "+".join(task.data for task in self.ctx.join(ids))
+            case "race":
+                messages = []
+                for _ in range(4):
+                    messages.append(self.ctx.select([f"{label} a", f"{label} b"]).value)
+                    self.world.point(self.ctx)
+                return by_topic(messages)
+            case "rejection":
+                return self.step(name, style, label, rejection(self.ctx, name, label))
             case "approval":
                 return self.ctx.request_approval(name, label).reason
             case "sequence" | "loop":
@@ -219,6 +275,22 @@ class AsyncAgent:
             case "retry policy":
                 inner = name, style, f"{label} policy", previous
                 return await self.ctx.astep(amas.Checkpoint(name, retry=POLICY), self.step, *inner)
+            case "delay":
+                await self.ctx.adelay(WAIT_SECONDS)
+                return await self.step(name, style, label, previous)
+            case "receive":
+                first = await self.step(name, style, label, await self.ctx.areceive(label))
+                return first + await self.ctx.areceive(label)
+            case "timeout":
+                return await self.step(name, style, label, str(await self.ctx.areceive("silence", WAIT_SECONDS)))
+            case "children":
+                ids = await asyncio.gather(*(self.ctx.aspawn(*each) for each in children_of(self.ctx, label, previous)))
+                self.world.point(self.ctx)
+                return "+".join(task.data for task in await self.ctx.ajoin(ids))
+            case "race":
+                return by_topic([await self.race(label) for _ in range(4)])
+            case "rejection":
+                return await self.step(name, style, label, rejection(self.ctx, name, label))
             case "approval":
                 await asyncio.sleep(jitter())
                 return self.ctx.request_approval(name, label).reason
@@ -246,6 +318,15 @@ class AsyncAgent:
                     value = await call
                     results.append(await self.step("after", visible(style), f"after {value}", value))
                 return "+".join(sorted(results))
+
+    async def race(self, label):
+        racers = [asyncio.create_task(self.ctx.areceive(f"{label} {side}")) for side in "ab"]
+        done, losers = await asyncio.wait(racers, return_when=asyncio.FIRST_COMPLETED)
+        for loser in losers:
+            loser.cancel()
+        (message,) = (winner.result() for winner in done)
+        self.world.point(self.ctx)
+        return message
 
     async def drain(self, items, results, name, style, label):
         while items:

@@ -4,59 +4,161 @@ TEST_SEEDS=FIRST:END chooses other seeds.
 """
 
 import os
+import random
+import time
 from concurrent.futures import ThreadPoolExecutor
 
+import amas
 import pytest
-from generated_agents import AsyncAgent, ThreadedAgent, World, generate
-from harness import unique
-from support import TIMEOUT, approve_until_finished
+from generated_agents import AsyncAgent, ThreadedAgent, World, child_agent, generate, topics_of
+from harness import eventually, unique
+from support import TIMEOUT, awaited_approval
+
+
+def seeds(full, small):
+    return range(*map(int, os.environ.get("TEST_SEEDS", full if IS_FULL else small).split(":")))
+
 
 IS_FULL = os.environ["TEST_ALL"] == "yes"
-SEEDS = range(*map(int, os.environ.get("TEST_SEEDS", "0:200" if IS_FULL else "4:14").split(":")))
-CLUSTER_SEEDS = range(4, 16) if IS_FULL else [15]
+# Each is a seed, and whether its program has waits and children.
+PROGRAMS = [(seed, False) for seed in seeds("0:200", "4:14")] + [(seed, True) for seed in seeds("0:100", "4:6")]
+CLUSTER_PROGRAMS = [(seed, seed % 2 == 0) for seed in range(4, 20)] if IS_FULL else [(15, False)]
 AGENTS = {"threads": ThreadedAgent, "asyncio": AsyncAgent}
 FAULTS = ["crash", "error"]
 PARALLEL_RUNS = 8
+POLL_SECONDS = 0.01
+# Some waits end in memory, and others after a suspension.
+IDLE_SECONDS = 0.02
 
 
-def check_seed(seed, style, faults, serve, run, expire):
-    """`run` takes an agent's ID and parameters, and returns the finished task."""
-    program, worlds = generate(seed), {}
-    agent = serve(lambda ctx: AGENTS[style](ctx, worlds[ctx.parameters["world"]]).run(program, "", "start"))
+def messages_for(program):
+    """In a random order, except within a topic. The last one is sent first."""
+    topics = topics_of(program)
+    return [(topic, f"{topic}{number}") for number in (2, 1) for topic in random.sample(topics, len(topics))]
+
+
+def check_program(program, style, faults, serve, run, expire):
+    """`run` takes an agent's ID, parameters and messages, and returns the finished task."""
+    worlds = {}
+
+    def generated(ctx):
+        world = worlds[ctx.parameters["world"]]
+        return child_agent(ctx, world) if ctx.parent_id else AGENTS[style](ctx, world).run(program, "", "start")
+
+    agent = serve(generated, idle_seconds=IDLE_SECONDS)
 
     def outcome(*interruption):
         worlds[name := unique("world_")] = world = World(expire, *interruption)
-        task = run(agent, {"world": name})
+        task = run(agent, {"world": name}, messages_for(program))
         assert (task.error, world.problems) == (None, []), f"{interruption} in {program}"
         return world, (task.data, sorted(world.applied.values()))
 
     reference, expected = outcome()
-    assert set(reference.sent.values()) <= {1}, f"an approval repeated an effect of {program}"
+    assert set(reference.sent.values()) <= {1}, f"a suspension repeated an effect of {program}"
     interruptions = [(fault, point) for fault in faults for point in range(1, reference.points + 1)]
     with ThreadPoolExecutor(PARALLEL_RUNS) as pool:
         for interruption, (_, found) in zip(interruptions, pool.map(lambda x: outcome(*x), interruptions), strict=True):
             assert found == expected, f"{interruption} in {program}"
 
 
+def run_to_end(memory, task, messages):
+    def poll():
+        with memory.changed:
+            memory.now = max(memory.now, time.time())
+            memory.review(task)
+            if messages and random.random() < 0.5:
+                memory.send(task, *messages.pop())
+            if task.request:
+                subject = task.request["subject"]
+                (memory.reject if subject.startswith("reject") else memory.approve)(task, "test", subject)
+        return task.finished.is_set()
+
+    eventually(poll, "the task to finish", TIMEOUT, interval=POLL_SECONDS)
+    return task
+
+
 @pytest.mark.parametrize("style", AGENTS)
-@pytest.mark.parametrize("seed", SEEDS)
-def test_in_memory(memory, serve_in_memory, seed, style):
-    def run(agent, parameters):
-        task = memory.submit(agent, parameters)
-        assert task.finished.wait(TIMEOUT)
-        return task
+@pytest.mark.parametrize(("seed", "has_waits"), PROGRAMS)
+def test_in_memory(memory, serve_in_memory, seed, has_waits, style):
+    def run(agent, parameters, messages):
+        return run_to_end(memory, memory.submit(agent, parameters), messages)
 
-    check_seed(seed, style, FAULTS, serve_in_memory, run, memory.expire)
+    memory.approves_all = not has_waits
+    check_program(generate(seed, has_waits), style, FAULTS, serve_in_memory, run, memory.expire)
 
 
 @pytest.mark.parametrize("style", AGENTS)
-@pytest.mark.parametrize("seed", CLUSTER_SEEDS)
-def test_on_the_cluster(cluster, client, serve, seed, style):
-    def run(agent, parameters):
-        return approve_until_finished(client, client.submit(agent, parameters).id)
+@pytest.mark.parametrize("seed", seeds("0:50", "5:6"))
+def test_a_cancellation_at_any_point_is_replayed_at_that_point(memory, serve_in_memory, seed, style):
+    """The lease is lost during the compensation. The replay must do no more of the program's work."""
+    program, worlds, undone = generate(seed, has_waits=True), {}, {}
+
+    def undo(ctx):
+        own = {label for label, _ in worlds[ctx.parameters["world"]].applied.values()}
+        undone.setdefault(ctx.task_id, []).append((ctx.idempotency_key, own))
+        if len(undone[ctx.task_id]) == 1:
+            memory.expire(ctx.api_key)
+
+    def in_threads(ctx, world):
+        try:
+            ThreadedAgent(ctx, world).run(program, "", "start")
+        except* amas.Cancelled:
+            ctx.step("undo", undo, ctx)
+            raise
+
+    async def in_tasks(ctx, world):
+        try:
+            await AsyncAgent(ctx, world).run(program, "", "start")
+        except* amas.Cancelled:
+            await ctx.astep("undo", undo, ctx)
+            raise
+
+    def generated(ctx):
+        if ctx.parent_id:
+            return "child"
+        return (in_threads if style == "threads" else in_tasks)(ctx, worlds[ctx.parameters["world"]])
+
+    def cancel(lease):
+        with memory.changed:
+            if task := memory.leases.get(lease):
+                memory.cancel(task)
+
+    def run(point):
+        worlds[str(point)] = World(cancel, "crash", point)
+        task = run_to_end(memory, memory.submit(agent, {"world": str(point)}), messages_for(program))
+        assert worlds[str(point)].problems == []
+        if task.error:
+            assert task.error.startswith("the task was cancelled"), f"{point} in {program}: {task.traceback}"
+            first, replay = undone[task.id]
+            # `gather` raises while checkpoints run in its other branches. The replay finishes those.
+            assert first == replay if style == "threads" else first[0] == replay[0], f"{point} in {program}"
+        return task.status
+
+    memory.approves_all = False
+    agent = serve_in_memory(generated, {"cancel_grace_seconds": 3600}, idle_seconds=IDLE_SECONDS)
+    assert run(0) == "completed"
+    with ThreadPoolExecutor(PARALLEL_RUNS) as pool:
+        assert "cancelled" in list(pool.map(run, range(1, worlds["0"].points + 1)))
+
+
+@pytest.mark.parametrize("style", AGENTS)
+@pytest.mark.parametrize(("seed", "has_waits"), CLUSTER_PROGRAMS)
+def test_on_the_cluster(cluster, client, serve, seed, has_waits, style):
+    def run(agent, parameters, messages):
+        def poll():
+            task = client.get(task_id)
+            if messages and not task.finished:
+                client.send(task_id, *messages.pop())
+            if task.status == "waiting_approval":
+                subject = awaited_approval(cluster, task_id)["subject"]
+                (client.reject if subject.startswith("reject") else client.approve)(task_id)
+            return task if task.finished else None
+
+        task_id = client.submit(agent, parameters).id
+        return eventually(poll, f"{task_id} to finish", TIMEOUT)
 
     def expire(lease):
         """To the worker, a release behind its back is a lost lease that it need not wait for."""
         cluster.send("POST", "/api/v1/work/complete", {"lease": lease, "release": True})
 
-    check_seed(seed, style, FAULTS if IS_FULL else ["crash"], serve, run, expire)
+    check_program(generate(seed, has_waits), style, FAULTS if IS_FULL else ["crash"], serve, run, expire)

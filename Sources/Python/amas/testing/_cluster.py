@@ -24,7 +24,7 @@ class MemoryCluster:
         self.queue: deque[MemoryTask] = deque()
         self.leases: dict[str, MemoryTask] = {}
         self.sequence: itertools.count[int] = itertools.count(1)
-        self._approves_all: bool = approves_all
+        self.approves_all: bool = approves_all
 
     def submit(self, agent: str, parameters: Mapping[str, object] | None = None, /, **fields: object) -> MemoryTask:
         body = json.loads(encode({"parameters": dict(parameters or {}), **fields}))
@@ -74,6 +74,7 @@ class MemoryCluster:
         task = self.queue.popleft()
         task.status = "running"
         task.claims += 1
+        task.stream.discard_unfinished(task.is_stored)
         task.lease = uuid.uuid4().hex
         task.definition = self.definitions.get(task.agent, {})
         self.leases[task.lease] = task
@@ -84,7 +85,7 @@ class MemoryCluster:
         task.request = request
         task.request_deadline = self.now + request.get("timeout_seconds", math.inf)
         self.review(task)
-        if self._approves_all and task.request:
+        if self.approves_all and task.request:
             self.approve(task, "test", request["subject"])
 
     def approve(self, task: MemoryTask, user: str, reason: str) -> None:

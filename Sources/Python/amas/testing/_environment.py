@@ -190,6 +190,12 @@ class Run:
             return {name: entry["value"] for name, entry in self._task.checkpoints.items() if "value" in entry}
 
     @property
+    def emitted(self) -> list[Any]:
+        """The values of its stream, without those that a later attempt has discarded."""
+        with self._cluster.changed:
+            return self._task.stream.values()
+
+    @property
     def children(self) -> list["Run"]:
         with self._cluster.changed:
             return [Run(self._environment, child) for child in self._task.children.values()]

@@ -46,7 +46,7 @@ class InterruptingTransport(MemoryTransport):
     def _skipped(self, task: MemoryTask, event: str, is_final: bool) -> str | None:
         """After a failure an agent may rightly take another path, and a parallel branch may merely be late."""
         for attempt in self._attempts():
-            if attempt.lease.token == task.lease and not task.failures and (is_final or not attempt.top.is_parallel):
+            if attempt.lease.token == task.lease and not task.traceback and (is_final or not attempt.top.is_parallel):
                 for entry in attempt.history.checkpoints.identified(""):
                     if entry.identity and "value" in entry.content and not entry.taken_by:
                         return f"{event} without {entry.identity.describe()}, which an earlier run made"

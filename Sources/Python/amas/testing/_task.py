@@ -6,6 +6,8 @@ import uuid
 from dataclasses import dataclass, field
 from typing import Any
 
+from ._stream import MemoryStream
+
 Json = dict[str, Any]
 
 
@@ -38,6 +40,7 @@ class MemoryTask:
     awaited: list[str] = field(default_factory=list)
     mailbox: list[Json] = field(default_factory=list)
     children: dict[str, "MemoryTask"] = field(default_factory=dict)
+    stream: MemoryStream = field(default_factory=MemoryStream)
     request: Json | None = None
     request_deadline: float = math.inf
     approvals: dict[str, Json] = field(default_factory=dict)
@@ -73,6 +76,9 @@ class MemoryTask:
         elif finished := [child for child in wait.children if child.finished_sequence]:
             return {"kind": "children", "task_id": min(finished, key=lambda child: child.finished_sequence).id}
         return {"kind": "timeout"} if wait.deadline <= now else None
+
+    def is_stored(self, name: str) -> bool:
+        return name in self.checkpoints and "pending" not in self.checkpoints[name]
 
     def is_ready(self, name: str, now: float) -> bool:
         return name not in self.waits or self.outcome_of(self.waits[name], now) is not None

@@ -62,6 +62,7 @@ class MemoryTransport(Transport):
             self.cluster.request_approval(task, request["approval"])
         elif "wait" in request:
             task.awaited = request["wait"]
+            task.failures = 0
             self.cluster.move(task, "waiting")
             self.cluster.review(task)
         else:
@@ -80,6 +81,8 @@ class MemoryTransport(Transport):
             return {"jobs": [self.cluster.claim().job()]} if has_task else None
         if path == "/work/heartbeat":
             return self._heartbeat([entry["lease"] for entry in request["leases"]])
+        if path == "/work/emit":
+            return {"accepted": [self._emit(write) for write in request["writes"]]}
         if path not in self._calls:
             raise _refusal(f"amas.testing does not serve {path}")
         if may_block:
@@ -92,6 +95,10 @@ class MemoryTransport(Transport):
             errors = [{"field": f"leases[{index}]", "message": "the lease has ended"} for index in stale]
             raise APIError(409, {"type": "stale_lease", "errors": errors})
         return {"cancelling": [index for index, lease in enumerate(leases) if held[lease].is_cancelling]}
+
+    def _emit(self, write: Json) -> int | None:
+        task = self.cluster.leases.get(write["lease"])
+        return task.stream.write(write) if task else None
 
     def _checkpoint(self, task: MemoryTask, request: Json) -> Json:
         known = task.checkpoints.get(request["name"])
@@ -132,6 +139,7 @@ class MemoryTransport(Transport):
         if outcome and request["take"]:
             if outcome["kind"] == "message":
                 task.mailbox.remove(outcome)
+                task.failures = 0
             self.store(task, request, {"value": outcome})
         return {"ready": bool(outcome), "value": outcome, "seconds_left": left if left < math.inf else None}
 

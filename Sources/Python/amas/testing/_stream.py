@@ -1,0 +1,37 @@
+"""The stream of a task in memory, as a reader has it after applying its markers."""
+
+from collections.abc import Callable
+from dataclasses import dataclass
+from typing import Any
+
+
+@dataclass(eq=False)
+class _Part:
+    version: int
+    # The checkpoints that it depends on, once it has ended.
+    end: list[str] | None = None
+
+
+class MemoryStream:
+    def __init__(self) -> None:
+        self._parts: dict[str, _Part] = {}
+        self._items: list[tuple[_Part, object]] = []
+
+    def values(self) -> list[Any]:
+        kept = set(self._parts.values())
+        return [value for part, value in self._items if part in kept]
+
+    def write(self, write: dict[str, Any]) -> int:
+        """Returns the number of accepted values. In memory no write is repeated."""
+        version = write.get("version", 0)
+        part = self._parts.get(write["part"])
+        if part is None or (part.end is None and version > part.version):
+            part = self._parts[write["part"]] = _Part(version)
+        if part.end is None and version == part.version:
+            self._items += [(part, value) for value in write["values"]]
+            part.end = write.get("end")
+        return len(write["values"])
+
+    def discard_unfinished(self, is_stored: Callable[[str], bool]) -> None:
+        parts = self._parts.items()
+        self._parts = {name: part for name, part in parts if part.end is not None and all(map(is_stored, part.end))}

@@ -1,0 +1,123 @@
+"""`amas.testing`, as its users call it."""
+
+import asyncio
+import datetime
+import re
+import uuid
+
+import amas
+import pytest
+from amas.testing import ApprovalRequest, Environment, ReplayError
+from harness import PROJECT
+
+DAY = datetime.timedelta(days=1)
+
+
+def test_the_example_of_the_manual():
+    code = re.search(r"```python\n(.*?)```", (PROJECT / "docs/testing-agents.md").read_text(), re.DOTALL)[1]
+    names = {}
+    exec(code, names)
+    tests = [test for name, test in names.items() if name.startswith("test_")]
+    assert tests
+    for test in tests:
+        test()
+
+
+def test_time_passes_only_on_request():
+    def agent(ctx):
+        for day in range(365):
+            if ctx.receive("stop", timeout=DAY):
+                return day
+
+    with Environment(agent) as env:
+        run = env.submit("agent")
+        env.advance(3.5 * DAY)
+        assert run.status == "waiting"
+        run.send("stop", True)
+        assert (run.result(), env.elapsed) == (3, 3.5 * DAY)
+        with pytest.raises(AssertionError, match="its status is completed"):
+            run.send("stop", True)
+
+
+def test_time_is_skipped_beside_a_background_task():
+    async def agent(ctx):
+        background = asyncio.create_task(asyncio.Event().wait())
+        await ctx.adelay(30 * DAY)
+        return background.cancel()
+
+    with Environment(agent) as env:
+        assert env.submit("agent").result() is True
+
+
+def test_approvals_rejections_and_their_timeouts():
+    def agent(ctx):
+        decisions = []
+        for cents in 300, 200, 100:
+            try:
+                approval = ctx.request_approval("pay", "Pay", {"cents": cents}, timeout=DAY, catch_rejection=True)
+                decisions.append(approval.approved_by)
+            except amas.Rejected as rejection:
+                decisions.append([rejection.rejected_by, rejection.timed_out])
+        return decisions
+
+    with Environment(agent, interrupt=True) as env:
+        run = env.submit("agent")
+        assert run.approval == ApprovalRequest("pay", "Pay", {"cents": 300})
+        run.reject(user="ada")
+        run.approve(user="bob")
+        assert run.result() == [["ada", False], "bob", [None, True]]
+
+
+def test_children_can_be_replaced_and_their_failures_are_values():
+    worker = amas.Worker("reviews")
+
+    @worker.agent(child_task_types=["code_analysis"])
+    def review(ctx):
+        children = [ctx.spawn("code_analysis", {"lines": lines}) for lines in (2, 0)]
+        return [task.data or task.error for task in ctx.join(children)] + ctx.join([])
+
+    with Environment(worker, interrupt=True) as env:
+        with pytest.raises(amas.TaskFailed, match="the test has no agent code_analysis"):
+            env.submit("review").result()
+        env.add(lambda ctx: 6 // ctx.parameters["lines"], "code_analysis")
+        run = env.submit("review")
+        assert run.result() == [3, run.children[1].error]
+        assert run.children[1].error.startswith("ZeroDivisionError")
+
+
+def test_a_task_that_would_wait_for_ever_says_why():
+    with Environment() as env, pytest.raises(AssertionError, match=r"chat waits in \(receive\) user"):
+        env.add(lambda ctx: ctx.receive("user"), "chat")
+        env.submit("chat").result()
+
+
+@pytest.mark.parametrize(
+    ("agent", "message"),
+    [
+        (lambda ctx: uuid.uuid4().hex, "but its earlier run"),
+        (lambda ctx: ctx.step(uuid.uuid4().hex, int), "it stored .* without call 1 of"),
+        (lambda ctx: ctx.attempt > 1 or ctx.step("once", bool, 1), "it returned without call 1 of 'once'"),
+    ],
+)
+def test_interruptions_reveal_an_agent_that_does_not_replay(agent, message):
+    with Environment(interrupt=True) as env, pytest.raises(ReplayError, match=message):
+        env.add(agent, "agent")
+        env.submit("agent")
+
+
+def test_interruptions_repeat_only_the_code_outside_of_checkpoints():
+    inside = []
+
+    def draw():
+        inside.append(uuid.uuid4().hex)
+        amas.current().emit(inside[-1])
+        return inside[-1]
+
+    def agent(ctx):
+        ctx.emit("start")
+        return [ctx.step("draw", draw) for _ in range(3)]
+
+    with Environment(agent, interrupt=True) as env:
+        run = env.submit("agent")
+        assert run.result() == inside == list(run.checkpoints.values())
+        assert (run.attempts, run.emitted) == (5, ["start", *inside])
