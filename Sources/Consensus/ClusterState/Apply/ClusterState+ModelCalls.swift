@@ -45,7 +45,7 @@ extension ClusterState {
         guard var row = tables.checkpoints[rowKey] else { preconditionFailure("a match names a row") }
         let leased = job(at: place)
         var record = leased.record
-        if match.kind == .otherBranch { record.jobs[leased.job].lease.hasMovedModelCalls = true }
+        if match.kind == .otherBranch { record.jobs[leased.job].lease.movedModelCalls = true }
         row.details.modelCaller = command.caller
         putCheckpoint(row, at: rowKey, of: &record)
         putTask(record, at: place.task)

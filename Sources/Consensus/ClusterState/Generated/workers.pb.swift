@@ -323,7 +323,7 @@ public nonisolated struct Lease: Sendable {
   public mutating func clearGrant() {self._grant = nil}
 
   /// A model call has got the stored response of another branch.
-  public var hasMovedModelCalls_p: Bool = false
+  public var movedModelCalls: Bool = false
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -1154,7 +1154,7 @@ nonisolated extension JobRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageIm
 
 nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".Lease"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0\u{4}R\u{1}has_moved_model_calls\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}sha256\0\u{1}worker\0\u{3}timeout_milliseconds\0\u{3}claimed_wall\0\u{3}is_protocol_two\0\u{1}reservations\0\u{3}is_over_budget\0\u{1}grant\0\u{4}R\u{1}moved_model_calls\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -1170,7 +1170,7 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
       case 6: try { try decoder.decodeRepeatedMessageField(value: &self.reservations) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.isOverBudget) }()
       case 8: try { try decoder.decodeSingularMessageField(value: &self._grant) }()
-      case 90: try { try decoder.decodeSingularBoolField(value: &self.hasMovedModelCalls_p) }()
+      case 90: try { try decoder.decodeSingularBoolField(value: &self.movedModelCalls) }()
       default: break
       }
     }
@@ -1205,8 +1205,8 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     try { if let v = self._grant {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 8)
     } }()
-    if self.hasMovedModelCalls_p != false {
-      try visitor.visitSingularBoolField(value: self.hasMovedModelCalls_p, fieldNumber: 90)
+    if self.movedModelCalls != false {
+      try visitor.visitSingularBoolField(value: self.movedModelCalls, fieldNumber: 90)
     }
     try unknownFields.traverse(visitor: &visitor)
   }
@@ -1220,7 +1220,7 @@ nonisolated extension Lease: SwiftProtobuf.Message, SwiftProtobuf._MessageImplem
     if lhs.reservations != rhs.reservations {return false}
     if lhs.isOverBudget != rhs.isOverBudget {return false}
     if lhs._grant != rhs._grant {return false}
-    if lhs.hasMovedModelCalls_p != rhs.hasMovedModelCalls_p {return false}
+    if lhs.movedModelCalls != rhs.movedModelCalls {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

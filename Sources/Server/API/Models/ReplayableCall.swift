@@ -62,7 +62,7 @@ struct ReplayableCall: Sendable {
     private func take() async throws(Problem) -> UInt64? {
         // Another node may have stored the response to this very call a moment ago.
         let lease = try await cluster.newest().task(key)?.record.job(ofStep: holder.step)?.lease
-        let wait = lease?.hasMovedModelCalls == true ? Self.laterBranchWait : Self.firstBranchWait
+        let wait = lease?.movedModelCalls == true ? Self.laterBranchWait : Self.firstBranchWait
         let deadline = ContinuousClock.now + wait
         var command = ModelResponseTaken()
         command.holder = holder
