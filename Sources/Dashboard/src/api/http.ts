@@ -13,6 +13,7 @@ interface AnyOptions {
   onProgress?: (share: number) => void;
   idempotencyKey?: string;
   ifMatch?: string;
+  signal?: AbortSignal;
 }
 
 /** Longer than a node holds a request during an election, plus the load balancer's retry. */
@@ -25,6 +26,7 @@ const slowOperations: Partial<Record<Operation, number>> = {
   "PATCH /api/v1/mcp/servers/{server_name}": 60,
   "POST /api/v1/mcp/servers/{server_name}/refresh": 60,
   "GET /api/v1/tasks/{task_id}/data": 60,
+  "GET /api/v1/tasks/{task_id}/stream": 10,
 };
 
 /** Their responses hold users' JSON, which is shown with all its digits. */
@@ -32,6 +34,7 @@ const exactOperations: Operation[] = [
   "GET /api/v1/tasks/{task_id}",
   "GET /api/v1/tasks/{task_id}/progress",
   "GET /api/v1/tasks/{task_id}/journal",
+  "GET /api/v1/tasks/{task_id}/stream",
 ];
 
 /** Their responses are saved as files, so they are returned as unparsed text. */
@@ -106,7 +109,7 @@ function sendFile(url: string, headers: Record<string, string>, { file, onProgre
 /** Sends one request. Pages use `api`, which adds the credential. */
 export async function send<O extends Operation>(operation: O, options: Options<O>, token?: string): Promise<Reply<O>> {
   const [method, template = ""] = operation.split(" ");
-  const { body, file, idempotencyKey, ifMatch } = options as AnyOptions;
+  const { body, file, idempotencyKey, ifMatch, signal } = options as AnyOptions;
   const headers: Record<string, string> = { Accept: "application/json" };
   if (token) headers.Authorization = `Bearer ${token}`;
   if (body !== undefined) headers["Content-Type"] = "application/json";
@@ -117,7 +120,9 @@ export async function send<O extends Operation>(operation: O, options: Options<O
   const waitSeconds = slowOperations[operation] ?? 0;
   if (waitSeconds) headers.Prefer = `wait=${waitSeconds}`;
   const abort = new AbortController();
-  const timer = setTimeout(() => abort.abort(), timeoutMilliseconds + waitSeconds * 1000);
+  const cancel = (): void => abort.abort();
+  signal?.addEventListener("abort", cancel);
+  const timer = setTimeout(cancel, timeoutMilliseconds + waitSeconds * 1000);
   let response: Response;
   let text: string;
   try {
@@ -133,6 +138,7 @@ export async function send<O extends Operation>(operation: O, options: Options<O
     throw new ApiError(0, "unreachable", "The cluster is not reachable");
   } finally {
     clearTimeout(timer);
+    signal?.removeEventListener("abort", cancel);
   }
   if (!response.ok) throw problemError(response.status, text);
   if (downloadOperations.includes(operation)) return text as Reply<O>;

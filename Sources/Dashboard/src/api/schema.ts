@@ -35,6 +35,8 @@ export interface Schemas {
       "task_type": string;
     }>;
     "built_in": boolean;
+    "cancel_grace_seconds"?: number;
+    "child_task_types"?: Array<string>;
     "created_at"?: string;
     "created_by"?: string;
     "description"?: string;
@@ -51,6 +53,7 @@ export interface Schemas {
     }>;
     "prompt"?: string;
     "queue"?: string | null;
+    "replay_model_calls"?: boolean;
     "revision"?: number;
     "shared"?: boolean;
     "takes_any_input"?: boolean;
@@ -66,12 +69,15 @@ export interface Schemas {
     "version"?: number;
   };
   "AgentChange": {
+    "cancel_grace_seconds"?: number;
+    "child_task_types"?: Array<string>;
     "description"?: string;
     "max_turns"?: number;
     "model"?: string;
     "name"?: string;
     "prompt"?: string;
     "queue"?: string | null;
+    "replay_model_calls"?: boolean;
     "shared"?: boolean;
     "task_types"?: Array<string>;
     "team"?: string | null;
@@ -153,6 +159,9 @@ export interface Schemas {
   };
   "Cancellation": {
     "reason"?: string;
+  };
+  "CancellingLeases": {
+    "cancelling": Array<number>;
   };
   "ChatCompletion": {
     "choices"?: Array<{
@@ -267,6 +276,7 @@ export interface Schemas {
     "web_search_options"?: unknown | null;
   };
   "Checkpoint": {
+    "cancelling"?: boolean;
     "name": string;
     "stored"?: boolean;
     "value": unknown;
@@ -289,6 +299,40 @@ export interface Schemas {
       "value_bytes"?: number;
     }>;
     "next_cursor": string | null;
+    "rejections": Record<string, {
+      "details": Record<string, unknown>;
+      "reason": string;
+      "rejected_by": string;
+      "sequence": number;
+      "subject": string;
+      "timed_out": boolean;
+    }>;
+  };
+  "ChildList": {
+    "children": Array<{
+      "children": number;
+      "children_cost_usd": number;
+      "completed_at": string | null;
+      "cost_usd": number;
+      "created_at": string;
+      "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
+      "task_id": string;
+      "task_type": string;
+      "title": string;
+    }>;
+    "next_cursor": string | null;
+  };
+  "ChildOutcomes": {
+    "tasks": Array<{
+      "cost_usd": number;
+      "error_details": unknown;
+      "result": unknown;
+      "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
+      "summary": string | null;
+      "task_id": string;
+      "task_type": string;
+      "title": string;
+    } | null>;
   };
   "Cluster": {
     "alarms": Array<{
@@ -485,6 +529,9 @@ export interface Schemas {
       "total_tokens"?: number;
     };
   };
+  "Emitted": {
+    "accepted": Array<number | null>;
+  };
   "ErrorGroup": {
     "count": number;
     "id": string;
@@ -615,7 +662,7 @@ export interface Schemas {
   "Firing": {
     "delivery_id": string | null;
     "error": string | null;
-    "outcome": "submitted" | "queued" | "duplicate" | "loop" | "failed";
+    "outcome": "submitted" | "queued" | "duplicate" | "loop" | "failed" | "sent";
     "rule_id": string;
     "task_id": string | null;
     "time": string;
@@ -747,6 +794,8 @@ export interface Schemas {
     }>;
     "attempt": number;
     "budget_left_usd": number | null;
+    "cancel_grace_seconds": number;
+    "cancelling": boolean;
     "checkpoints": Record<string, unknown>;
     "created_by": string;
     "deadline": string | null;
@@ -759,8 +808,10 @@ export interface Schemas {
     "lease_seconds": number;
     "model": string;
     "parameters": Record<string, unknown>;
+    "parent_id": string | null;
     "prompt": string;
     "queue": string;
+    "replay_model_calls": boolean;
     "step": string;
     "target": string | null;
     "task_id": string;
@@ -782,17 +833,20 @@ export interface Schemas {
   "JournalEntry": {
     "arguments"?: unknown;
     "attempt": number | null;
+    "changed"?: boolean;
     "checkpoint"?: string | null;
+    "children"?: number;
     "cost_usd"?: number;
     "count"?: number;
     "decided_by"?: string | null;
+    "detached"?: boolean;
     "details"?: Record<string, unknown>;
     "discarded"?: number;
     "duration_seconds": number | null;
     "ended_at": string | null;
     "error": string | null;
     "id": string;
-    "kind": "attempt" | "checkpoint" | "approval" | "log" | "resume" | "gap" | "model_call" | "tool_call";
+    "kind": "attempt" | "checkpoint" | "approval" | "log" | "resume" | "gap" | "wait" | "child" | "message" | "model_call" | "tool_call" | "stream";
     "level"?: string | null;
     "message"?: string;
     "name": string | null;
@@ -815,15 +869,19 @@ export interface Schemas {
     "response"?: Schemas["JournalMessage"];
     "result"?: unknown;
     "resumed_by"?: string;
+    "sent_by"?: string;
     "started_at": string;
     "status": string | null;
     "step": string | null;
     "subject"?: string | null;
+    "task_id"?: string;
     "tokens"?: {
       "input": number;
       "output": number;
     };
+    "topics"?: Array<string>;
     "traceback"?: string;
+    "until"?: string | null;
     "value"?: unknown;
     "value_bytes"?: number;
     "value_preview"?: string;
@@ -980,12 +1038,15 @@ export interface Schemas {
   };
   "NewAgent": {
     "agent_id"?: string;
+    "cancel_grace_seconds"?: number;
+    "child_task_types"?: Array<string>;
     "description"?: string;
     "max_turns"?: number;
     "model"?: string;
     "name": string;
     "prompt"?: string;
     "queue"?: string | null;
+    "replay_model_calls"?: boolean;
     "shared"?: boolean;
     "task_types"?: Array<string>;
     "team"?: string | null;
@@ -1016,6 +1077,10 @@ export interface Schemas {
     "peer_address": string;
     "role"?: "voter" | "gateway";
   };
+  "NewMessage": {
+    "topic": string;
+    "value": unknown;
+  };
   "NewRule": {
     "action"?: Record<string, unknown> | null;
     "baseline_target"?: string | null;
@@ -1024,6 +1089,7 @@ export interface Schemas {
     "events": Array<string>;
     "filter"?: Record<string, unknown> | null;
     "max_per_minute"?: number | null;
+    "message"?: Record<string, unknown> | null;
     "name": string;
     "source": string;
     "task"?: Record<string, unknown> | null;
@@ -1201,6 +1267,7 @@ export interface Schemas {
     "status": "pending" | "assigned" | "executing" | "waiting_approval" | "cancelling" | "completed" | "failed" | "cancelled";
     "steps": Array<Schemas["Step"]>;
     "task_id": string;
+    "topics": Array<string>;
     "waiting": Schemas["Waiting"] | null;
   };
   "Provider": {
@@ -1375,6 +1442,7 @@ export interface Schemas {
     "filter"?: Record<string, unknown>;
     "last_firing": Schemas["Firing"] | null;
     "max_per_minute": number;
+    "message"?: Record<string, unknown>;
     "name": string;
     "owner": string;
     "paused_reason": string | null;
@@ -1392,6 +1460,7 @@ export interface Schemas {
     "events"?: Array<string>;
     "filter"?: Record<string, unknown> | null;
     "max_per_minute"?: number | null;
+    "message"?: Record<string, unknown> | null;
     "name"?: string;
     "source"?: string;
     "task"?: Record<string, unknown> | null;
@@ -1484,6 +1553,10 @@ export interface Schemas {
     "secrets": Array<Schemas["Secret"]>;
     "total": number;
   };
+  "SentMessage": {
+    "task_id": string;
+    "topic": string;
+  };
   "ServiceLevel": {
     "objective": number;
     "requests": number;
@@ -1539,6 +1612,21 @@ export interface Schemas {
     "needs": Array<string>;
     "started_at": string | null;
     "status": string;
+  };
+  "StreamItem": {
+    "discard"?: boolean;
+    "offset": number;
+    "part": number;
+    "step": string;
+    "value"?: unknown;
+  };
+  "StreamPage": {
+    "cursor": string;
+    "items": Array<Schemas["StreamItem"]>;
+    "reset"?: "truncated" | "restarted";
+    "status"?: "completed" | "failed" | "cancelled";
+    "task_id": string;
+    "type": "stream";
   };
   "SubmittedTasks": {
     "accepted": number;
@@ -1623,6 +1711,8 @@ export interface Schemas {
     } | null;
     "execution_metadata": {
       "attempt": number;
+      "children": number;
+      "children_cost_usd": number;
       "cost_usd": number;
       "epoch": number | null;
       "model_version": string | null;
@@ -1638,6 +1728,7 @@ export interface Schemas {
     };
     "output": string | null;
     "parameters": Record<string, unknown>;
+    "parent_id": string | null;
     "prediction": Schemas["Prediction"] | null;
     "priority": number;
     "quality_score": number | null;
@@ -1834,9 +1925,20 @@ export interface Schemas {
     "total": number;
     "users": Array<Schemas["User"]>;
   };
+  "WaitStatus": {
+    "ready": boolean;
+    "seconds_left": number | null;
+    "value": {
+      "kind": "message" | "children" | "timeout" | "cancelled";
+      "sent_by"?: string;
+      "task_id"?: string;
+      "topic"?: string;
+      "value"?: unknown;
+    } | null;
+  };
   "Waiting": {
     "message": string;
-    "reason": "approval" | "held" | "dependencies" | "retry" | "limit" | "capacity" | "worker";
+    "reason": "approval" | "held" | "dependencies" | "retry" | "limit" | "capacity" | "worker" | "delay" | "message" | "children";
     "task_ids": Array<string>;
     "until": string | null;
   };
@@ -1844,6 +1946,10 @@ export interface Schemas {
     "key_id"?: string;
   };
   "WorkCheckpoint": unknown | unknown | unknown;
+  "WorkChildren": {
+    "lease": string;
+    "task_ids": Array<string>;
+  };
   "WorkClaim": {
     "agents"?: Array<string>;
     "lease_seconds"?: number;
@@ -1852,10 +1958,21 @@ export interface Schemas {
     "queues": Array<string>;
     "worker": string;
   };
-  "WorkCompletion": unknown | unknown | unknown | unknown | unknown | unknown | unknown;
+  "WorkCompletion": unknown | unknown | unknown | unknown | unknown | unknown | unknown | unknown;
   "WorkCursor": {
     "cursor"?: string;
     "lease": string;
+  };
+  "WorkEmit": {
+    "writes": Array<{
+      "end"?: Array<string>;
+      "index": number;
+      "lease": string;
+      "more"?: boolean;
+      "part": string;
+      "values": Array<unknown>;
+      "version"?: number;
+    }>;
   };
   "WorkHeartbeat": {
     "leases": Array<{
@@ -1887,9 +2004,29 @@ export interface Schemas {
     "key_id"?: string;
     "to": string;
   };
+  "WorkSpawn": {
+    "call"?: string;
+    "detached"?: boolean;
+    "lease": string;
+    "name": string;
+    "started"?: number;
+    "task": Record<string, unknown>;
+  };
   "WorkUpload": {
     "lease": string;
     "upload_id": string;
+  };
+  "WorkWait": {
+    "any"?: boolean;
+    "call"?: string;
+    "children"?: Array<string>;
+    "lease": string;
+    "name": string;
+    "seconds"?: number;
+    "started"?: number;
+    "take"?: boolean;
+    "topics"?: Array<string>;
+    "until"?: string;
   };
   "Worker": {
     "name": string;
@@ -2494,6 +2631,18 @@ export interface Operations {
     };
     "response": Schemas["DeliveryList"];
   };
+  "GET /api/v1/tasks/{task_id}/children": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "limit"?: number;
+        "cursor"?: string;
+      };
+    };
+    "response": Schemas["ChildList"];
+  };
   "GET /api/v1/tasks/{task_id}/data": {
     "options": {
       "path": {
@@ -2601,6 +2750,18 @@ export interface Operations {
       };
     };
     "response": null;
+  };
+  "GET /api/v1/tasks/{task_id}/stream": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "query"?: {
+        "from"?: string;
+        "consistency"?: "strong" | "session" | "stale";
+      };
+    };
+    "response": Schemas["StreamPage"];
   };
   "GET /api/v1/teams": {
     "options": {
@@ -3260,6 +3421,16 @@ export interface Operations {
     };
     "response": Schemas["Feedback"];
   };
+  "POST /api/v1/tasks/{task_id}/messages": {
+    "options": {
+      "path": {
+        "task_id": string | number;
+      };
+      "idempotencyKey"?: string;
+      "body": Schemas["NewMessage"];
+    };
+    "response": Schemas["SentMessage"];
+  };
   "POST /api/v1/tasks/{task_id}/reject": {
     "options": {
       "path": {
@@ -3327,6 +3498,12 @@ export interface Operations {
     };
     "response": Schemas["CheckpointPage"];
   };
+  "POST /api/v1/work/children": {
+    "options": {
+      "body": Schemas["WorkChildren"];
+    };
+    "response": Schemas["ChildOutcomes"];
+  };
   "POST /api/v1/work/claim": {
     "options": {
       "body": Schemas["WorkClaim"];
@@ -3339,11 +3516,17 @@ export interface Operations {
     };
     "response": null;
   };
+  "POST /api/v1/work/emit": {
+    "options": {
+      "body": Schemas["WorkEmit"];
+    };
+    "response": Schemas["Emitted"];
+  };
   "POST /api/v1/work/heartbeat": {
     "options": {
       "body": Schemas["WorkHeartbeat"];
     };
-    "response": null;
+    "response": Schemas["CancellingLeases"] | null;
   };
   "POST /api/v1/work/job": {
     "options": {
@@ -3357,6 +3540,12 @@ export interface Operations {
     };
     "response": null;
   };
+  "POST /api/v1/work/spawn": {
+    "options": {
+      "body": Schemas["WorkSpawn"];
+    };
+    "response": Schemas["Checkpoint"];
+  };
   "POST /api/v1/work/upload": {
     "options": {
       "body": Schemas["WorkUpload"];
@@ -3368,6 +3557,12 @@ export interface Operations {
       "body": Schemas["WorkName"];
     };
     "response": Schemas["AnyValue"];
+  };
+  "POST /api/v1/work/wait": {
+    "options": {
+      "body": Schemas["WorkWait"];
+    };
+    "response": Schemas["WaitStatus"];
   };
   "PUT /api/v1/secrets/{secret_name}": {
     "options": {

@@ -100,6 +100,6 @@ export function useResource<Data>(
   return { data, error, reload: () => reload.current() };
 }
 
-function pause(milliseconds: number): Promise<void> {
+export function pause(milliseconds: number): Promise<void> {
   return new Promise((resolve) => setTimeout(resolve, milliseconds));
 }

@@ -36,13 +36,21 @@ export function TaskLink({ task }: { task: { task_id: string; title?: string | n
   );
 }
 
+const deadlineLabels: Partial<Record<Schemas["Waiting"]["reason"], string>> = {
+  held: "Starts",
+  delay: "Continues",
+  approval: "Times out",
+  message: "Times out",
+  children: "Times out",
+};
+
 export function WaitingReason({ waiting }: { waiting: Schemas["Waiting"] }): ReactElement {
   return (
     <>
       {waiting.message}{" "}
       {waiting.until && (
         <>
-          {waiting.reason === "held" ? "Starts" : "Next attempt"}: <Time value={waiting.until} />.
+          {deadlineLabels[waiting.reason] ?? "Next attempt"}: <Time value={waiting.until} />.
         </>
       )}
       {waiting.task_ids.map((id) => (

@@ -30,6 +30,10 @@ export function AgentEditor({ id }: { id?: string }): ReactElement {
   );
 }
 
+function names(text: string): string[] {
+  return text.split(/[\s,]+/).filter(Boolean);
+}
+
 function toolsNote(tools: string[]): string {
   const [builtIn, remote] = [tools.filter((name) => !name.includes("/")), tools.filter((name) => name.includes("/"))];
   const notes = [
@@ -66,6 +70,42 @@ function serverChoices(
   }));
 }
 
+function WorkerFields({ agent, error }: { agent?: Agent; error: (name: string) => string | undefined }): ReactElement {
+  return (
+    <>
+      <div className="fields">
+        <Field
+          label="Allowed children"
+          hint="Task types that it may start besides those of its own queue."
+          error={error("child_task_types")}
+        >
+          <input name="child_task_types" defaultValue={agent?.child_task_types?.join(", ")} autoCapitalize="none" />
+        </Field>
+        <Field
+          label="Cancellation grace (seconds)"
+          hint="How long a cancelled agent may run compensating checkpoints."
+          error={error("cancel_grace_seconds")}
+        >
+          <input
+            name="cancel_grace_seconds"
+            type="number"
+            min={0}
+            max={3600}
+            defaultValue={agent?.cancel_grace_seconds ?? 0}
+          />
+        </Field>
+      </div>
+      <label className="check">
+        <input name="replay_model_calls" type="checkbox" defaultChecked={agent?.replay_model_calls} />
+        <span>
+          Replay model calls
+          <span className="muted small block">A later attempt gets the stored responses, and does not pay again.</span>
+        </span>
+      </label>
+    </>
+  );
+}
+
 function AgentForm(props: { agent?: Agent; builtIn: Agent[] }): ReactElement {
   // The version that the user edits: saving fails if another user has saved since.
   const [agent] = useState(props.agent);
@@ -79,9 +119,7 @@ function AgentForm(props: { agent?: Agent; builtIn: Agent[] }): ReactElement {
   const error = (name: string): string | undefined => fieldError(action.error, name);
 
   async function save(values: FormValues): Promise<void> {
-    const task_types = values("task_types")
-      .split(/[\s,]+/)
-      .filter(Boolean);
+    const task_types = names(values("task_types"));
     const body = {
       name: values("name"),
       description: values("description"),
@@ -92,6 +130,11 @@ function AgentForm(props: { agent?: Agent; builtIn: Agent[] }): ReactElement {
       // Null removes the queue.
       queue: hasWorkers ? values("queue").trim() : agent?.queue ? null : undefined,
       max_turns: Number(values("max_turns")) || undefined,
+      ...(hasWorkers && {
+        child_task_types: names(values("child_task_types")),
+        cancel_grace_seconds: Number(values("cancel_grace_seconds")),
+        replay_model_calls: values("replay_model_calls") !== "",
+      }),
     };
     const saved = agent
       ? await api("PATCH /api/v1/agents/{agent_id}", {
@@ -165,6 +208,7 @@ function AgentForm(props: { agent?: Agent; builtIn: Agent[] }): ReactElement {
           <input name="model" defaultValue={agent?.model ?? ""} autoCapitalize="none" />
         </Field>
       </div>
+      {hasWorkers && <WorkerFields agent={agent} error={error} />}
       <div hidden={hasWorkers}>
         <p className="strong">Tools</p>
         <p className="muted small">{toolsNote(tools)}</p>

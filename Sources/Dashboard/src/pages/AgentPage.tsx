@@ -100,6 +100,9 @@ function Details({ agent }: { agent: Agent }): ReactElement {
             ),
             Queue: agent.queue && <Link to="/workers">{agent.queue}</Link>,
             "Maximum turns": agent.max_turns,
+            "Allowed children": agent.child_task_types?.join(", "),
+            "Cancellation grace": !!agent.cancel_grace_seconds && duration(agent.cancel_grace_seconds),
+            "Model calls": agent.replay_model_calls && "Stored, and replayed in later attempts",
             Model: agent.model,
             Prompt: agent.prompt && <pre>{agent.prompt}</pre>,
             Changed: agent.updated_at && (

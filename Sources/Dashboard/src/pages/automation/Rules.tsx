@@ -57,7 +57,9 @@ export function Rules(): ReactElement {
                       <span className="strong">{rule.name}</span> {!rule.enabled && <Badge status="disabled" />}
                       <span className="muted small block">
                         {rule.source}: {rule.events.join(", ")} →{" "}
-                        {rule.action ? `${rule.action.integration}: ${rule.action.action}` : `${rule.task?.task_type ?? "send a message"}`}
+                        {rule.action
+                          ? `${rule.action.integration}: ${rule.action.action}`
+                          : `${rule.task?.task_type ?? "send a message"}`}
                       </span>
                     </>
                   ),

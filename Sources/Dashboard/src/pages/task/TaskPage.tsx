@@ -24,12 +24,14 @@ import { Link, navigate, taskPath } from "../../router";
 import { Deliveries } from "../automation/Deliveries";
 import { Approvals } from "./Approvals";
 import { Artifacts } from "./Artifacts";
+import { Children } from "./Children";
 import { Findings } from "./Findings";
 import { History } from "./History";
 import { Jobs } from "./Jobs";
 import { Predicted } from "./Predicted";
 import { RepeatedEffectsWarning, ResumeButton } from "./Resume";
 import { Score } from "./Score";
+import { StreamCard } from "./StreamCard";
 import { Timeline } from "./timeline/Timeline";
 import { WorkerResult } from "./WorkerResult";
 
@@ -54,7 +56,7 @@ export function TaskPage({ id }: { id: string }): ReactElement {
       ]);
       return { task, executions };
     },
-    { channel, pollSeconds: 10 },
+    { channel, pollSeconds: 5 },
   );
   const task = details.data?.task;
   const progress = useResource(id, () => read("GET /api/v1/tasks/{task_id}/progress", { path }), {
@@ -70,6 +72,7 @@ export function TaskPage({ id }: { id: string }): ReactElement {
         {task.team && ` for ${task.team}`} <Time value={task.created_at} />
       </span>
       <code>{task.task_id}</code>
+      {task.parent_id && <Link to={taskPath(task.parent_id)}>Parent task</Link>}
       {may("analytics:read") && (
         <Link to={`/graph?query=dependencies&task_id=${encodeURIComponent(id)}`}>Show in graph</Link>
       )}
@@ -104,6 +107,10 @@ export function TaskPage({ id }: { id: string }): ReactElement {
                 note={`${count(task.execution_metadata.tokens.input + task.execution_metadata.tokens.output)} tokens`}
               />
             </Stats>
+            <ErrorBoundary>
+              <StreamCard key={id} task={task} progress={progress.data} onChange={progress.reload} />
+            </ErrorBoundary>
+            {task.execution_metadata.children > 0 && <Children task={task} />}
             <Loaded resource={progress}>
               {(current) => (
                 <>

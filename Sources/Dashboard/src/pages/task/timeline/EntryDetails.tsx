@@ -5,6 +5,7 @@ import { Facts } from "../../../components/Layout";
 import { CodeBlock } from "../../../components/Values";
 import { dateTime, size } from "../../../format";
 import { exactText, revealed } from "../../../json";
+import { Link, taskPath } from "../../../router";
 import { Conversation, MessageText } from "./Conversation";
 import { ProviderAttempts } from "./ProviderAttempts";
 
@@ -83,6 +84,26 @@ function factsOfKind(props: Props): Record<string, ReactNode> {
       return { Message: text("message", entry.message), Logger: entry.name, Checkpoint: entry.checkpoint };
     case "resume":
       return { "Resumed by": entry.resumed_by, From: entry.name };
+    case "wait":
+      return {
+        Checkpoint: entry.name,
+        Topics: revealed(entry.topics?.join(", ") ?? ""),
+        Deadline: entry.until && dateTime(entry.until),
+      };
+    case "child":
+      return {
+        Task: entry.task_id && <Link to={taskPath(entry.task_id)}>{entry.task_id}</Link>,
+        Checkpoint: entry.name,
+        Detached: entry.detached && "It continues if this task is cancelled.",
+      };
+    case "message":
+      return {
+        Value: value("value", entry.value),
+        "Start of the value": text("start of the value", entry.value_preview),
+        "Sent by": entry.sent_by,
+      };
+    case "stream":
+      return { "Items and markers": entry.count };
     case "gap":
       return { Reason: entry.reason };
   }

@@ -24,6 +24,9 @@ const views: Record<string, (entry: Entry) => boolean> = {
   Checkpoints: ({ kind }) => kind === "checkpoint",
   "Model calls": ({ kind }) => kind === "model_call",
   "Tool calls": ({ kind }) => kind === "tool_call",
+  Waits: ({ kind }) => kind === "wait",
+  Messages: ({ kind }) => kind === "message",
+  Children: ({ kind }) => kind === "child",
   Logs: ({ kind }) => kind === "log",
 };
 

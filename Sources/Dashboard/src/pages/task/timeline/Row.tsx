@@ -18,7 +18,16 @@ interface Props {
   details: () => ReactNode;
 }
 
-const kindsInsideAttempts: Array<Entry["kind"]> = ["checkpoint", "model_call", "tool_call", "log"];
+const kindsInsideAttempts: Array<Entry["kind"]> = [
+  "checkpoint",
+  "model_call",
+  "tool_call",
+  "log",
+  "wait",
+  "child",
+  "message",
+  "stream",
+];
 const kindsWithoutDuration: Array<Entry["kind"]> = ["log", "resume", "gap"];
 
 export function Row({ entry, description, showsStep, axis, openEnd, startsOpen, details }: Props): ReactElement {

@@ -23,11 +23,11 @@ export function interval(entry: Entry, openEnd: number): Interval {
   return { start, end: Math.max(start, entry.ended_at ? Date.parse(entry.ended_at) : openEnd) };
 }
 
-/** The disjoint intervals in which something ran. Of an approval, only the request and the decision count. */
+/** The disjoint intervals in which something ran. Of what spans a wait, only the start and the end count. */
 function busyIntervals(entries: Entry[], openEnd: number): Interval[] {
   const all = entries.flatMap((entry) => {
     const { start, end } = interval(entry, openEnd);
-    if (entry.kind !== "approval") return [{ start, end }];
+    if (!["approval", "wait", "message", "stream"].includes(entry.kind)) return [{ start, end }];
     return [start, end].map((time) => ({ start: time, end: time }));
   });
   const busy: Interval[] = [];

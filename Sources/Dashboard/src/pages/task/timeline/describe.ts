@@ -1,6 +1,6 @@
 import type { Entry } from "../../../api/journal";
 import type { Tone } from "../../../components/Feedback";
-import { count, dollars, plural, sentence, size } from "../../../format";
+import { count, dateTime, dollars, plural, sentence, size } from "../../../format";
 import { revealed } from "../../../json";
 
 /** The text of a closed row. */
@@ -23,9 +23,15 @@ const statuses: Record<string, { label: string; tone: Tone }> = {
   awaited: { label: "awaited", tone: "warning" },
   lost: { label: "lost", tone: "warning" },
   interrupted: { label: "interrupted", tone: "warning" },
+  message: { label: "woken", tone: "good" },
+  children: { label: "joined", tone: "good" },
+  received: { label: "received", tone: "good" },
+  unread: { label: "unread", tone: "info" },
+  timeout: { label: "elapsed", tone: "neutral" },
 };
 
-export function statusOf({ status }: Entry): { label: string; tone: Tone } | undefined {
+export function statusOf({ kind, status }: Entry): { label: string; tone: Tone } | undefined {
+  if (kind === "wait" && status === "waiting") return { label: "waiting", tone: "info" };
   return status ? (statuses[status] ?? { label: status, tone: "neutral" }) : undefined;
 }
 
@@ -45,7 +51,7 @@ function preview(value: unknown): string | undefined {
 }
 
 function attemptNote({ status, node, error }: Entry, next: Entry | undefined): string | undefined {
-  if (status === "waiting") return "Paused to wait for an approval.";
+  if (status === "waiting") return "Paused to wait without a worker.";
   if (status === "released") return "The worker gave the step back to its queue.";
   if (status === "lost") return error ?? "The worker stopped sending heartbeats.";
   if (!node || !next?.node || status === "completed") return error ?? undefined;
@@ -61,13 +67,23 @@ function checkpointNote({ error, value, value_preview, value_bytes }: Entry): st
   return error ?? preview(value) ?? preview(value_preview) ?? (value_bytes ? size(value_bytes) : undefined);
 }
 
-function usage({ provider, tokens, cost_usd }: Entry): string {
+function usage({ provider, tokens, cost_usd, replayed, changed }: Entry): string {
   const parts = [
     provider,
     tokens && `${count(tokens.input)} + ${count(tokens.output)} tokens`,
     cost_usd !== undefined && dollars(cost_usd),
+    replayed && "replayed",
+    changed && "request changed and paid again",
   ];
   return parts.filter(Boolean).join(" · ");
+}
+
+function waitTitle({ topics = [], children = 0 }: Entry): string {
+  const awaited = [
+    topics.length > 0 && `a message on ${revealed(topics.join(", "))}`,
+    children > 0 && plural(children, "child task"),
+  ].filter(Boolean);
+  return awaited.length > 0 ? `For ${awaited.join(" or ")}` : "Delay";
 }
 
 /** @param next the following attempt of the same step, if the entry is an attempt */
@@ -100,6 +116,18 @@ export function describeEntry(entry: Entry, next?: Entry): Description {
         title: `Resumed by ${entry.resumed_by}${name && ` from ${name}`}`,
         note: entry.discarded ? `Discarded: ${count(entry.discarded)}` : undefined,
       };
+    case "wait":
+      return {
+        label: "Wait",
+        title: waitTitle(entry),
+        note: entry.until ? `Until ${dateTime(entry.until)}` : undefined,
+      };
+    case "child":
+      return { label: "Child", title: name.replace("(spawn) ", ""), note: entry.error ?? entry.task_id };
+    case "message":
+      return { label: "Message", title: `${name} from ${entry.sent_by}`, note: checkpointNote(entry) };
+    case "stream":
+      return { label: "Stream", title: plural(entry.count ?? 0, "item") };
     case "gap":
       return { label: "Gap", title: `${plural(entry.count ?? 0, "record")} missing`, note: entry.reason ?? undefined };
   }
