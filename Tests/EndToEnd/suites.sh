@@ -72,7 +72,7 @@ prepare_suite() {
     Teams) add_test_packages websockets ;;
     Workers)
       require_packages jq
-      add_test_packages openai openai-agents langchain 'pydantic-ai-slim[openai]' opentelemetry-sdk flit_core
+      add_test_packages openai openai-agents langchain 'pydantic-ai-slim[openai]' opentelemetry-sdk flit_core websockets
       run_uv pip install --python "$python" --no-index --no-build-isolation --reinstall "$project/Sources/Python" ||
         fail "cannot install Sources/Python" ;;
   esac

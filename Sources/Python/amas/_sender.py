@@ -233,7 +233,9 @@ class _Sender:
                 self._send([share])
             return
         is_rejected = isinstance(error, APIError) and error.status in REJECTED_STATUSES
-        shares[0].outbox.failure = (NonRetryableError if is_rejected else Error)(f"an emitted item was rejected: {error}")
+        shares[0].outbox.failure = (NonRetryableError if is_rejected else Error)(
+            f"an emitted item was rejected: {error}"
+        )
 
 
 _senders: "weakref.WeakKeyDictionary[Transport, _Sender]" = weakref.WeakKeyDictionary()

@@ -27,6 +27,7 @@ def test_ten_turns_continue_at_turn_seven_on_another_node(amas, server, kill):
     assert script.requests[7]["messages"] == script.requests[6]["messages"]
     assert server.calls == [("write", entry) for entry in arguments]
     assert script.results == [(entry["text"], False) for entry in arguments]
+    assert "".join(item["value"] for item in run.read("/stream")["items"]) == "Done."
     assert_paid_once(task, script)
 
 

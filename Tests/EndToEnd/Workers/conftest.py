@@ -15,6 +15,7 @@ from amas.testing._cluster import MemoryCluster
 from amas.testing._task import MemoryTask
 from amas.testing._transport import MemoryTransport
 from harness import Cluster, free_port_range, running_cluster, unique
+from harness.archive import archive_early, await_archived, connections
 from receiver import Receiver
 from support import TIMEOUT, create_agent
 
@@ -116,6 +117,21 @@ def spawn(cluster: Cluster) -> Iterator[Callable[..., subprocess.Popen]]:
             return process
 
         yield start
+
+
+@pytest.fixture
+def archive(cluster):
+    """Waits until a finished task has left the replicated state."""
+
+    def wait(task_id):
+        with connections(cluster) as nodes:
+            archive_early(cluster)
+            try:
+                await_archived(cluster, nodes, task_id)
+            finally:
+                cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": None})
+
+    return wait
 
 
 @pytest.fixture

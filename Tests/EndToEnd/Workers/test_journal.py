@@ -11,7 +11,6 @@ from pathlib import Path
 import amas
 import pytest
 from harness import eventually, unique
-from harness.archive import archive_early, await_archived, connections
 from support import TIMEOUT, approve_until_finished, create_agent
 
 log = logging.getLogger("shop")
@@ -115,21 +114,6 @@ def test_checkpoints_are_spans_and_logging_is_unchanged(cluster, client, spawn):
     assert len(await_entries(client, task_id, "log", 2)) == 2
     process.kill()
     assert process.communicate()[1].splitlines() == ["through lastResort", "configured: through basicConfig"]
-
-
-@pytest.fixture
-def archive(cluster):
-    """Waits until a finished task has left the replicated state."""
-
-    def wait(task_id):
-        with connections(cluster) as nodes:
-            archive_early(cluster)
-            try:
-                await_archived(cluster, nodes, task_id)
-            finally:
-                cluster.api("PATCH", "/cluster/settings", {"retained_limit_bytes": None})
-
-    return wait
 
 
 @pytest.mark.parametrize("is_archived", [False, True], ids=["in the state", "from PostgreSQL"])
