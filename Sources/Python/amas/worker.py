@@ -13,6 +13,7 @@ import uuid
 from collections.abc import Callable, Sequence
 from typing import Any, TypeVar, overload
 
+from . import _definitions
 from ._json import encode
 from ._lease import CALL_SECONDS, Lease, renew
 from ._logs import capture_logging
@@ -96,13 +97,24 @@ class Worker:
     def agent(self, function: Agent, /) -> Agent: ...
 
     @overload
-    def agent(self, agent_id: str | None = None, /, **definition: object) -> Callable[[Agent], Agent]: ...
+    def agent(
+        self,
+        agent_id: str | None = None,
+        /,
+        *,
+        replay_model_calls: bool = ...,
+        child_task_types: Sequence[str] = ...,
+        cancel_grace_seconds: int = ...,
+        **definition: object,
+    ) -> Callable[[Agent], Agent]: ...
 
     def agent(self, first: Any = None, /, **definition: object) -> Any:
         """Registers a sync or async function as an agent, by default under the function's name.
 
         `definition` has further fields of POST /api/v1/agents, such as `prompt`, used if the agent does not exist yet.
+        If it exists and lacks `replay_model_calls`, `child_task_types` or `cancel_grace_seconds`, it does not run.
         """
+        _definitions.validate(definition)
 
         def register(function: Agent) -> Agent:
             agent_id = first if isinstance(first, str) else function.__name__
@@ -110,8 +122,8 @@ class Worker:
                 raise ValueError(f"the agent ID {agent_id!r} must be 1 to 64 characters of a-z, 0-9 and _")
             if agent_id in self._agents:
                 raise ValueError(f"the agent {agent_id} is registered twice")
-            self._agents[agent_id] = function
             self._definitions.append({"name": agent_id, **definition, "agent_id": agent_id, "queue": self.queue})
+            self._agents[agent_id] = _definitions.guarded(function, self._definitions[-1])
             return function
 
         return register(first) if callable(first) else register
@@ -157,25 +169,6 @@ class Worker:
         with self._changed:
             return [lease for lease in self._leases if not lease.ended.is_set()]
 
-    def _create_agents(self, transport: Transport) -> None:
-        for definition in self._definitions:
-            headers = {"Idempotency-Key": uuid.uuid4().hex}
-            try:
-                transport.call("POST", "/agents", encode(definition), headers, timeout=CALL_SECONDS, retry=within(0))
-            except APIError as error:
-                # A worker key may not create agents, and an existing agent is left as it is.
-                if error.status not in (403, 409):
-                    raise
-                if error.status == 409:
-                    self._check_queue(transport, str(definition["agent_id"]))
-
-    def _check_queue(self, transport: Transport, agent_id: str) -> None:
-        with contextlib.suppress(APIError):
-            queue = transport.call("GET", f"/agents/{agent_id}", timeout=CALL_SECONDS, retry=within(0)).get("queue")
-            if queue != self.queue:
-                has = f"the queue {queue}" if queue else "no queue"
-                log.warning("the agent %s has %s, so a worker of %s gets none of its steps", agent_id, has, self.queue)
-
     def _claim_steps(self, transport: Transport) -> None:
         has_agents = False
         last_problem = ""
@@ -183,7 +176,8 @@ class Worker:
             start = time.monotonic()
             try:
                 if not has_agents:
-                    self._create_agents(transport)
+                    for definition in self._definitions:
+                        _definitions.create(transport, definition)
                     has_agents = True
                     log.info("worker %s serves the queue %s", self.name, self.queue)
                 jobs = self._claim(transport, min(free, JOBS_PER_CLAIM))
