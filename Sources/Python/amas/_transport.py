@@ -26,6 +26,8 @@ RETRIED_STATUSES: frozenset[int] = frozenset({408, 429, 502, 503, 504})
 FIRST_BACKOFF_SECONDS: float = 0.05
 LONGEST_BACKOFF_SECONDS: float = 1
 CONNECT_SECONDS: float = 3
+# An endpoint that has been silent for this long is probed, with the same timeout.
+SILENCE_SECONDS: float = 5
 # The timeout of sendall covers the whole body, so it grows at this rate.
 SLOWEST_BYTES_PER_SECOND: int = 100_000
 _JSON_HEADER: str = "Content-Type: application/json\r\n"
@@ -43,7 +45,7 @@ def _header_lines(headers: Mapping[str, str]) -> str:
     return "".join(f"{name}: {value}\r\n" for name, value in headers.items())
 
 
-class _Refusal(Exception):
+class Refusal(Exception):
     """An error response, with the delay that it asks for."""
 
     def __init__(self, response: http.client.HTTPResponse, body: bytes) -> None:
@@ -63,7 +65,9 @@ class Endpoint:
             raise ValueError("an endpoint must be a URL without credentials, such as https://amas.example.org")
         self.url: str = url.rstrip("/")
         self._host: str = parts.netloc
-        self._prefix: str = parts.path.rstrip("/") + "/api/v1"
+        self.root: str = parts.path.rstrip("/")
+        self._prefix: str = f"{self.root}/api/v1"
+        self._responded_at: float = 0
         self._tls: ssl.SSLContext | None = (tls or ssl.create_default_context()) if parts.scheme == "https" else None
         self._headers: str = _header_lines(
             {"Host": parts.netloc, "Authorization": f"Bearer {token}", "User-Agent": "amas-python"}
@@ -100,8 +104,27 @@ class Endpoint:
             response.begin()
         if response.status >= 300:
             with response:
-                raise _Refusal(response, response.read())
+                raise Refusal(response, response.read())
         return response
+
+    def open(self) -> http.client.HTTPConnection:
+        """A connection without the key and without a timeout, for a call that may take minutes."""
+        connection = http.client.HTTPConnection(self._host)
+        connection.sock = self._connect(CONNECT_SECONDS)
+        connection.sock.settimeout(None)
+        return connection
+
+    def is_alive(self) -> bool:
+        """A paused or unreachable node closes no connections."""
+        try:
+            if time.monotonic() > self._responded_at + SILENCE_SECONDS:
+                self.exchange("GET", "/ready", "", b"", SILENCE_SECONDS)
+        except (Refusal, ConnectionError):
+            # A node that shuts down finishes its calls, and those of a dead one fail by themselves.
+            return True
+        except CONNECTION_ERRORS:
+            return False
+        return True
 
     def _connect(self, timeout: float) -> socket.socket:
         """http.client sets TCP_NODELAY, and verifies the certificate."""
@@ -121,6 +144,7 @@ class Endpoint:
         try:
             self._send(connection, method, path, headers, body, timeout)
             received = connection.recv(FIRST_READ_BYTES)
+            self._responded_at = time.monotonic()
             if (content := plain_content(received)) is not None:
                 self._idle.append(connection)
                 return content
@@ -134,7 +158,7 @@ class Endpoint:
         else:
             self._idle.append(connection)
         if response.status >= 300:
-            raise _Refusal(response, content)
+            raise Refusal(response, content)
         return content
 
     def _send(
@@ -177,6 +201,10 @@ class Transport:
     def url(self) -> str:
         return self._endpoints[self._current].url
 
+    @property
+    def has_alternatives(self) -> bool:
+        return len(self._endpoints) > 1
+
     def close(self) -> None:
         for endpoint in self._endpoints:
             endpoint.close()
@@ -193,7 +221,7 @@ class Transport:
     ) -> Any:
         """Returns the decoded response. Tries each endpoint once, and then for as long as `retry` returns true."""
         lines = _header_lines({"Content-Type": "application/json", **headers}) if headers else _JSON_HEADER
-        content = self._fail_over(lambda endpoint: endpoint.exchange(method, path, lines, body, timeout), retry)
+        content = self.fail_over(lambda endpoint: endpoint.exchange(method, path, lines, body, timeout), retry)
         return json.loads(content) if content else None
 
     def stream(
@@ -201,9 +229,9 @@ class Transport:
     ) -> http.client.HTTPResponse:
         """A request with a body is a POST. The caller reads and closes the response."""
         lines = _header_lines(headers)
-        return self._fail_over(lambda endpoint: endpoint.stream(path, lines, body, timeout), retry)
+        return self.fail_over(lambda endpoint: endpoint.stream(path, lines, body, timeout), retry)
 
-    def _fail_over(self, attempt: Callable[[Endpoint], Value], retry: Callable[[], bool]) -> Value:
+    def fail_over(self, attempt: Callable[[Endpoint], Value], retry: Callable[[], bool]) -> Value:
         backoff, count = FIRST_BACKOFF_SECONDS, len(self._endpoints)
         while True:
             first, delay = self._current, 0
@@ -212,7 +240,7 @@ class Transport:
                 failure: Exception
                 try:
                     value = attempt(self._endpoints[index])
-                except _Refusal as refusal:
+                except Refusal as refusal:
                     if refusal.error.status not in RETRIED_STATUSES:
                         raise refusal.error from None
                     failure, delay = refusal.error, refusal.delay
