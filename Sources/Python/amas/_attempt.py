@@ -15,6 +15,7 @@ from ._failures import SpreadingFailures
 from ._history import History
 from ._lease import Lease
 from ._logs import LogBuffer
+from ._model_calls import ModelCalls
 from ._slots import Slots
 from .errors import Interrupted
 
@@ -42,6 +43,7 @@ class Attempt:
         self.top: Level = Level(self, None)
         self.activity: Activity = Activity(self.top)
         self.running: set[Call] = set()
+        self.model_calls: ModelCalls = ModelCalls()
         # When a wait or a checkpoint last began, ended or ran.
         self.worked_at: float = 0
         self.has_raised_cancelled: bool = False
@@ -124,7 +126,7 @@ class Attempt:
         if self.suspension is None or self.lease.ended.is_set() or time.monotonic() > self._deadline:
             return True
         with self.lease.lock:
-            return all(call.is_spoiled for call in self.running)
+            return all(call.is_spoiled for call in self.running) and not self.model_calls.unfinished
 
     def settle(self) -> None:
         while not self.is_settled():

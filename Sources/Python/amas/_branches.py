@@ -59,6 +59,8 @@ class Branch:
         self.path: str = path
         # Equal for branches that run the same functions.
         self.shape: str = shape
+        # Like the path, but by the order of starting, so it stays the same when the arguments change.
+        self.position: str = path
         self.started: int = tick()
         # True in a plain thread, which may belong to a pool and do the work of other checkpoints or tasks.
         self.is_shared: bool = False
@@ -94,6 +96,7 @@ class Branch:
             parent = self.path if len(self.path) < PATH_CHARACTERS else f".{_digest(self.path)}"
             path = f"{parent}.{digest}{self.count(digest)}"
             child = Branch(self.level, self, path, _digest(self.shape + function))
+            child.position = _digest(f"{self.position} {function} {self.count(('started', function))}")
             self.level.branches[path] = child
         child.is_shared = self.is_shared
         self.last_child = child

@@ -14,7 +14,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, ParamSpec, TypeVar, cast
 
-from . import _approvals, _cancellation, _operations, _uploads
+from . import _approvals, _cancellation, _operations, _proxy, _uploads
 from ._attempt import POLL_SECONDS, Attempt
 from ._branches import Branch, current_branch, is_on_event_loop
 from ._call import Call
@@ -70,12 +70,12 @@ class Context(Opaque):
     @property
     def base_url(self) -> str:
         """The cluster's OpenAI-compatible API."""
-        return f"{self._lease.transport.url}/v1"
+        return _proxy.base_url(self._attempt)
 
     @property
     def api_key(self) -> str:
         """A key for `base_url` that spends this task's budget and ends with the lease."""
-        return self._lease.token
+        return _proxy.admit(self._attempt)
 
     @property
     def idempotency_key(self) -> str:
