@@ -35,6 +35,11 @@ prepare_suite() {
       # shellcheck disable=SC2086
       require_packages chromium-headless-shell $font_packages
       add_test_packages playwright axe-playwright-python oidc-provider-mock ;;
+    Frameworks)
+      add_test_packages openai openai-agents anthropic langchain langchain-openai 'pydantic-ai-slim[mcp,openai]' \
+        'fastmcp-slim[server]'
+      export FASTMCP_CHECK_FOR_UPDATES=off PYDANTIC_AI_REQUIRE_CONFORMANCE_EXTRAS=1
+      install_amas_package ;;
     Gateway)
       export TEST_CODING_AGENTS=""
       if [ "$TEST_ALL" = yes ]; then
@@ -72,14 +77,24 @@ prepare_suite() {
     Teams) add_test_packages websockets ;;
     Workers)
       require_packages jq
-      add_test_packages openai openai-agents langchain 'pydantic-ai-slim[openai]' opentelemetry-sdk flit_core websockets
-      run_uv pip install --python "$python" --no-index --no-build-isolation --reinstall "$project/Sources/Python" ||
-        fail "cannot install Sources/Python" ;;
+      add_test_packages openai openai-agents langchain 'pydantic-ai-slim[openai]' opentelemetry-sdk websockets
+      install_amas_package ;;
   esac
 }
 
+# Suites run side by side, so a copy that is up to date stays in place.
+install_amas_package() {
+  local installed
+  add_test_packages flit_core
+  installed=$("$python" -c 'import site; print(site.getsitepackages()[0])')/amas
+  ! diff -r -x __pycache__ "$project/Sources/Python/amas" "$installed" >/dev/null 2>&1 || return 0
+  run_uv pip install --python "$python" --no-index --no-build-isolation --reinstall "$project/Sources/Python" ||
+    fail "cannot install Sources/Python"
+}
+
 prepare_real_model() {
-  add_test_packages openai huggingface_hub gguf
+  add_test_packages openai openai-agents huggingface_hub gguf
+  install_amas_package
   command -v micromamba >/dev/null || return 0
   # One environment each: beside llama.cpp's ggml libraries, Ollama crashes when it loads a model.
   install_conda 'ollama=0.24.0=cpu*'

@@ -1,46 +1,14 @@
-"""An OpenAI Agents SDK agent made durable: each model turn and each tool call is a checkpoint.
+"""A durable OpenAI Agents SDK agent that streams its text. Needs the extra `openai-agents`; see docs/frameworks.md."""
 
-After a crash the SDK runs its loop again from the start, and gets the stored turns and tool results at no cost.
-Needs `pip install openai-agents`; see docs/workers.md.
-"""
-
-# mypy: disable-error-code="import-not-found, misc, untyped-decorator"
-
-import copy
-from typing import Any
+# mypy: disable-error-code="import-not-found, untyped-decorator"
 
 import amas
-from agents import Agent, FunctionTool, ModelResponse, OpenAIResponsesModel, RunConfig, Runner, Usage, function_tool
-from agents.tool_context import ToolContext
-from openai import AsyncOpenAI
-from openai.types.responses import ResponseOutputItem
+from agents import Agent, Runner, function_tool, set_tracing_disabled
+from amas.adapters.openai_agents import install
 
-
-class DurableModel(OpenAIResponsesModel):
-    def __init__(self, ctx: amas.Context, client: AsyncOpenAI) -> None:
-        super().__init__(ctx.model, client)
-        self.ctx = ctx
-
-    async def get_response(self, *args: Any, **kwargs: Any) -> ModelResponse:
-        call_model = super().get_response
-
-        async def turn() -> list[ResponseOutputItem]:
-            response = await call_model(*args, **kwargs)
-            return list(response.output)
-
-        output = await self.ctx.astep("turn", turn)
-        return ModelResponse(output=output, usage=Usage(), response_id=None)
-
-
-def durable(tool: FunctionTool) -> FunctionTool:
-    """The tools of one turn run in parallel, so the checkpoint is named after the call's ID."""
-
-    async def invoke(call: ToolContext[amas.Context], arguments: str) -> Any:
-        return await call.context.astep(f"{tool.name} {call.tool_call_id}", tool.on_invoke_tool, call, arguments)
-
-    wrapped = copy.copy(tool)
-    wrapped.on_invoke_tool = invoke
-    return wrapped
+install()
+# With tracing, the SDK would upload the conversation to OpenAI.
+set_tracing_disabled(True)
 
 
 @function_tool
@@ -50,17 +18,23 @@ def order_status(order: str) -> str:
     return f"Order {order} has shipped."
 
 
+@function_tool(needs_approval=True)
+def refund(order: str) -> str:
+    """Refunds an order."""
+    print(f"refunding {order} with key {amas.current().idempotency_key}", flush=True)
+    return f"Order {order} is refunded."
+
+
+agent = Agent(name="Support", instructions="Help the customer with their orders.", tools=[order_status, refund])
 worker = amas.Worker("support")
 
 
-@worker.agent(prompt="Answer the customer's question. Look up every order that it mentions.")
-async def support(ctx: amas.Context) -> str:
-    async with AsyncOpenAI(base_url=ctx.base_url, api_key=ctx.api_key) as client:
-        model = DurableModel(ctx, client)
-        agent = Agent(name="Support", instructions=ctx.prompt, model=model, tools=[durable(order_status)])
-        # With tracing, the SDK would upload the conversation to OpenAI.
-        config = RunConfig(tracing_disabled=True)
-        result = await Runner.run(agent, ctx.parameters["question"], context=ctx, run_config=config)
+@worker.agent(replay_model_calls=True)
+async def openai_support(ctx: amas.Context) -> str:
+    result = Runner.run_streamed(agent, ctx.parameters["question"])
+    async for event in result.stream_events():
+        if event.type == "raw_response_event" and event.data.type == "response.output_text.delta":
+            ctx.emit(event.data.delta)
     return str(result.final_output)
 
 

@@ -1,11 +1,10 @@
 """Runs the workers in docs/examples, and the manual's own."""
 
-import json
 import re
 import subprocess
 
-from harness import PROJECT, eventually, request
-from support import TIMEOUT, awaited_approval, provider_calls, worker_key
+from harness import PROJECT, eventually
+from support import TIMEOUT, awaited_approval, worker_key
 
 EXAMPLES = PROJECT / "docs/examples"
 
@@ -45,24 +44,3 @@ def test_the_shell_worker(cluster, client, spawn):
     assert '{"words":2}' in subprocess.check_output(show, env=environment, text=True)
     for text, words in ('it\'s "$three" words', 3), ("", 0):
         assert client.run("word_count", {"text": text}, timeout=TIMEOUT).data == {"words": words}
-
-
-def test_the_openai_agent_pays_for_no_turn_twice(cluster, client, spawn):
-    lookups = [{"tool": "order_status", "arguments": {"order": order}} for order in ("A-1", "B-2")]
-    cluster.simulate("groq", replies=lookups, faults=[{"kind": "hang", "skip": 2}])
-    first = spawn(EXAMPLES / "openai_agent.py", stdout=subprocess.PIPE)
-    await_agent(cluster, "support")
-    task = client.submit("support", {"question": "Where are A-1 and B-2?"}, max_attempts=1)
-    eventually(lambda: provider_calls(cluster) == 3, "the third turn")
-    first.kill()
-    assert first.communicate()[0].splitlines() == ["looking up A-1", "looking up B-2"]
-
-    cluster.simulate("groq", replies=[{"text": "Both have shipped."}])
-    second = spawn(EXAMPLES / "openai_agent.py", stdout=subprocess.PIPE)
-    task = client.wait(task.id, timeout=TIMEOUT)
-    assert (task.error, task.data) == (None, "Both have shipped.")
-    assert provider_calls(cluster) == 1
-    sent = json.dumps(request("GET", f"{cluster.simulator_url}/control/groq/last"))
-    assert all(text in sent for text in ("Order A-1 has shipped", "Order B-2 has shipped", "Look up every order"))
-    second.kill()
-    assert second.communicate()[0] == ""

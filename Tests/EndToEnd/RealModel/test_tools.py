@@ -1,11 +1,13 @@
-"""A small real model that calls tools reads a file and writes a patch. Only shapes are asserted."""
+"""A small real model calls the tools of a built-in agent and of a framework's. Only shapes are asserted."""
 
+import contextlib
 import json
 import os
 import subprocess
 import sys
 from pathlib import Path
 
+import amas
 import pytest
 from harness import PROJECT, eventually, execute, free_port_range, request, running_cluster, running_server
 
@@ -51,3 +53,46 @@ def test_the_model_reads_a_file_and_writes_a_patch(providers, tmp_path):
     assert {tool["name"] for tool in result["tools"] if tool["ok"]} == {"read_file", "edit_file"}, result
     (patch,) = result["artifacts"]
     subprocess.run(["git", "apply"], input=patch["content"], text=True, cwd=project, check=True)
+
+
+def test_the_openai_agents_example_continues_on_another_worker(providers, tmp_path):
+    output = tmp_path / "output"
+    with contextlib.ExitStack() as stack:
+        program = Path(os.environ["TEST_AMAS"])
+        cluster = stack.enter_context(
+            running_cluster(program, None, free_port_range(), "--nodes", "1", AMAS_PROVIDERS=providers)
+        )
+        client = stack.enter_context(amas.Client(cluster.url, cluster.key))
+
+        def start_worker():
+            command = [sys.executable, PROJECT / "docs/examples/openai_agent.py"]
+            environment = {**os.environ, "AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key}
+            with output.open("a") as file:
+                process = stack.enter_context(subprocess.Popen(command, env=environment, stdout=file))
+            stack.callback(process.kill)
+            return process
+
+        def has_stopped():
+            current = client.get(task.id)
+            return current.finished or current.status == "waiting_approval"
+
+        def journal():
+            entries = client.journal(task.id)
+            turns = [entry for entry in entries if entry["kind"] == "checkpoint" and " turn " in entry["name"]]
+            calls = [entry for entry in entries if entry["kind"] == "model_call" and entry["status"] == "completed"]
+            return len(calls) >= len(turns) and (turns, [call for call in calls if not call.get("replayed")])
+
+        first = start_worker()
+        eventually(
+            lambda: cluster.send("GET", "/api/v1/agents/openai_support").status == 200, "the agent", TIMEOUT_SECONDS
+        )
+        task = client.submit("openai_support", {"question": "Please refund order A-17."})
+        eventually(has_stopped, "the model to call refund", TIMEOUT_SECONDS)
+        assert client.get(task.id).status == "waiting_approval", client.get(task.id)
+        first.kill()
+        start_worker()
+        client.approve(task.id)
+        assert client.wait(task.id, timeout=TIMEOUT_SECONDS).data
+        turns, paid = eventually(journal, "the model calls in the journal")
+    assert len(paid) == len(turns) >= 2
+    assert output.read_text().count("refunding") == 1

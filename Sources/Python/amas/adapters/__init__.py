@@ -1,0 +1,1 @@
+"""Makes the agents of other frameworks durable. The manual is docs/frameworks.md in the repository."""

@@ -1,0 +1,139 @@
+"""LangChain's model calls and tools as checkpoints."""
+
+# mypy: disable-error-code="import-not-found, misc, no-any-return"
+
+import contextlib
+import dataclasses
+from collections.abc import Callable, Iterator
+from typing import Any
+
+from langchain_core.language_models import BaseChatModel
+from langchain_core.messages import AIMessageChunk
+from langchain_core.outputs import ChatGenerationChunk, ChatResult
+from langchain_core.runnables import ensure_config
+from langgraph._internal._constants import CONF
+from langgraph.config import get_config
+from langgraph.errors import ParentCommand
+from langgraph.types import Command
+
+from ._runs import Unit, digest, label
+
+Original = Callable[..., Any]
+# In a node's configuration: the list of what its models have streamed.
+RESPONSES_KEY: str = "__amas_responses"
+# An attribute of the errors that tools have raised.
+FROM_TOOL: str = "_amas_from_tool"
+
+
+def generate(*args: Any, **kwargs: Any) -> Any:
+    unit = _model_call(*args, **kwargs)
+    result = unit.run()
+    if callbacks := kwargs.get("run_manager"):
+        chunk = _note_response(result, callbacks)
+        if not unit.has_run:
+            callbacks.on_llm_new_token(chunk.text, chunk=chunk)
+    return result
+
+
+async def generate_async(*args: Any, **kwargs: Any) -> Any:
+    unit = _model_call(*args, **kwargs)
+    result = await unit.run_async()
+    if callbacks := kwargs.get("run_manager"):
+        chunk = _note_response(result, callbacks)
+        if not unit.has_run:
+            await callbacks.on_llm_new_token(chunk.text, chunk=chunk)
+    return result
+
+
+def _model_call(original: Original, model: object, messages: list[Any], /, *args: object, **kwargs: object) -> Unit:
+    contents = [message.content for message in messages]
+    return Unit("model", lambda: original(model, messages, *args, **kwargs), digest(contents))
+
+
+def _note_response(result: Any, callbacks: Any) -> Any:
+    """Returns the whole response as one chunk of a stream."""
+    message = result.generations[0].message
+    fields = {"content": message.content, "id": message.id, "tool_calls": getattr(message, "tool_calls", [])}
+    ensure_config()[CONF].get(RESPONSES_KEY, []).append({"message": fields, "tags": callbacks.tags})
+    return _chunk(fields)
+
+
+def _chunk(fields: dict[str, Any]) -> Any:
+    return ChatGenerationChunk(message=AIMessageChunk(**fields, chunk_position="last"))
+
+
+def stream_again(response: dict[str, Any]) -> None:
+    """Passes a response of a replayed node to the callbacks, which feed all of a graph's streams."""
+    list(_StoredModel(message=response["message"], tags=response["tags"]).stream([]))
+
+
+class _StoredModel(BaseChatModel):
+    message: dict[str, Any]
+
+    @property
+    def _llm_type(self) -> str:
+        return "amas-replay"
+
+    def _generate(self, *_: object, **__: object) -> Any:
+        return ChatResult(generations=list(self._stream()))
+
+    def _stream(self, *_: object, **__: object) -> Iterator[Any]:
+        yield _chunk(self.message)
+
+
+def run_tool(original: Original, tool: Any, tool_input: object, *args: object, **kwargs: object) -> Any:
+    def execute() -> object:
+        with _marking_errors(), catching_commands() as outcome:
+            outcome["result"] = original(tool, tool_input, *args, **kwargs)
+        return outcome
+
+    return _tool_result(_tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute).run())
+
+
+async def run_tool_async(original: Original, tool: Any, tool_input: object, *args: object, **kwargs: object) -> Any:
+    async def execute() -> object:
+        with _marking_errors(), catching_commands() as outcome:
+            outcome["result"] = await original(tool, tool_input, *args, **kwargs)
+        return outcome
+
+    return _tool_result(await _tool_call(tool, tool_input, kwargs.get("tool_call_id"), execute).run_async())
+
+
+def _tool_call(tool: Any, arguments: object, call_id: object, execute: Callable[[], object]) -> Unit:
+    if call_id:
+        return Unit(f"{label(tool.name)} {digest(tool.name, call_id)}", execute)
+    return Unit(label(tool.name), execute, arguments)
+
+
+def _tool_result(outcome: dict[str, Any]) -> Any:
+    if "command" in outcome:
+        raise_command(outcome, get_config()[CONF]["checkpoint_ns"])
+    return outcome["result"]
+
+
+@contextlib.contextmanager
+def _marking_errors() -> Iterator[None]:
+    try:
+        yield
+    except Exception as error:
+        vars(error)[FROM_TOOL] = True
+        raise
+
+
+@contextlib.contextmanager
+def catching_commands() -> Iterator[dict[str, Any]]:
+    """A handoff to the parent graph is raised, but it is a result."""
+    outcome: dict[str, Any] = {}
+    try:
+        yield outcome
+    except ParentCommand as raised:
+        outcome["command"] = raised.args[0]
+
+
+def raise_command(outcome: dict[str, Any], namespace: str) -> None:
+    """The namespace in a stored command has the random task IDs of an earlier attempt."""
+    if (command := outcome.get("command")) is None:
+        return
+    if command.graph != Command.PARENT and ":" in command.graph:
+        command = dataclasses.replace(command, graph=namespace)
+    raise ParentCommand(command)

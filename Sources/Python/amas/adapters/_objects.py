@@ -1,0 +1,139 @@
+"""Converts the objects that frameworks pass around, for which there is no annotation, to JSON and back.
+
+The JSON stays readable, so that the journal's privacy policy applies to it. It can name only data classes that are
+already loaded: nothing is imported or unpickled.
+"""
+
+import collections
+import dataclasses
+import enum
+import math
+import sys
+from typing import Any
+
+from pydantic import AnyUrl, BaseModel
+
+from .._values import _TEXTS, subclasses
+
+TAG: str = "$class"
+_CONTAINERS: tuple[type, ...] = (tuple, set, frozenset, collections.deque)
+# LangGraph's one value class that is no dataclass.
+_SEND: str = "langgraph.types:Send"
+
+
+def dump(value: Any) -> Any:
+    """Raises `TypeError` for a value that `load` could not restore."""
+    kind: Any = type(value)
+    if isinstance(value, enum.Enum):
+        return _tagged(kind, dump(value.value))
+    if isinstance(value, AnyUrl) or (isinstance(value, float) and not math.isfinite(value)):
+        return _tagged(kind, str(value))
+    if value is None or isinstance(value, str | int | float):
+        return value
+    if isinstance(value, list):
+        return [dump(item) for item in value]
+    if isinstance(value, dict):
+        if TAG not in value and all(type(key) is str for key in value):
+            return {key: dump(item) for key, item in value.items()}
+        return _tagged(dict, [[dump(key), dump(item)] for key, item in value.items()])
+    if kind in _CONTAINERS or _is_named_tuple(kind):
+        return _tagged(kind, [dump(item) for item in value])
+    if isinstance(value, BaseModel):
+        return _tagged(kind, dump(_model_fields(value)))
+    if (names := _field_names(kind)) is not None:
+        return _tagged(kind, {name: dump(getattr(value, name)) for name in names})
+    for base, (to_text, _) in _TEXTS.items():
+        if isinstance(value, base):
+            return _tagged(base, to_text(value))
+    raise TypeError(f"{_name_of(kind)} is neither a standard type, a dataclass nor a pydantic model")
+
+
+def load(stored: Any) -> Any:
+    if isinstance(stored, list):
+        return [load(item) for item in stored]
+    if not isinstance(stored, dict):
+        return stored
+    if TAG not in stored:
+        return {key: load(item) for key, item in stored.items()}
+    kind = _class_named(stored[TAG])
+    content = load(stored["value"])
+    if kind in (dict, float, *_CONTAINERS) or issubclass(kind, enum.Enum | AnyUrl):
+        return kind(content)
+    if kind in _TEXTS:
+        return _TEXTS[kind][1](content)
+    if _is_named_tuple(kind):
+        return kind(*content)
+    if issubclass(kind, BaseModel):
+        return _model(kind, content)
+    if (names := _field_names(kind)) is None:
+        raise TypeError(f"{stored[TAG]} is no data class")
+    value = object.__new__(kind)
+    for name in names:
+        object.__setattr__(value, name, content[name])
+    return value
+
+
+def _tagged(kind: type, content: object) -> dict[str, object]:
+    name = _name_of(kind)
+    _class_named(name)
+    return {TAG: name, "value": content}
+
+
+def _name_of(kind: type) -> str:
+    return f"{kind.__module__}:{kind.__qualname__}"
+
+
+def _class_named(name: str) -> Any:
+    module, _, path = name.partition(":")
+    found: object = sys.modules.get(module)
+    for part in path.split("."):
+        found = getattr(found, "__dict__", {}).get(part)
+    if isinstance(found, type):
+        return found
+    # A model may be generic, or defined in the function that asks for structured output.
+    for kind in subclasses(BaseModel):
+        if _name_of(kind) == name:
+            return kind
+    raise TypeError(f"the class {name} is not defined at the top level of a loaded module")
+
+
+def _is_named_tuple(kind: type) -> bool:
+    return issubclass(kind, tuple) and hasattr(kind, "_fields")
+
+
+def _field_names(kind: Any) -> list[str] | None:
+    if _name_of(kind) == _SEND:
+        return list(kind.__slots__)
+    return [field.name for field in dataclasses.fields(kind)] if dataclasses.is_dataclass(kind) else None
+
+
+def _model_fields(model: Any) -> dict[str, object]:
+    """Leaves out unset defaults, because SDKs send only the fields that are set."""
+    declared = type(model).model_fields
+    fields = {
+        name: value
+        for name, value in vars(model).items()
+        if name in declared and (name in model.model_fields_set or value != declared[name].default)
+    }
+    return {**fields, **(model.model_extra or {}), **(model.__pydantic_private__ or {})}
+
+
+def _model(kind: Any, content: dict[str, object]) -> object:
+    """Does not validate: a validator may not accept its own output."""
+    private = {name: content.pop(name) for name in kind.__private_attributes__ if name in content}
+    given = set(content)
+    fields = {
+        name: content.pop(name)
+        if name in content or field.is_required()
+        else field.get_default(call_default_factory=True)
+        for name, field in kind.model_fields.items()
+    }
+    state = {
+        "__dict__": fields,
+        "__pydantic_fields_set__": given,
+        "__pydantic_extra__": content if kind.model_config.get("extra") == "allow" else None,
+        "__pydantic_private__": private if kind.__private_attributes__ else None,
+    }
+    model = object.__new__(kind)
+    model.__setstate__(state)
+    return model

@@ -1,0 +1,155 @@
+"""What the adapters share: checkpoints whose names do not depend on a framework's tasks and threads."""
+
+import contextlib
+import functools
+import hashlib
+from collections.abc import Awaitable, Callable, Iterator, Mapping
+from typing import Any, NoReturn
+
+from .._branches import Branch, Inside, current_branch
+from .._cancellation import is_compensating
+from .._fingerprint import Opaque
+from .._json import clean
+from ..checkpoint import Checkpoint, RetryPolicy
+from ..context import Context, current
+from ..errors import NonRetryableError, Rejected
+from . import _objects
+
+# Nested checkpoints share the 256 bytes of one name.
+LABEL_BYTES: int = 32
+
+
+def is_in_agent() -> bool:
+    return current_branch() is not None
+
+
+def refuse(problem: str) -> NoReturn:
+    """Fails the step. A framework would turn an ordinary exception into text for its model."""
+    current()._attempt.suspend(NonRetryableError(problem))
+
+
+def label(text: str) -> str:
+    return clean(text, LABEL_BYTES)
+
+
+def digest(*parts: object) -> str:
+    return hashlib.blake2b(ascii(parts).encode(), digest_size=5).hexdigest()
+
+
+def wrap(owner: object, name: str, replacement: Callable[..., object]) -> None:
+    """Inside agents, `replacement` is called with the original function and its arguments."""
+    original = getattr(owner, name, None)
+    if original is None:
+        raise ImportError(f"{owner!r} has no {name}; install the version that the extra of the amas package names")
+
+    @functools.wraps(original)
+    def function(*args: object, **kwargs: object) -> object:
+        return replacement(original, *args, **kwargs) if is_in_agent() else original(*args, **kwargs)
+
+    setattr(owner, name, function)
+
+
+class Unit(Opaque):
+    """One checkpoint for a function of a framework. Only its name and `identity` recognise it in a replay."""
+
+    def __init__(
+        self, name: str, function: Callable[[], Any], *identity: object, retry: RetryPolicy | None = None
+    ) -> None:
+        self.has_run: bool = False
+        self._options: Checkpoint = Checkpoint(name, retry)
+        self._function: Callable[[], Any] = function
+        self._identity: tuple[object, ...] = identity
+        self._value: object = None
+
+    def run(self) -> Any:
+        return self._result(current().step(self._options, self._call, *self._identity))
+
+    async def run_async(self) -> Any:
+        return self._result(await current().astep(self._options, self._call_async, *self._identity))
+
+    def _call(self, *_: object) -> object:
+        return self._keep(self._function())
+
+    async def _call_async(self, *_: object) -> object:
+        return self._keep(await self._function())
+
+    def _keep(self, value: object) -> object:
+        self.has_run = True
+        self._value = value
+        try:
+            return _objects.dump(value)
+        except (TypeError, RecursionError) as error:
+            refuse(f"the value of checkpoint {self._options.name!r} cannot be stored: {error}")
+
+    def _result(self, stored: object) -> Any:
+        try:
+            return self._value if self.has_run else _objects.load(stored)
+        except Exception as error:
+            refuse(f"the stored value of checkpoint {self._options.name!r} cannot be restored: {error!r}")
+
+
+def _own_name(*_: object) -> str:
+    call = current()._attempt.branch().enclosing_calls()[0]
+    return call.name.removeprefix(call.identity.prefix)
+
+
+async def _own_name_async(*_: object) -> str:
+    return _own_name()
+
+
+class Run:
+    """One run of a framework's agent or graph.
+
+    Its first checkpoint is matched by its input like any other, and gives the run a name such as `Support#2`. The
+    further checkpoints start with that name, so each name is used once.
+    """
+
+    def __init__(self, name: str = "") -> None:
+        self.context: Context = current()
+        self.name: str = name
+        # The parent of all that the run starts. The caller may emit meanwhile, which no checkpoint of the run divides.
+        self.branch: Branch = self.context._attempt.branch().spawn("run", ())
+        self.branch.is_finished = True
+        self._counts: dict[str, int] = {}
+
+    def begin(self, name: str, *inputs: object) -> None:
+        self.name = self.context.step(label(name), _own_name, *inputs)
+
+    async def begin_async(self, name: str, *inputs: object) -> None:
+        self.name = await self.context.astep(label(name), _own_name_async, *inputs)
+
+    @contextlib.contextmanager
+    def part(self, title: str) -> Iterator[str]:
+        """Yields a name for a checkpoint or a request, inside a branch that only this name identifies."""
+        level = self.branch.level
+        with level.attempt.lease.lock:
+            number = self._counts[title] = self._counts.get(title, 0) + 1
+            name = f"{self.name} {title}" + (f" ({number})" if number > 1 else "")
+            path = f".{digest(name)}"
+            branch = level.branches[path] = Branch(level, self.branch, path, path)
+        branch.is_compensating = is_compensating(level.attempt.branch())
+        try:
+            with Inside(branch):
+                yield name
+        except BaseException:
+            branch.has_failed = True
+            raise
+        finally:
+            branch.is_finished = True
+
+    async def step(self, title: str, function: Callable[[], Awaitable[object]]) -> Any:
+        with self.part(title) as name:
+            return await Unit(name, function).run_async()
+
+    def rejection_of_tool(self, title: str, tool: str, details: Mapping[str, object]) -> str | None:
+        """Requests an approval. Returns the text for the model if it is rejected."""
+        with self.part(title) as name:
+            try:
+                self.context.request_approval(name, f"Call {tool}", {"tool": tool, **details}, catch_rejection=True)
+            except Rejected as rejection:
+                return rejection_text(rejection)
+        return None
+
+
+def rejection_text(rejection: Rejected) -> str:
+    return "The call was rejected" + (f": {rejection.reason}" if rejection.reason else ".")

@@ -1,0 +1,68 @@
+"""Replays what a tool has changed in its run's `context` or `deps`, since a replay does not call the tool."""
+
+import contextlib
+import dataclasses
+from collections.abc import Awaitable, Callable
+from typing import Any
+
+from ..context import Context
+from . import _objects
+from ._runs import Run, Unit, refuse
+
+
+async def tool_step(run: Run, title: str, function: Callable[[], Awaitable[object]], state: Any) -> Any:
+    async def call() -> dict[str, object]:
+        before = _snapshot(state)
+        stored = {"result": await function()}
+        after = _snapshot(state)
+        fields = _fields(state)
+        changed = {name: fields[name] for name in after if name not in before or after[name] != before[name]}
+        if lost := [name for name in before if name in fields and name not in after]:
+            refuse(f"{title} has put a value that cannot be stored into {lost[0]!r} of the run's context or deps")
+        removed = [name for name in before if name not in fields]
+        return {**stored, "changed": changed, "removed": removed} if changed or removed else stored
+
+    with run.part(title) as name:
+        unit = Unit(name, call)
+        outcome = await unit.run_async()
+    if not unit.has_run and "changed" in outcome:
+        _apply(state, outcome["changed"], outcome["removed"])
+    return outcome["result"]
+
+
+def _fields(state: Any) -> dict[Any, object]:
+    if isinstance(state, dict):
+        return dict(state)
+    if isinstance(state, list):
+        return {"items": state}
+    if dataclasses.is_dataclass(state):
+        return {field.name: getattr(state, field.name, None) for field in dataclasses.fields(state)}
+    attributes = {} if isinstance(state, Context) else dict(getattr(state, "__dict__", {}))
+    return {name: value for name, value in attributes.items() if not name.startswith("_")}
+
+
+def _snapshot(state: object) -> dict[Any, object]:
+    """Leaves out clients, connections and whatever else is no data."""
+    snapshot = {}
+    for name, value in _fields(state).items():
+        with contextlib.suppress(TypeError, RecursionError):
+            snapshot[name] = _objects.dump(value)
+    return snapshot
+
+
+def _apply(state: Any, changed: dict[Any, Any], removed: list[Any]) -> None:
+    fields = _fields(state)
+    for name, value in changed.items():
+        old = fields.get(name)
+        # The agent may have its own reference to a collection.
+        if isinstance(old, list) and isinstance(value, list):
+            old[:] = value
+        elif isinstance(old, dict) and isinstance(value, dict):
+            old.clear()
+            old.update(value)
+        elif isinstance(state, dict):
+            state[name] = value
+        else:
+            object.__setattr__(state, name, value)
+    for name in fields.keys() & removed:
+        del (state if isinstance(state, dict) else vars(state))[name]

@@ -1,0 +1,192 @@
+"""Makes a PydanticAI agent durable: `Agent(..., capabilities=[Durability()])`."""
+
+# mypy: disable-error-code="import-not-found, misc, no-any-return"
+
+import functools
+import uuid
+from collections.abc import Awaitable, Callable
+from contextvars import ContextVar
+from typing import Any
+
+from pydantic_ai import DeferredToolRequests, DeferredToolResults, RunContext, TextPart, ToolDenied, UserPromptPart
+from pydantic_ai.durable_exec import (
+    JSON_CODEC,
+    BaseDurabilityCapability,
+    CapabilityOperationId,
+    DurabilityEngineSpec,
+    DurableOperationId,
+    EventStreamHandlerId,
+    JournalCallableOperationBackend,
+    ModelRequestId,
+    RoleBasedOperationConfig,
+    ToolsetCallToolId,
+    conversation_id_from_run_id,
+)
+from pydantic_ai.models import Model
+from pydantic_ai.tool_manager import ToolManager
+from pydantic_ai.toolsets import AbstractToolset
+
+from ..context import current
+from ..errors import Interrupted, NonRetryableError
+from ._runs import Run, Unit, digest, is_in_agent, label, refuse, wrap
+from ._shared_state import tool_step
+
+__all__ = ["Durability", "gateway_model"]
+
+# The innermost run, with its capability.
+_running: ContextVar[tuple[Run, "Durability"] | None] = ContextVar("amas_pydantic_ai_run", default=None)
+
+
+def gateway_model(name: str = "auto") -> Model:
+    """A model of the cluster, at the cost of whichever task calls it."""
+    from pydantic_ai.models.openai import OpenAIChatModel
+    from pydantic_ai.providers.openai import OpenAIProvider
+
+    from ._gateway import openai_client
+
+    return OpenAIChatModel(name, provider=OpenAIProvider(openai_client=openai_client()))
+
+
+class Durability(BaseDurabilityCapability[Any]):
+    """Stores model requests and tool calls as checkpoints. Outside of a worker's agent it does nothing."""
+
+    engine_spec = DurabilityEngineSpec(
+        engine_name="AMAS",
+        durable_unit_noun="checkpoint",
+        durable_container_noun="step",
+        codec=JSON_CODEC,
+        serialization_failure=lambda error: NonRetryableError(f"a value cannot be stored as JSON: {error}"),
+        unsupported_runtime_toolset_kinds=frozenset({"function", "mcp", "dynamic"}),
+        control_flow_error_types=(Interrupted,),
+        _records_unit_failures=True,
+    )
+
+    @property
+    def in_durable_context(self) -> bool:
+        return is_in_agent()
+
+    def for_agent(self, agent: Any) -> Any:
+        _guard_sub_agents()
+        if not agent.name:
+            self.name: str = self.name or "agent"
+        return super().for_agent(agent)
+
+    def get_durable_operation_backend(self) -> "_Backend":
+        return _Backend(self)
+
+    def get_default_run_id(self) -> str | None:
+        if not is_in_agent():
+            return None
+        attempt = current()._attempt
+        branch = attempt.branch()
+        place = (attempt.lease.job["idempotency_key"], branch.level.prefix, branch.position, branch.count(Durability))
+        return str(uuid.uuid5(uuid.NAMESPACE_URL, ascii(place)))
+
+    def get_default_conversation_id(self, run_id: str) -> str | None:
+        return conversation_id_from_run_id(run_id) if is_in_agent() else None
+
+    def get_wrapper_toolset(self, toolset: AbstractToolset[Any]) -> AbstractToolset[Any] | None:
+        if is_in_agent():
+            toolset.apply(_refuse_custom_toolset)
+        return super().get_wrapper_toolset(toolset)
+
+    async def wrap_run(self, ctx: RunContext[Any], *, handler: Any) -> Any:
+        if not is_in_agent():
+            return await handler()
+        run = Run()
+        await run.begin_async(self.name, ctx.prompt, ctx.deps, _digest_of_history(ctx))
+        outer = _running.get()
+        _running.set((run, self))
+        try:
+            return await super().wrap_run(ctx, handler=handler)
+        finally:
+            _running.set(outer)
+
+    async def durable_sleep(self, seconds: float) -> None:
+        await current().adelay(max(0, seconds))
+
+    async def handle_deferred_tool_calls(
+        self, ctx: RunContext[Any], *, requests: DeferredToolRequests
+    ) -> DeferredToolResults | None:
+        run = _run_of(self)
+        if not run or not requests.approvals:
+            return None
+        results = DeferredToolResults()
+        for call in requests.approvals:
+            title = _tool_title(call.tool_name, ctx.run_step, call.tool_call_id)
+            rejection = run.rejection_of_tool(f"{title} approval", call.tool_name, {"arguments": call.args_as_dict()})
+            results.approvals[call.tool_call_id] = ToolDenied(rejection) if rejection else True
+        return results
+
+
+class _Backend(JournalCallableOperationBackend[Any]):
+    def __init__(self, durability: Durability) -> None:
+        config: RoleBasedOperationConfig[Any] = RoleBasedOperationConfig(model={}, event={}, capability={}, tool={})
+        super().__init__(agent_name=durability.name, default_model_id=durability.default_model_id, config=config)
+        self._durability: Durability = durability
+
+    def execution_attempt(self) -> int:
+        return current().attempt
+
+    async def execute(
+        self,
+        *,
+        operation_id: DurableOperationId,
+        name: str,
+        body: Callable[[], Awaitable[object]],
+        cache_key: tuple[Any, ...],
+        config: object,
+    ) -> object:
+        if not is_in_agent():
+            return await body()
+        run = _run_of(self._durability)
+        title = name.removeprefix(f"{self._durability.name}__")
+        if isinstance(operation_id, CapabilityOperationId):
+            # Hooks call these from any task and in any order, so their arguments identify them.
+            _, arguments, _ = cache_key
+            return await Unit(f"{run.name} {title}" if run else name, body, arguments).run_async()
+        if not run:
+            return await Unit(name, body).run_async()
+        if isinstance(operation_id, EventStreamHandlerId):
+            (event,) = cache_key
+            return await run.step(f"event {digest(type(event).__name__, getattr(event, 'tool_call_id', None))}", body)
+        ctx = next((part for part in cache_key if isinstance(part, RunContext)), None)
+        if ctx is None:
+            return await run.step(title, body)
+        if isinstance(operation_id, ToolsetCallToolId):
+            return await tool_step(run, _tool_title(cache_key[0], ctx.run_step, ctx.tool_call_id), body, ctx.deps)
+        if isinstance(operation_id, ModelRequestId):
+            title = "turn"
+        return await run.step(f"{title} {digest(ctx.tool_call_id) if ctx.tool_call_id else ctx.run_step}", body)
+
+
+def _run_of(durability: Durability) -> Run | None:
+    running = _running.get()
+    return running[0] if running and running[1].agent is durability.agent else None
+
+
+def _digest_of_history(ctx: RunContext[Any]) -> str:
+    """Parallel runs may continue different conversations with the same prompt."""
+    parts = (part for message in ctx.messages for part in message.parts if isinstance(part, TextPart | UserPromptPart))
+    return digest([part.content for part in parts if isinstance(part.content, str)])
+
+
+def _tool_title(tool: str, run_step: int, call_id: str | None) -> str:
+    return f"{label(tool)} {digest(tool, run_step, call_id)}"
+
+
+def _refuse_custom_toolset(toolset: AbstractToolset[Any]) -> None:
+    """PydanticAI passes only the calls of its own toolsets to a durable engine."""
+    bases = (base for base in type(toolset).__mro__ if base is not AbstractToolset)
+    if not any(base.__module__.startswith("pydantic_ai") for base in bases):
+        refuse(f"the tools of {type(toolset).__name__} are not durable; use a FunctionToolset or an MCPToolset")
+
+
+@functools.cache
+def _guard_sub_agents() -> None:
+    def execute(original: Callable[..., object], manager: Any, /, *args: object, **kwargs: object) -> object:
+        if _running.get() and not Durability.from_run_context(manager.ctx):
+            refuse("the tools of a sub-agent are not durable; give it capabilities=[Durability()] too")
+        return original(manager, *args, **kwargs)
+
+    wrap(ToolManager, "_raw_execute", execute)

@@ -1,0 +1,101 @@
+"""The adapters change their frameworks for the whole process, so these tests are a suite of their own."""
+
+import contextlib
+import json
+import os
+import threading
+from pathlib import Path
+
+import amas
+import pytest
+from amas.testing import Environment
+from billing import PRICES
+from harness import free_port_range, running_cluster, unique
+from scripted import ScriptedModel
+from support import TIMEOUT
+
+
+def pytest_collection_modifyitems(items):
+    """A failed test of these may leave a node down."""
+    items.sort(key=lambda item: item.path.name == "test_failover.py")
+
+
+@pytest.fixture(scope="session")
+def server():
+    with ScriptedModel() as running:
+        yield running
+        running.shutdown()
+
+
+@pytest.fixture(autouse=True)
+def model(server):
+    server.reset()
+    yield server
+    server.released.set()
+
+
+@pytest.fixture(scope="session")
+def cluster(server):
+    provider = {"id": "scripted", "tier": 1, "dialect": "openai", "base_url": f"{server.url}/v1", "model": "served"}
+    settings = {
+        "AMAS_PROVIDERS": json.dumps([{**provider, "embedding_model": "vectors", **PRICES}]),
+        "AMAS_ROUTER_HEDGE_PERCENT": "0",
+        "AMAS_JOURNAL_RECORD_PROMPTS": "false",
+    }
+    with running_cluster(Path(os.environ["TEST_AMAS"]), None, free_port_range(), **settings) as running:
+        yield running
+
+
+@pytest.fixture
+def client(cluster):
+    with amas.Client(cluster.url, cluster.key) as connected:
+        yield connected
+
+
+@pytest.fixture
+def serve(cluster):
+    """Runs a function as a new agent with `replay_model_calls`, and returns the agent's ID."""
+    with contextlib.ExitStack() as stack:
+
+        def start(function, url=cluster.url, token=cluster.key, **existing):
+            name = unique("agent_")
+            definition = {"agent_id": name, "name": name, "queue": name, "replay_model_calls": True, **existing}
+            cluster.api("POST", "/agents", definition)
+            worker = amas.Worker(definition["queue"], url=url, token=token, grace_seconds=0, lease_seconds=TIMEOUT)
+            worker.agent(name, replay_model_calls=True)(function)
+            threading.Thread(target=worker.run, daemon=True).start()
+            stack.callback(worker.stop)
+            return name
+
+        yield start
+
+
+@pytest.fixture
+def start(model):
+    """Starts a task without a cluster. By default it loses its lease after every checkpoint."""
+    with contextlib.ExitStack() as stack:
+
+        def submit(function, interrupt=True):
+            environment = stack.enter_context(Environment(interrupt=interrupt, models_url=model.url, timeout=TIMEOUT))
+            environment.add(function, "agent")
+            return environment.submit("agent")
+
+        yield submit
+
+
+@pytest.fixture
+def effects():
+    return Effects()
+
+
+class Effects(list):
+    """The calls of the tools, with their idempotency keys."""
+
+    def record(self, name):
+        self.append((name, amas.current().idempotency_key))
+        return f"<{name}>"
+
+    @property
+    def names(self):
+        assert len({key for _, key in self}) == len(self)
+        return sorted(name for name, _ in self)

@@ -1,0 +1,70 @@
+"""Kills the worker of each framework's example in the middle of a response."""
+
+import contextlib
+import functools
+import os
+import runpy
+import subprocess
+import sys
+import threading
+
+import amas
+import pytest
+from harness import PROJECT, eventually
+from scripted import orders, script
+from support import TIMEOUT, awaited_approval, node_urls
+
+
+@contextlib.contextmanager
+def worker_to_kill(cluster, path, output):
+    command = [sys.executable, path]
+    environment = {**os.environ, "AMAS_URL": node_urls(cluster), "AMAS_TOKEN": cluster.key}
+    with output.open("a") as file, subprocess.Popen(command, env=environment, stdout=file) as process:
+        try:
+            yield
+        finally:
+            process.kill()
+
+
+@contextlib.contextmanager
+def worker_in_this_process(cluster, path, output):
+    """Saves the seconds that another process needs to import the framework."""
+    with pytest.MonkeyPatch.context() as patch, output.open("a") as file:
+        patch.setenv("AMAS_URL", node_urls(cluster))
+        patch.setenv("AMAS_TOKEN", cluster.key)
+        run = amas.Worker.run
+        patch.setattr(
+            amas.Worker, "run", lambda worker: threading.Thread(target=run, args=[worker], daemon=True).start()
+        )
+        worker = runpy.run_path(path, {"print": functools.partial(print, file=file)})["worker"]
+        try:
+            yield
+        finally:
+            worker.stop()
+
+
+@pytest.mark.parametrize("framework", ["openai", "pydantic", "langgraph"])
+def test_no_finished_model_call_is_paid_again_and_no_tool_repeats(cluster, client, model, tmp_path, framework):
+    agent = f"{framework}_support"
+    path = str(PROJECT / f"docs/examples/{framework}_agent.py")
+    output = tmp_path / "output"
+    question = script(orders("order_status", "A", "B"), orders("order_status", "C"), orders("refund", "A"))
+    model.held = 3
+    with worker_to_kill(cluster, path, output):
+        eventually(lambda: cluster.send("GET", f"/api/v1/agents/{agent}").status == 200, agent, 3 * TIMEOUT)
+        task = client.submit(agent, {"question": question}, max_attempts=1)
+        eventually(lambda: len(model.requests) == 3, "the third turn", TIMEOUT)
+    with worker_in_this_process(cluster, path, output):
+        eventually(lambda: len(model.requests) == 4, "the third turn again", TIMEOUT)
+        assert awaited_approval(cluster, task.id)["parameters"] == {"tool": "refund", "arguments": {"order": "A"}}
+        assert "refunding" not in output.read_text()
+        client.approve(task.id)
+        task = client.wait(task.id, timeout=TIMEOUT)
+
+    answer = "Order A has shipped. Order A is refunded. Order B has shipped. Order C has shipped."
+    assert (task.error, task.data) == (None, answer)
+    turns = [sum("tool_calls" in message for message in request.body["messages"]) for request in model.requests]
+    assert turns == [0, 1, 2, 2, 3]
+    printed = output.read_text()
+    assert [printed.count(text) for text in ("up A", "up B", "up C", "refunding A")] == [1, 1, 1, 1]
+    assert client.stream(task.id).text() == f"Turn 1. Turn 2. Turn 3. {answer}"
