@@ -116,7 +116,7 @@ class Emitter:
             empty = Part(self._attempt.lease, identity, version)
             empty.may_continue = False
             if self._outbox:
-                self._outbox.replace(segment.part, empty)
+                self._outbox.replace(empty)
 
     def finish(self) -> Exception | None:
         """Blocks until the cluster has all items. Returns the error if it has rejected one."""

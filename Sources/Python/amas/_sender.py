@@ -86,11 +86,11 @@ class Outbox:
             self._open_write(part).end = checkpoints
             self._sender.schedule(self)
 
-    def replace(self, old: Part, new: Part) -> None:
-        """A write of a higher version discards the items of the old one."""
+    def replace(self, new: Part) -> None:
+        """A write of a higher version discards the items of the earlier ones."""
         with self._sender.lock:
-            self.size -= sum(write.size for write in self.writes if write.part is old)
-            self.writes = [write for write in self.writes if write.part is not old]
+            self.size -= sum(write.size for write in self.writes if write.part.identity == new.identity)
+            self.writes = [write for write in self.writes if write.part.identity != new.identity]
             self._open_write(new)
             self._sender.schedule(self)
 

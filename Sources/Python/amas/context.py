@@ -125,7 +125,7 @@ class Context(Opaque):
         self._lease.progress = {"percent": int(max(0, min(100, percent))), **text}
 
     def emit(self, value: object) -> None:
-        """Adds a JSON value to the task's stream. It waits only if the cluster is far behind, and never on an event loop.
+        """Adds a JSON value to the task's stream. Outside an event loop, it waits if the cluster is far behind.
 
         A replay does not repeat the items of finished work, and a new attempt discards the others.
         """
