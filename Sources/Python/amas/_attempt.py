@@ -10,6 +10,7 @@ from ._activity import Activity
 from ._branches import Branch, Inside, Level, current_branch
 from ._call import Call
 from ._caught import CaughtErrors
+from ._chunks import ChunkCache
 from ._emitter import Emitter
 from ._failures import SpreadingFailures
 from ._history import History
@@ -37,6 +38,7 @@ class Attempt:
         self.context: Context | None = None
         self.history: History = History()
         self.caught: CaughtErrors = CaughtErrors()
+        self.chunks: ChunkCache = ChunkCache()
         self.failures: SpreadingFailures = SpreadingFailures()
         self.lines: LogBuffer = LogBuffer(lease)
         self.stream: Emitter = Emitter(self)
@@ -142,6 +144,7 @@ class Attempt:
             self.is_closed = True
             self.history = History()
             self.caught = CaughtErrors()
+            self.chunks = ChunkCache()
             self.top.checkpoints = None
             self.context = None
             if self._timer:

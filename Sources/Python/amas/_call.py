@@ -89,12 +89,13 @@ class Call:
         # Set for a call from an `except` clause.
         self.reacts_to: BaseException | None = caught_error()
         self.is_compensation: bool = is_compensating(branch)
-        reading = fingerprint(function, args, kwargs)
+        chunks = branch.level.attempt.chunks
+        reading = fingerprint(function, args, kwargs, chunks)
         digests = reading.digests
         self.has_data: bool = reading.has_data
         # Kept until the matcher has read their details. The plain digest says everything about scalar arguments.
         self.variables: list[object] = reading.variables if reading.is_mutable else []
-        subjects = subjects_of(self.variables) if self.variables else ()
+        subjects = subjects_of(self.variables, chunks) if self.variables else ()
         # Kept until the function ends, and only if they can change.
         self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
         if reading.is_mutable:
@@ -128,10 +129,11 @@ class Call:
         """A replay skips the function, so a list or a counter that the function changes will differ there."""
         if arguments := self.arguments:
             self.arguments = None
-            reading = fingerprint(self.function, *arguments)
+            chunks = self.branch.level.attempt.chunks
+            reading = fingerprint(self.function, *arguments, chunks)
             self.identity = self.identity._replace(
                 digests=Fingerprint(*_unchanged(self.identity.digests, reading.digests)),
-                subjects=_unchanged(self.identity.subjects, subjects_of(reading.variables)),
+                subjects=_unchanged(self.identity.subjects, subjects_of(reading.variables, chunks)),
             )
 
     @property

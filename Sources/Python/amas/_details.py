@@ -150,6 +150,9 @@ class _Reader:
         except Exception:
             return IGNORED
 
+    def _is_known_state(self, value: object) -> bool:
+        return any(id(value) in earlier and earlier[id(value)][1] == IGNORED for earlier in self._previous)
+
     def _token(self, value: object, depth: int) -> str:
         self._budget -= 1
         if _is_clock_reading(value):
@@ -162,6 +165,10 @@ class _Reader:
             return text
         if known := self.containers.get(id(value)):
             return known[1]
+        if type(value) is list and self._is_known_state(value):
+            # Reading a chat's history again would not change the result.
+            self.containers[id(value)] = value, IGNORED
+            return IGNORED
         # A reference cycle ends here.
         self.containers[id(value)] = value, "cycle"
         is_unread = depth >= MOST_DEPTH or (isinstance(value, set | frozenset) and len(value) > MOST_VALUES)

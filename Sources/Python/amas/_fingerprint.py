@@ -13,6 +13,7 @@ import zlib
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
+from ._chunks import ChunkCache
 from ._frameworks import is_run_config
 
 # The parts of a call, from the one that a replay is most likely to repeat exactly.
@@ -60,8 +61,10 @@ class Reading(NamedTuple):
     variables: list[object]
 
 
-def fingerprint(function: object, args: tuple[object, ...], kwargs: Mapping[str, object]) -> Reading:
-    reader = _Reader()
+def fingerprint(
+    function: object, args: tuple[object, ...], kwargs: Mapping[str, object], chunks: ChunkCache
+) -> Reading:
+    reader = _Reader(chunks)
     reader.read_call(function, args, kwargs)
     state = hashlib.blake2b(digest_size=8)
     digests = []
@@ -86,7 +89,8 @@ def attributes_of(value: object) -> dict[str, object]:
 
 
 class _Reader:
-    def __init__(self) -> None:
+    def __init__(self, chunks: ChunkCache) -> None:
+        self._chunks: ChunkCache = chunks
         self.tokens: tuple[list[str], list[str], list[str]] = ([], [], [])
         self.has_data: bool = False
         self.is_mutable: bool = False
@@ -142,7 +146,7 @@ class _Reader:
             tokens.append("deep")
         elif isinstance(value, list | tuple):
             tokens.append(f"list {len(value)}")
-            self._read_each(value, part, depth)
+            (self._read_chunks if type(value) is list else self._read_each)(value, part, depth)
         elif isinstance(value, dict) and is_run_config(value):
             tokens.append("config")
         elif isinstance(value, dict):
@@ -162,6 +166,22 @@ class _Reader:
             if self._budgets[part] <= 0:
                 return
             self._read(value, part, depth + 1)
+
+    def _read_chunks(self, values: Any, part: int, depth: int) -> None:
+        tokens = self.tokens[part]
+        for key, chunk in self._chunks.split(values, (part, depth)):
+            budget = self._budgets[part]
+            if budget <= 0:
+                return
+            # Where the budget ends depends on what came before, so it is part of the key.
+            key = key and (key, budget, self.has_data)
+            if known := self._chunks.get(key):
+                text, self._budgets[part], self.has_data = known
+                tokens.append(text)
+            else:
+                start = len(tokens)
+                self._read_each(chunk, part, depth)
+                self._chunks.put(key, ("\0".join(tokens[start:]), self._budgets[part], self.has_data))
 
     def _read_object(self, value: Any, part: int, depth: int) -> None:
         if isinstance(value, Opaque | type | types.ModuleType | types.FunctionType):

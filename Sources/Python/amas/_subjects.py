@@ -7,10 +7,11 @@ A subject leaves those out. Two calls with different subjects are therefore not 
 import dataclasses
 import re
 import zlib
-from collections.abc import Iterable, Iterator
+from collections.abc import Iterable, Iterator, Sequence
 from itertools import islice
 from typing import Any
 
+from ._chunks import ChunkCache
 from ._fingerprint import MUTATED, Opaque, attributes_of, scalar
 from ._frameworks import has_message_id
 
@@ -27,8 +28,8 @@ GENERATED: re.Pattern[str] = re.compile(
 Subjects = tuple[str, ...]
 
 
-def subjects_of(variables: Iterable[object]) -> Subjects:
-    return tuple(_digest(variable) for variable in islice(variables, MOST_VARIABLES))
+def subjects_of(variables: Iterable[object], chunks: ChunkCache) -> Subjects:
+    return tuple(_digest(variable, chunks) for variable in islice(variables, MOST_VARIABLES))
 
 
 def are_compatible(stored: Subjects, current: Subjects) -> bool:
@@ -42,10 +43,10 @@ def is_record(value: object) -> bool:
     return dataclasses.is_dataclass(type(value)) or hasattr(type(value), "__pydantic_fields__")
 
 
-def _digest(variable: object) -> str:
+def _digest(variable: object, chunks: ChunkCache) -> str:
     try:
         if isinstance(variable, list | tuple):
-            tokens = [token for item in variable[:MOST_ITEMS] for token in _tokens(item, is_whole=False)]
+            tokens = _tokens_of_items(variable[:MOST_ITEMS], chunks)
         else:
             tokens = list(_tokens(variable, is_whole=True))
     except Exception:
@@ -53,6 +54,15 @@ def _digest(variable: object) -> str:
         return MUTATED
     text = "\0".join([str(len(tokens)), *tokens])
     return format(zlib.crc32(text.encode(errors="replace")) >> 8, "x")
+
+
+def _tokens_of_items(items: Sequence[object], chunks: ChunkCache) -> list[str]:
+    tokens: list[str] = []
+    for key, chunk in chunks.split(items, "subject"):
+        own = chunks.get(key) or [token for item in chunk for token in _tokens(item, is_whole=False)]
+        chunks.put(key, own)
+        tokens += own
+    return tokens
 
 
 def _tokens(value: object, is_whole: bool) -> Iterator[str]:
