@@ -4,10 +4,13 @@ import ast
 import functools
 import linecache
 import sys
+import threading
 from typing import cast
 
 # Python 3.10 has no `except*`.
 _TRY_STATEMENTS: tuple[type, ...] = (ast.Try, getattr(ast, "TryStar", ast.Try))
+# In Python 3.11, `ast.parse` can raise SystemError if another thread parses at the same time.
+_parsing: threading.RLock = threading.RLock()
 
 
 def caught_error() -> BaseException | None:
@@ -15,7 +18,8 @@ def caught_error() -> BaseException | None:
     error = sys.exc_info()[1]
     if error is None or (trace := error.__traceback__) is None:
         return error
-    statements = _try_statements(trace.tb_frame.f_code.co_filename)
+    with _parsing:
+        statements = _try_statements(trace.tb_frame.f_code.co_filename)
     if statements is None:
         return error
     failed, current = trace.tb_lineno, trace.tb_frame.f_lineno
