@@ -74,6 +74,7 @@ class MemoryCluster:
         task = self.queue.popleft()
         task.status = "running"
         task.claims += 1
+        task.calls.append("claim")
         task.stream.discard_unfinished(task.is_stored)
         task.lease = uuid.uuid4().hex
         task.definition = self.definitions.get(task.agent, {})

@@ -32,6 +32,9 @@ class MemoryTask:
     status: str = "queued"
     lease: str = ""
     claims: int = 0
+    # The worker's calls for this task, without heartbeats and stream items.
+    calls: list[str] = field(default_factory=list)
+    lines: list[Json] = field(default_factory=list)
     failures: int = 0
     retry_after_seconds: float | None = None
     checkpoints: dict[str, Json] = field(default_factory=dict)

@@ -30,8 +30,7 @@ class MemoryTransport(Transport):
             "/work/spawn": self._spawn,
             "/work/children": self._children,
             "/work/complete": self.complete,
-            # The test's own handlers already have the lines.
-            "/work/log": lambda *_: None,
+            "/work/log": self._log,
         }
 
     def call(
@@ -52,6 +51,7 @@ class MemoryTransport(Transport):
         self.cluster.changed.notify_all()
 
     def complete(self, task: MemoryTask, request: Json) -> None:
+        self._log(task, request)
         if "result" in request:
             task.data = request["result"]
             task.summary = request.get("summary")
@@ -85,8 +85,10 @@ class MemoryTransport(Transport):
             return {"accepted": [self._emit(write) for write in request["writes"]]}
         if path not in self._calls:
             raise _refusal(f"amas.testing does not serve {path}")
+        task = self.leased(request["lease"])
+        task.calls.append(path.removeprefix("/work/"))
         if may_block:
-            self._poll(self.leased(request["lease"]), request["lease"], request["name"])
+            self._poll(task, request["lease"], request["name"])
         return self._calls[path](self.leased(request["lease"]), request)
 
     def _heartbeat(self, leases: list[str]) -> Json:
@@ -95,6 +97,11 @@ class MemoryTransport(Transport):
             errors = [{"field": f"leases[{index}]", "message": "the lease has ended"} for index in stale]
             raise APIError(409, {"type": "stale_lease", "errors": errors})
         return {"cancelling": [index for index, lease in enumerate(leases) if held[lease].is_cancelling]}
+
+    def _log(self, task: MemoryTask, request: Json) -> None:
+        """The completion may repeat the lines that are being sent."""
+        last = task.lines[-1]["number"] if task.lines and task.lines[-1]["attempt"] == task.claims else 0
+        task.lines += [line | {"attempt": task.claims} for line in request.get("lines", []) if line["number"] > last]
 
     def _emit(self, write: Json) -> int | None:
         task = self.cluster.leases.get(write["lease"])
