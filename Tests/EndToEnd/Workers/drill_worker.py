@@ -15,7 +15,7 @@ import amas
 
 logging.basicConfig(level=logging.INFO, stream=sys.stdout, format="%(asctime)s %(process)d %(message)s")
 queue, receiver, slots, grace = sys.argv[1:]
-worker = amas.Worker(queue, slots=int(slots), grace_seconds=int(grace))
+worker = amas.Worker(queue, slots=int(slots), grace_seconds=int(grace), idle_seconds=0.5)
 
 
 def post(path: str, body: dict) -> int:
@@ -85,6 +85,56 @@ def long_step(ctx: amas.Context) -> int:
     ctx.step("long", wait)
     ctx.step("last", effect, ctx, "last")
     return ctx.attempt
+
+
+def stream_reply(ctx: amas.Context, message: str) -> str:
+    """The model call is in no checkpoint, so only `replay_model_calls` keeps it from being paid again."""
+    body = {"model": "auto", "stream": True, "messages": [{"role": "user", "content": message}]}
+    headers = {"Authorization": f"Bearer {ctx.api_key}", "Content-Type": "application/json"}
+    call = urllib.request.Request(f"{ctx.base_url}/chat/completions", json.dumps(body).encode(), headers)
+    text = ""
+    with urllib.request.urlopen(call, timeout=10) as response:
+        for line in response:
+            if line.strip() == b"data: [DONE]":
+                report = {"task": ctx.task_id, "step": message, "key": f"{ctx.task_id} {message}", "value": text}
+                post("/effect", report | {"pid": os.getpid()})
+                return text
+            for choice in json.loads(line[5:])["choices"] if line.startswith(b"data:") else ():
+                if token := choice["delta"].get("content"):
+                    ctx.emit(token)
+                    text += token
+    raise amas.RetryLater("the response broke off", 0)
+
+
+@worker.agent(f"{queue}_chat", replay_model_calls=True)
+def chat(ctx: amas.Context) -> list[list[str]]:
+    turns = []
+    while message := ctx.receive("user"):
+        turns.append([message, stream_reply(ctx, message)])
+    return turns
+
+
+@worker.agent(f"{queue}_delays")
+def delays(ctx: amas.Context) -> list[float]:
+    times = [ctx.step("now", time.time)]
+    for seconds in ctx.parameters["seconds"]:
+        ctx.delay(seconds)
+        times.append(ctx.step("now", time.time))
+    return times
+
+
+@worker.agent(f"{queue}_fan_out")
+async def fan_out(ctx: amas.Context) -> object:
+    if ctx.parent_id:
+        await ctx.astep("work", asyncio.to_thread, effect, ctx, f"child of {ctx.parent_id}", 0.1)
+        return ctx.parameters["number"]
+
+    async def start(number: int) -> str:
+        await asyncio.sleep(number / 10)
+        return await ctx.aspawn(ctx.agent, {"number": number})
+
+    children = await asyncio.gather(*map(start, range(ctx.parameters["children"])))
+    return {task.id: task.data for task in await ctx.ajoin(children)}
 
 
 worker.run()

@@ -49,6 +49,12 @@ def create_agent(cluster: Cluster, name: str, queue: str, **definition: object) 
     cluster.api("POST", "/agents", {"agent_id": name, "name": name, "queue": queue, **definition})
 
 
+def await_agent(cluster, name):
+    """The worker creates it."""
+    path = "/queues?limit=1000"
+    eventually(lambda: any(name in queue["agents"] for queue in cluster.api("GET", path)["queues"]), name)
+
+
 @functools.cache
 def admin_token(cluster: Cluster) -> str:
     """Keys belong to users. Hashing a password is slow in a debug build, so this logs in once, at a node."""
@@ -92,6 +98,22 @@ def node_fault(cluster: Cluster, node: str, fault: str) -> Iterator[None]:
         return status["ready"] and all(member["status"] == "available" for member in status["members"])
 
     eventually(is_ready, f"{node} to be ready", ignoring=(Failure, ValueError))
+
+
+@contextlib.contextmanager
+def worker_fault(fleet, pid, fault):
+    process = fleet.processes[pid]
+    process.send_signal(signal.SIGKILL if fault == "kill" else signal.SIGSTOP)
+    yield
+    if fault == "kill":
+        fleet.start()
+    else:
+        process.send_signal(signal.SIGCONT)
+
+
+def show(capsys, text):
+    with capsys.disabled():
+        print(f"\n{text}")
 
 
 async def echo(value, seconds=0):

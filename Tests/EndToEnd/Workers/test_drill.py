@@ -1,15 +1,13 @@
 """Worker processes behind HAProxy, while workers and nodes are killed and paused."""
 
-import contextlib
 import os
-import signal
 import time
 from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 import amas
 from harness import NODES, eventually, unique
-from support import TIMEOUT, claim, create_agent, node_fault, node_urls, progress
+from support import TIMEOUT, claim, create_agent, node_fault, node_urls, progress, show, worker_fault
 
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 FAULTS = [(fault, victim) for victim in ("worker", "assignee", "leader") for fault in ("kill", "pause")]
@@ -22,11 +20,6 @@ RESUME_INTERVAL = 4
 SAMPLES = 5 if IS_FULL else 1
 RESUME_GOAL_SECONDS = 5
 CANCEL_GOAL_SECONDS = 1
-
-
-def show(capsys, text):
-    with capsys.disabled():
-        print(f"\n{text}")
 
 
 def submit(client, fleet, number):
@@ -44,17 +37,6 @@ def finish(client, receiver, task_id):
     receiver.may_finish.add(task_id)
     client.resume(task_id)
     return client.wait(task_id, timeout=2 * TIMEOUT)
-
-
-@contextlib.contextmanager
-def worker_fault(fleet, pid, fault):
-    process = fleet.processes[pid]
-    process.send_signal(signal.SIGKILL if fault == "kill" else signal.SIGSTOP)
-    yield
-    if fault == "kill":
-        fleet.start()
-    else:
-        process.send_signal(signal.SIGCONT)
 
 
 def run_round(cluster, client, fleet, receiver, fault, victim):

@@ -3,16 +3,10 @@
 import re
 import subprocess
 
-from harness import PROJECT, eventually
-from support import TIMEOUT, awaited_approval, worker_key
+from harness import PROJECT
+from support import TIMEOUT, await_agent, awaited_approval, worker_key
 
 EXAMPLES = PROJECT / "docs/examples"
-
-
-def await_agent(cluster, name):
-    """The worker creates it."""
-    path = "/queues?limit=1000"
-    eventually(lambda: any(name in queue["agents"] for queue in cluster.api("GET", path)["queues"]), name)
 
 
 def test_the_plain_worker(cluster, client, spawn):

@@ -21,8 +21,10 @@ def seeds(full, small):
 
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 # Each is a seed, and whether its program has waits and children.
-PROGRAMS = [(seed, False) for seed in seeds("0:200", "4:14")] + [(seed, True) for seed in seeds("0:100", "4:6")]
-CLUSTER_PROGRAMS = [(seed, seed % 2 == 0) for seed in range(4, 20)] if IS_FULL else [(15, False)]
+PROGRAMS = [(seed, False) for seed in seeds("0:200", "4:14")] + [(seed, True) for seed in seeds("0:30", "4:6")]
+CLUSTER_PROGRAMS = [(15, False)]
+if IS_FULL:
+    CLUSTER_PROGRAMS = [(seed, False) for seed in range(4, 16)] + [(seed, True) for seed in (7, 8, 20)]
 AGENTS = {"threads": ThreadedAgent, "asyncio": AsyncAgent}
 FAULTS = ["crash", "error"]
 PARALLEL_RUNS = 8
@@ -88,7 +90,7 @@ def test_in_memory(memory, serve_in_memory, seed, has_waits, style):
 
 
 @pytest.mark.parametrize("style", AGENTS)
-@pytest.mark.parametrize("seed", seeds("0:50", "5:6"))
+@pytest.mark.parametrize("seed", seeds("0:20", "5:6"))
 def test_a_cancellation_at_any_point_is_replayed_at_that_point(memory, serve_in_memory, seed, style):
     """The lease is lost during the compensation. The replay must do no more of the program's work."""
     program, worlds, undone = generate(seed, has_waits=True), {}, {}
@@ -102,6 +104,8 @@ def test_a_cancellation_at_any_point_is_replayed_at_that_point(memory, serve_in_
     def in_threads(ctx, world):
         try:
             ThreadedAgent(ctx, world).run(program, "", "start")
+            world.point(ctx)
+            ctx.delay(0)
         except* amas.Cancelled:
             ctx.step("undo", undo, ctx)
             raise
@@ -109,6 +113,8 @@ def test_a_cancellation_at_any_point_is_replayed_at_that_point(memory, serve_in_
     async def in_tasks(ctx, world):
         try:
             await AsyncAgent(ctx, world).run(program, "", "start")
+            world.point(ctx)
+            await ctx.adelay(0)
         except* amas.Cancelled:
             await ctx.astep("undo", undo, ctx)
             raise

@@ -8,6 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amas
 import pytest
+from amas._chunks import ChunkCache
+from amas._fingerprint import fingerprint
+from amas._subjects import subjects_of
 from amas.testing import Environment
 from amas.testing._transport import MemoryTransport
 from harness import eventually
@@ -73,6 +76,22 @@ def test_a_long_wait_does_not_stop_another_branch(run_in_memory, pause):
         return ctx.attempt
 
     assert run_in_memory(agent, idle_seconds=0).data == 1
+
+
+def test_a_long_wait_does_not_stop_a_plain_thread(memory, serve_in_memory):
+    def agent(ctx):
+        threading.Timer(0.1, ctx.step, ["late", int]).start()
+        ctx.delay(DAY)
+
+    task = memory.submit(serve_in_memory(agent))
+    eventually(lambda: task.status == "waiting", "the suspension")
+    assert task.is_stored("late")
+
+
+def test_a_long_delay_costs_three_calls(memory, serve_in_memory):
+    task = memory.submit(serve_in_memory(lambda ctx: ctx.adelay(DAY)))
+    eventually(lambda: task.status == "waiting", "the suspension")
+    assert task.calls == ["claim", "wait", "complete"]
 
 
 def test_a_branch_that_never_moves_does_not_keep_the_agent_in_memory(memory, serve_in_memory, monkeypatch):
@@ -293,3 +312,20 @@ def test_current_returns_the_context_only_where_the_task_is_known(run_in_memory)
     assert run_in_memory(agent).data is True
     with pytest.raises(RuntimeError, match="outside of an agent"):
         amas.current()
+
+
+def test_a_long_history_is_read_once_and_has_the_same_digests(monkeypatch):
+    def digests(chunks):
+        return fingerprint(len, (history,), {}, chunks).digests, subjects_of([history], chunks)
+
+    history, shared = [], ChunkCache()
+    for turn in range(12):
+        history += [{"role": "user", "content": f"{turn} {number}", "seen": 1} for number in range(27)]
+        history[turn]["seen"] = True
+        cached = digests(shared)
+        with monkeypatch.context() as patch:
+            patch.setattr("amas._chunks.CHUNK_ITEMS", 1_000)
+            assert cached == digests(ChunkCache())
+    read = []
+    monkeypatch.setattr("amas._fingerprint.scalar", read.append)
+    assert (digests(shared), read) == (cached, [history])

@@ -1,0 +1,44 @@
+"""Runs the chat and the fan-out of docs/examples, and kills their workers halfway."""
+
+import amas
+from harness import PROJECT, eventually
+from support import TIMEOUT, await_agent, provider_calls
+
+EXAMPLES = PROJECT / "docs/examples"
+
+
+def test_the_chat_continues_a_reply_that_was_cut_off(cluster, client, spawn):
+    replies = [{"text": text} for text in ("Hello Ada.", "Unfinished words that nobody keeps.", "You are Ada.")]
+    cluster.simulate("groq", replies=replies, faults=[{"kind": "stall", "skip": 1, "first": 1, "after_chunks": 5}])
+    first = spawn(EXAMPLES / "chat.py")
+    await_agent(cluster, "chat")
+    task = client.submit("chat", max_attempts=1)
+    for message in "I am Ada.", "Who am I?", "bye":
+        client.send(task.id, "user", message)
+    stream, items = client.stream(task.id), []
+    while "Unfinished" not in amas.Transcript(items).text:
+        items.append(next(stream))
+    first.kill()
+    spawn(EXAMPLES / "chat.py")
+    history = client.wait(task.id, timeout=TIMEOUT).data
+    assert [turn["content"] for turn in history] == ["I am Ada.", "Hello Ada.", "Who am I?", "You are Ada."]
+    assert amas.Transcript([*items, *stream]).text == client.stream(task.id).text() == "Hello Ada.\nYou are Ada.\n"
+    assert provider_calls(cluster) == 3
+
+
+def test_the_fan_out_starts_no_child_twice(cluster, client, spawn):
+    def finished_children():
+        return sum(
+            bool(child["completed_at"]) for child in cluster.api("GET", f"/tasks/{task.id}/children")["children"]
+        )
+
+    cluster.simulate("groq", replies=[{"text": "Short."}] * 6, faults=[{"kind": "hang", "skip": 2, "first": 2}])
+    first = spawn(EXAMPLES / "fan_out.py")
+    await_agent(cluster, "digest")
+    task = client.submit("digest", {"documents": ["One", "Two", " ", "Three", "Four"]}, max_attempts=1)
+    eventually(lambda: provider_calls(cluster) == 4 and finished_children() == 3, "half of the summaries")
+    first.kill()
+    spawn(EXAMPLES / "fan_out.py")
+    task = client.wait(task.id, timeout=TIMEOUT)
+    assert task.data == ["Short.", "Short.", "(the document is empty)", "Short.", "Short."]
+    assert (task["execution_metadata"]["children"], provider_calls(cluster)) == (5, 6)
