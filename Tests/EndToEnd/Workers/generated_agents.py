@@ -105,6 +105,7 @@ class World:
     def effect(self, ctx, work):
         self.point(ctx)
         key, label = ctx.idempotency_key, work.label
+        ctx.emit(f"effect {label}")
         with self._lock:
             if self._labels.setdefault(key, label) != label:
                 self.problems.append(f"{label} has the key of {self._labels[key]}")
@@ -177,6 +178,7 @@ class ThreadedAgent:
     def run(self, node, scope, previous):
         kind, label, name, style, *children = node
         label = f"{scope}.{label}"
+        self.ctx.emit(f"start of {label}")
         match kind:
             case "effect":
                 return self.step(name, style, label, previous)
@@ -259,6 +261,7 @@ class AsyncAgent:
     async def run(self, node, scope, previous):
         kind, label, name, style, *children = node
         label = f"{scope}.{label}"
+        self.ctx.emit(f"start of {label}")
         match kind:
             case "effect":
                 return await self.step(name, style, label, previous)

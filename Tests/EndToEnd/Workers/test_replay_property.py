@@ -39,7 +39,7 @@ def messages_for(program):
     return [(topic, f"{topic}{number}") for number in (2, 1) for topic in random.sample(topics, len(topics))]
 
 
-def check_program(program, style, faults, serve, run, expire):
+def check_program(program, style, faults, serve, run, expire, emitted=lambda task: task.stream.values()):
     """`run` takes an agent's ID, parameters and messages, and returns the finished task."""
     worlds = {}
 
@@ -53,7 +53,7 @@ def check_program(program, style, faults, serve, run, expire):
         worlds[name := unique("world_")] = world = World(expire, *interruption)
         task = run(agent, {"world": name}, messages_for(program))
         assert (task.error, world.problems) == (None, []), f"{interruption} in {program}"
-        return world, (task.data, sorted(world.applied.values()))
+        return world, (task.data, sorted(world.applied.values()), sorted(emitted(task)))
 
     reference, expected = outcome()
     assert set(reference.sent.values()) <= {1}, f"a suspension repeated an effect of {program}"
@@ -163,8 +163,11 @@ def test_on_the_cluster(cluster, client, serve, seed, has_waits, style):
         task_id = client.submit(agent, parameters).id
         return eventually(poll, f"{task_id} to finish", TIMEOUT)
 
+    def emitted(task):
+        return client.stream(task.id).values()
+
     def expire(lease):
         """To the worker, a release behind its back is a lost lease that it need not wait for."""
         cluster.send("POST", "/api/v1/work/complete", {"lease": lease, "release": True})
 
-    check_program(generate(seed, has_waits), style, FAULTS if IS_FULL else ["crash"], serve, run, expire)
+    check_program(generate(seed, has_waits), style, FAULTS if IS_FULL else ["crash"], serve, run, expire, emitted)
