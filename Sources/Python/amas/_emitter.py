@@ -70,7 +70,7 @@ class Emitter:
             outbox = self._outbox = self._outbox or Outbox(lease)
             if outbox.size > LOOP_BACKLOG_BYTES:
                 raise NonRetryableError("the agent emits faster than the cluster accepts; use await ctx.aemit(...)")
-            segment = self._current.get(branch)
+            segment = self._current.get(branch) or self._adopt(branch)
             if not segment or _has_submitted_job(segment):
                 segment = self._open(branch, outbox)
             segment.last_emitted = tick()
@@ -145,14 +145,29 @@ class Emitter:
         for start in range(0, len(text), ITEM_CHARACTERS):
             self.emit(text[start : start + ITEM_CHARACTERS])
 
+    def _adopt(self, branch: Branch) -> _Segment | None:
+        """Frameworks run a callback in a new task for each token. Inside a checkpoint, these continue one text."""
+        is_async = branch.is_task or (branch.parent is not None and branch.parent.is_task)
+        if not is_async or not branch.level.call or branch.level.checkpoints or branch.level.approvals:
+            return None
+        for earlier, segment in self._current.items():
+            is_sibling = earlier.level is branch.level and earlier.shape == branch.shape
+            if is_sibling and earlier.is_finished and segment.last_emitted < branch.started:
+                segment.branch = branch
+                self._current[branch] = self._current.pop(earlier)
+                return segment
+        return None
+
     def _open(self, branch: Branch, outbox: Outbox) -> _Segment:
         self._close(branch)
         lineage = branch.lineage()
-        for other in self._current.values():
-            # Held items must not be overtaken by those that follow them in the program.
-            if other.branch.is_finished or (other.branch in lineage and other.last_emitted < branch.started):
-                outbox.release(other.part)
-        self._current = {each: segment for each, segment in self._current.items() if not each.is_finished}
+        levels = {each.level for each in lineage}
+        # Held items must not be overtaken by those that follow them in the program.
+        for other, open_segment in list(self._current.items()):
+            if other.is_finished and other.level in levels:
+                self._close(other)
+            elif other in lineage and open_segment.last_emitted < branch.started:
+                outbox.release(open_segment.part)
         identity = repr((branch.level.prefix, branch.path, branch.place, branch.count(("part", branch.place))))
         previous = next((each.last_call for each in lineage if each.level is branch.level and each.last_call), None)
         part = Part(self._attempt.lease, identity, self._versions.get(identity, 0))

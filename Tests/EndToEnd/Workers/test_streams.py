@@ -251,6 +251,20 @@ def test_the_worker_resends_held_items_and_fails_only_the_task_of_a_bad_one(clie
     assert "an emitted item was rejected" in client.wait(bad.id, timeout=TIMEOUT).error
 
 
+def test_a_callback_task_for_each_token_continues_one_text(client, serve):
+    async def agent(ctx):
+        async def on_token(token):
+            ctx.emit(token)
+
+        async def generate():
+            for start in range(0, len(KEY), 8):
+                await asyncio.gather(on_token(KEY[start : start + 8]))
+
+        await asyncio.gather(ctx.astep("one", generate), ctx.astep("two", generate))
+
+    assert client.stream(client.submit(serve(agent)).id).text() == "[API_KEY]" * 2
+
+
 def test_reading_needs_the_right_to_control_the_task(cluster, client):
     writer = Writer(cluster, client)
     writer.write(0, ["private"])
