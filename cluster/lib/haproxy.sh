@@ -52,6 +52,8 @@ defaults
   retries 5
   option redispatch 1
   option http-buffer-request
+  # Otherwise the kernel holds each piece of a streamed response for up to 200 ms.
+  option http-no-delay
   default-server inter 250ms fastinter 100ms downinter 250ms fall 2 rise 1 observe layer4 error-limit 1 on-error mark-down
 
 frontend clients
@@ -86,10 +88,10 @@ backend nodes
   # Workers' calls are safe to repeat. A heartbeat must get past a paused node before its lease expires.
   http-request set-timeout server 3s if { path_beg /api/v1/work/ }
   http-request set-timeout server 70s if { path_beg /api/v1/work/ } { req.hdr(Content-Length) -m int gt 65536 }
-  http-request set-timeout server 70s if { path /api/v1/work/value /api/v1/work/upload /api/v1/work/job } or { path_end /data /resume }
+  http-request set-timeout server 70s if { path /api/v1/work/value /api/v1/work/upload /api/v1/work/job /api/v1/work/children } or { path_end /data /resume }
   http-request set-timeout server 1s if { path /api/v1/work/heartbeat }
-  http-request set-timeout server 35s if { path /api/v1/work/claim } waits
-  http-request set-timeout server req.hdr(Prefer),field(2,=),mul(1000),add(2000) if { path /api/v1/work/claim } { req.hdr(Prefer),field(2,=) -m int 0:30 }
+  http-request set-timeout server 35s if { path /api/v1/work/claim /api/v1/work/wait } waits
+  http-request set-timeout server req.hdr(Prefer),field(2,=),mul(1000),add(2000) if { path /api/v1/work/claim /api/v1/work/wait } { req.hdr(Prefer),field(2,=) -m int 0:30 }
   # An MCP call may wait 30 s for its task, and registering an MCP server 45 s for that server.
   http-request set-timeout server 55s if { path /mcp } or !METH_GET { path_beg /api/v1/mcp/servers }
   http-request disable-l7-retry unless { method GET HEAD OPTIONS } or { req.hdr(Idempotency-Key) -m found } or { path_beg /api/v1/integrations/webhooks/ /api/v1/work/ }$servers
