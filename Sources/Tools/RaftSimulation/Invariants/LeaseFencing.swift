@@ -46,6 +46,8 @@ struct LeaseFencing {
             let holder = batch.writes[0].holder
             let isFirst = live.contains(holder.leaseSha256) && emitted.insert(holder.taskID).inserted
             try require(isFirst == (count == 1), "an item of a stream is lost or doubled")
+        case (.modelResponseSaved, .done(let occurrence)), (.modelResponseTaken, .done(let occurrence)):
+            try require(occurrence == 1, "a model's response is lost or stored twice")
         case (.messageSent(let message), .task): recipients.insert(message.taskID)
         case (.childSpawned(let spawn), .done(let count)):
             try require(live.contains(spawn.holder.leaseSha256), "an ended lease starts a child")
