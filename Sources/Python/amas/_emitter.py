@@ -183,12 +183,19 @@ class Emitter:
     def _end_before(self, call: Call, outbox: Outbox, is_wait: bool) -> None:
         followers = {each.branch.level: each for each in (call, *call.branch.enclosing_calls())}
         remaining = []
+        running = self._attempt.running
         for segment in self._segments:
             follower = followers.get(segment.branch.level)
-            if call in segment.branch.enclosing_calls():
+            level = segment.branch.level
+            # A nested checkpoint can outlive a failed outer one, and then ends its own parts.
+            unfinished = (each for each in segment.branch.enclosing_calls() if each is call or each in running)
+            if next(unfinished, None) is call:
                 self._end(segment, outbox, [call.name])
             elif follower and self._precedes(segment, follower, is_wait):
                 own = [call.name] if follower is call and not is_wait else []
+                if level.call and not level.is_open:
+                    # The branch has outlived its checkpoint's function, so it shares the fate of that outcome.
+                    own = [level.call.name]
                 self._end(segment, outbox, _stored(segment.previous) + own)
             else:
                 remaining.append(segment)

@@ -167,6 +167,32 @@ def test_unfinished_items_are_discarded(cluster, client, serve):
     assert subprocess.check_output(command, env=environment, text=True) == "try 6, draft 2, end 3\n"
 
 
+def test_a_nested_checkpoint_that_outlives_a_failure_keeps_its_items(run_in_memory):
+    async def agent(ctx):
+        has_emitted, has_failed = asyncio.Event(), asyncio.Event()
+
+        async def slow():
+            ctx.emit("kept")
+            has_emitted.set()
+            await has_failed.wait()
+
+        async def failing():
+            if ctx.attempt == 1:
+                await has_emitted.wait()
+            fail_once(ctx)
+
+        async def outer():
+            await asyncio.gather(ctx.astep("slow", slow), failing())
+
+        try:
+            await ctx.astep("outer", outer)
+        finally:
+            has_failed.set()
+
+    task = run_in_memory(agent)
+    assert (task.error, task.stream.values()) == (None, ["kept"])
+
+
 def test_a_stream_follows_its_task_through_eviction_resume_rerun_and_deletion(cluster, client, serve, archive):
     runs = itertools.count(1)
     long = "x " * 100_000
