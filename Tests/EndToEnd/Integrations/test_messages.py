@@ -40,3 +40,23 @@ def test_a_message_without_a_recipient_fails_its_firing(amas, start):
     amas.settle()
     (firing,) = amas.events(integration)[0]["firings"]
     assert firing["outcome"] == "failed" and "no unfinished task" in firing["error"]
+
+
+def test_simultaneous_events_start_one_conversation(amas):
+    agent = unique("chat_")
+    amas.api("POST", "/agents", {"name": agent, "queue": agent})
+    amas.rule(
+        "tasks",
+        ["task.failed"],
+        filter={"task.title": agent},
+        message={"concurrency_key": agent, "topic": "chat", "value": "{{task.id}}"},
+        task={"title": "conversation", "task_type": agent, "concurrency_key": agent},
+    )
+    held = amas.submit("held", auto_execute=False)
+    for _ in range(5):
+        amas.submit(agent, depends_on=[held])
+    amas.api("POST", f"/tasks/{held}/cancel")
+    amas.settle()
+    (task,) = amas.api("GET", f"/tasks?task_type={agent}&consistency=strong")["tasks"]
+    assert len(amas.api("GET", f"/tasks/{task['task_id']}/journal?kind=message&consistency=strong")["entries"]) == 4
+    amas.api("POST", f"/tasks/{task['task_id']}/cancel")

@@ -96,3 +96,13 @@ def test_messages_need_control_and_survive_a_resume_from_postgresql(cluster, man
     parent.claim()
     assert parent.receive()["value"] == {"n": 1}
     assert parent.receive() == {"kind": "timeout"}
+
+
+def test_a_child_of_the_own_queue_cannot_pass_on_a_target_that_the_worker_chose(manager, user):
+    parent = Parent(manager, user)
+    parameters = {"data": "a\n1", "baseline": "x.csv"}
+    child = parent.child(task_type=parent.agent, target=".", parameters=parameters)
+    parent.claim()
+    assert parent.job["task_id"] == child
+    assert "target of its parent" in parent.spawn(task_type="code_analysis", target=".").text
+    assert "names a file" in parent.spawn(task_type="data_analysis", parameters=parameters).text

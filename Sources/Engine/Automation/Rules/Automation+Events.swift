@@ -208,6 +208,13 @@ extension Automation {
             firing.outcome = .sent
             firing.taskID = sent.taskID
         } else if let template = rule.definition["task"] {
+            if let key = message?.concurrencyKey(with: item.context), !key.isEmpty {
+                // Of the events that find no task for this key at the same time, only one starts it.
+                let id = digest("conversation", rule.owner.name, key)
+                transaction.put(
+                    DocumentRecord(rule.id), in: .receipt, id, if: .as(state.document(.receipt, id)),
+                    lifetime: .seconds(3_600))
+            }
             transaction.command.tasks = try await tasks(of: rule, template, item, depth: trigger.task.depth + 1, intake)
             (firing.outcome, firing.taskID) = (.submitted, transaction.command.tasks.last?.taskID)
         } else {

@@ -39,6 +39,8 @@ struct MessageTemplate {
         throw rejection.reasonForSender.map(AutomationError.conflict) ?? .rejected(rejection)
     }
 
+    func concurrencyKey(with context: JSONValue) -> String { text("concurrency_key", with: context) }
+
     private func recipients(with context: JSONValue, for owner: Owner, in state: ClusterState) -> [TaskView] {
         guard template["task_id"] == nil else {
             let task = TaskKey(tenant: tenant, id: text("task_id", with: context)).flatMap { state.task($0) }
@@ -47,7 +49,7 @@ struct MessageTemplate {
             return [task]
         }
         var address = TaskSpec()
-        address.concurrencyKey = text("concurrency_key", with: context)
+        address.concurrencyKey = concurrencyKey(with: context)
         address.separatesConcurrency = state.settings.separatesTeams
         address.createdBy = owner.name
         address.team = owner.ownership.team

@@ -80,22 +80,35 @@ package struct ChildSubmission: Sendable {
         guard own?.childTaskTypes.contains(type) == true else {
             throw .invalid(
                 "task.task_type",
-                "no agent of the queue \(job.plan.queue) takes \(type); add it to child_task_types of the agent \(job.plan.agent)"
+                "no agent of the queue \(job.plan.queue) handles \(type); add it to child_task_types of the agent \(job.plan.agent)"
             )
         }
-        if let target = task["target"], !target.isNull, target.stringValue != parent.target {
-            throw .invalid("task.target", "a child outside the parent's queue can have only the target of its parent")
+        // A worker may have chosen the parent's values, in a child of its own queue. Only the root's are a user's.
+        let rootKey = job.task.record.ancestors(of: job.task.key).last ?? job.task.key
+        let root = submission.cluster.state.task(rootKey)?.spec ?? TaskSpec()
+        for source in [parent, root] {
+            try await requireLocations(of: task, from: source, agents: known.agents(for: TaskType(rawValue: type)))
         }
-        for location in known.agents(for: TaskType(rawValue: type)).flatMap(\.parameters) where location.isLocation {
+        return nil
+    }
+
+    private func requireLocations(of task: JSONNode, from source: TaskSpec, agents: [AgentDeclaration])
+        async throws(Problem)
+    {
+        if let target = task["target"], !target.isNull, target.stringValue != source.target {
+            throw .invalid(
+                "task.target",
+                "a child outside the parent's queue can have only the target of its parent, if a user has chosen it")
+        }
+        for location in agents.flatMap(\.parameters) where location.isLocation {
             guard let value = task["parameters"]?[location.name] else { continue }
-            let inherited = JSONValue.read(try await submission.cluster.state.bytes(of: parent.parameters))?[
+            let inherited = JSONValue.read(try await submission.cluster.state.bytes(of: source.parameters))?[
                 location.name]
             guard JSONValue(value) == inherited else {
                 throw .invalid(
-                    "task.parameters.\(location.name)", "names a file or a URL, so it must equal the parent's parameter"
-                )
+                    "task.parameters.\(location.name)",
+                    "names a file or a URL, so it must be that of the parent and of the root task")
             }
         }
-        return nil
     }
 }
