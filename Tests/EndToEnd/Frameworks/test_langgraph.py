@@ -3,6 +3,7 @@
 import asyncio
 import operator
 import random
+from collections import Counter, defaultdict
 from typing import Annotated, TypedDict
 
 import amas
@@ -15,10 +16,11 @@ from langchain_core.messages import AIMessage, RemoveMessage
 from langchain_core.tools import tool
 from langgraph.checkpoint.base import BaseCheckpointSaver
 from langgraph.checkpoint.memory import InMemorySaver
-from langgraph.config import get_stream_writer
+from langgraph.config import get_store, get_stream_writer
 from langgraph.func import entrypoint, task
 from langgraph.graph import START, MessagesState, StateGraph
 from langgraph.prebuilt import ToolNode, tools_condition
+from langgraph.store.memory import InMemoryStore
 from langgraph.types import Command, RetryPolicy, Send, interrupt
 from scripted import orders, script
 from support import fail_once
@@ -225,6 +227,25 @@ def test_what_is_not_durable_is_refused(start):
         (used, "has state that is not durable"),
         (chain(Log, lambda _: None, checkpointer=BaseCheckpointSaver()), "compile the graph without it"),
         (chain(Log, lambda _: {"lines": [object()]}), "cannot be stored"),
+        (chain(Log, lambda state: state["lines"].append("A")), "'lines' of the graph's state was changed"),
+        (chain(Log, lambda _: get_store().put(("a",), "b", {}), store=InMemoryStore()), "InMemoryStore"),
         (chain(Log, lambda _: interrupt("Name?", response_schema=str)), "pass on_interrupt"),
     ]:
         assert message in start(lambda ctx, graph=graph: graph.invoke({"lines": []}, config), interrupt=False).error
+
+
+def test_a_change_of_the_context_is_refused(start):
+    graph = chain(Log, lambda _, runtime: runtime.context.update(total=1))
+    run = start(lambda ctx: graph.invoke({"lines": []}, context={"total": 0}))
+    assert "'total' of the graph's context" in run.error
+
+
+def test_a_replay_keeps_the_types_of_mappings(start):
+    graph = chain(Log, lambda _: {"lines": [Counter("aa"), defaultdict(list, a=[1])]})
+
+    def function(ctx):
+        lines = graph.invoke({"lines": []})["lines"]
+        fail_once(ctx)
+        return [[each["a"], each["missing"]] for each in lines]
+
+    assert start(function).result() == [[2, 0], [[1], []]]

@@ -117,6 +117,7 @@ def test_what_is_not_durable_is_refused(start, effects, look):
 
     for function, message in [
         (lambda ctx: durable(delegate).run(script([("delegate", {})])), "sub-agent are not durable"),
+        (lambda ctx: delegate(), "agent's tools are not durable"),
         (lambda ctx: durable(toolsets=[OwnToolset()]).run(prompt), "OwnToolset are not durable"),
         (lambda ctx: durable().run(prompt, toolsets=[FunctionToolset([look])]), "UserError.*FunctionToolset"),
     ]:

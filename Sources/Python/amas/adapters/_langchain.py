@@ -11,12 +11,13 @@ from langchain_core.language_models import BaseChatModel
 from langchain_core.messages import AIMessageChunk
 from langchain_core.outputs import ChatGenerationChunk, ChatResult
 from langchain_core.runnables import ensure_config
-from langgraph._internal._constants import CONF
+from langgraph._internal._constants import CONF, CONFIG_KEY_RUNTIME
 from langgraph.config import get_config
 from langgraph.errors import ParentCommand
 from langgraph.types import Command
 
 from ._runs import Unit, digest, label
+from ._shared_state import unchanged
 
 Original = Callable[..., Any]
 # In a node's configuration: the list of what its models have streamed.
@@ -81,9 +82,13 @@ class _StoredModel(BaseChatModel):
         yield _chunk(self.message)
 
 
+def context_unchanged(config: Any) -> contextlib.AbstractContextManager[None]:
+    return unchanged(getattr(config[CONF].get(CONFIG_KEY_RUNTIME), "context", None), "the graph's context")
+
+
 def run_tool(original: Original, tool: Any, tool_input: object, *args: object, **kwargs: object) -> Any:
     def execute() -> object:
-        with _marking_errors(), catching_commands() as outcome:
+        with context_unchanged(ensure_config()), _marking_errors(), catching_commands() as outcome:
             outcome["result"] = original(tool, tool_input, *args, **kwargs)
         return outcome
 
@@ -92,7 +97,7 @@ def run_tool(original: Original, tool: Any, tool_input: object, *args: object, *
 
 async def run_tool_async(original: Original, tool: Any, tool_input: object, *args: object, **kwargs: object) -> Any:
     async def execute() -> object:
-        with _marking_errors(), catching_commands() as outcome:
+        with context_unchanged(ensure_config()), _marking_errors(), catching_commands() as outcome:
             outcome["result"] = await original(tool, tool_input, *args, **kwargs)
         return outcome
 

@@ -17,6 +17,8 @@ from .._values import _TEXTS, subclasses
 
 TAG: str = "$class"
 _CONTAINERS: tuple[type, ...] = (tuple, set, frozenset, collections.deque)
+_MAPPINGS: tuple[type, ...] = (collections.Counter, collections.OrderedDict)
+_FACTORIES: tuple[type, ...] = (list, set, dict, int, float, str)
 # LangGraph's one value class that is no dataclass.
 _SEND: str = "langgraph.types:Send"
 
@@ -32,6 +34,12 @@ def dump(value: Any) -> Any:
         return value
     if isinstance(value, list):
         return [dump(item) for item in value]
+    if kind in _MAPPINGS:
+        return _tagged(kind, dump(dict(value)))
+    if kind is collections.defaultdict:
+        if value.default_factory not in _FACTORIES:
+            raise TypeError("the factory of a defaultdict must be list, set, dict, int, float or str")
+        return _tagged(kind, dump([value.default_factory(), dict(value)]))
     if isinstance(value, dict):
         if TAG not in value and all(type(key) is str for key in value):
             return {key: dump(item) for key, item in value.items()}
@@ -57,7 +65,10 @@ def load(stored: Any) -> Any:
         return {key: load(item) for key, item in stored.items()}
     kind = _class_named(stored[TAG])
     content = load(stored["value"])
-    if kind in (dict, float, *_CONTAINERS) or issubclass(kind, enum.Enum | AnyUrl):
+    if kind is collections.defaultdict:
+        default, items = content
+        return kind(type(default), items)
+    if kind in (dict, float, *_CONTAINERS, *_MAPPINGS) or issubclass(kind, enum.Enum | AnyUrl):
         return kind(content)
     if kind in _TEXTS:
         return _TEXTS[kind][1](content)

@@ -2,7 +2,7 @@
 
 import contextlib
 import dataclasses
-from collections.abc import Awaitable, Callable
+from collections.abc import Awaitable, Callable, Iterator
 from typing import Any
 
 from ..context import Context
@@ -15,7 +15,7 @@ async def tool_step(run: Run, title: str, function: Callable[[], Awaitable[objec
         before = _snapshot(state)
         stored = {"result": await function()}
         after = _snapshot(state)
-        fields = _fields(state)
+        fields = public_fields(state)
         changed = {name: fields[name] for name in after if name not in before or after[name] != before[name]}
         if lost := [name for name in before if name in fields and name not in after]:
             refuse(f"{title} has put a value that cannot be stored into {lost[0]!r} of the run's context or deps")
@@ -30,7 +30,18 @@ async def tool_step(run: Run, title: str, function: Callable[[], Awaitable[objec
     return outcome["result"]
 
 
-def _fields(state: Any) -> dict[Any, object]:
+@contextlib.contextmanager
+def unchanged(state: Any, subject: str, is_exempt: Callable[[Any], bool] = lambda _: False) -> Iterator[None]:
+    """Fails the step if the block changes a field in place, where a replay could not restore that."""
+    before = _snapshot(state)
+    yield
+    after = _snapshot(state)
+    for name in {**before, **after}:
+        if before.get(name) != after.get(name) and not is_exempt(name):
+            refuse(f"{name!r} of {subject} was changed in place, which is not durable; return an update of the state")
+
+
+def public_fields(state: Any) -> dict[Any, object]:
     if isinstance(state, dict):
         return dict(state)
     if isinstance(state, list):
@@ -44,14 +55,14 @@ def _fields(state: Any) -> dict[Any, object]:
 def _snapshot(state: object) -> dict[Any, object]:
     """Leaves out clients, connections and whatever else is no data."""
     snapshot = {}
-    for name, value in _fields(state).items():
+    for name, value in public_fields(state).items():
         with contextlib.suppress(TypeError, RecursionError):
             snapshot[name] = _objects.dump(value)
     return snapshot
 
 
 def _apply(state: Any, changed: dict[Any, Any], removed: list[Any]) -> None:
-    fields = _fields(state)
+    fields = public_fields(state)
     for name, value in changed.items():
         old = fields.get(name)
         # The agent may have its own reference to a collection.

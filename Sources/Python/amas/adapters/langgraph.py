@@ -27,6 +27,7 @@ from langgraph.errors import GraphInterrupt
 from langgraph.pregel import _loop, _runner
 from langgraph.pregel._messages import ensure_message_ids
 from langgraph.pregel._retry import _checkpoint_ns_for_parent_command, _should_retry_on
+from langgraph.store.memory import InMemoryStore
 
 from .._branches import Inside
 from ..checkpoint import RetryPolicy
@@ -36,6 +37,7 @@ from ._langchain import (
     RESPONSES_KEY,
     Original,
     catching_commands,
+    context_unchanged,
     generate,
     generate_async,
     raise_command,
@@ -45,6 +47,7 @@ from ._langchain import (
 )
 from ._langgraph_interrupts import answering
 from ._runs import Run, Unit, digest, label, refuse, wrap
+from ._shared_state import public_fields, unchanged
 
 __all__ = ["gateway_model", "install"]
 
@@ -82,6 +85,13 @@ def _wrap_framework() -> None:
     wrap(BaseTool, "arun", run_tool_async)
     wrap(BaseChatModel, "_generate_with_cache", generate)
     wrap(BaseChatModel, "_agenerate_with_cache", generate_async)
+    wrap(InMemoryStore, "_apply_put_ops", _write_to_memory)
+
+
+def _write_to_memory(original: Original, store: Any, writes: object) -> Any:
+    if writes and current()._attempt.branch().level.call:
+        refuse("what a node writes to an InMemoryStore is not durable; use a store in a database")
+    return original(store, writes)
 
 
 class _GraphRun(Run):
@@ -177,7 +187,7 @@ class _Node:
         """Yields the value of the checkpoint, which is complete at the end of the block."""
         self._run.open_nodes[self.task.path] = Run("task")
         try:
-            with catching_commands() as outcome:
+            with catching_commands() as outcome, context_unchanged(self.task.config), self._state_unchanged():
                 yield outcome
         except GraphInterrupt:
             refuse(f"the node {self.task.name!r} has raised an interrupt that is not durable; call interrupt()")
@@ -190,6 +200,11 @@ class _Node:
             outcome["responses"] = self._responses
         if self._events:
             outcome["events"] = self._events
+
+    def _state_unchanged(self) -> contextlib.AbstractContextManager[None]:
+        """The input shares its values with the channels, but a replay restores only what the node has written."""
+        shared = {name: value for name, value in public_fields(self.task.input).items() if name in self._run.channels}
+        return unchanged(shared, "the graph's state", lambda name: name in dict(self.task.writes))
 
     def echo(self, outcome: dict[str, Any]) -> Any:
         """A runnable that repeats a replayed node's output in the graph's streams."""

@@ -33,6 +33,8 @@ from ._shared_state import tool_step
 
 __all__ = ["Durability", "gateway_model"]
 
+# An attribute of the models that `gateway_model` returns.
+IS_GATEWAY: str = "_amas_is_gateway"
 # The innermost run, with its capability.
 _running: ContextVar[tuple[Run, "Durability"] | None] = ContextVar("amas_pydantic_ai_run", default=None)
 
@@ -44,7 +46,10 @@ def gateway_model(name: str = "auto") -> Model:
 
     from ._gateway import openai_client
 
-    return OpenAIChatModel(name, provider=OpenAIProvider(openai_client=openai_client()))
+    _guard_tools()
+    model = OpenAIChatModel(name, provider=OpenAIProvider(openai_client=openai_client()))
+    setattr(model, IS_GATEWAY, True)
+    return model
 
 
 class Durability(BaseDurabilityCapability[Any]):
@@ -66,7 +71,7 @@ class Durability(BaseDurabilityCapability[Any]):
         return is_in_agent()
 
     def for_agent(self, agent: Any) -> Any:
-        _guard_sub_agents()
+        _guard_tools()
         if not agent.name:
             self.name: str = self.name or "agent"
         return super().for_agent(agent)
@@ -183,10 +188,12 @@ def _refuse_custom_toolset(toolset: AbstractToolset[Any]) -> None:
 
 
 @functools.cache
-def _guard_sub_agents() -> None:
+def _guard_tools() -> None:
     def execute(original: Callable[..., object], manager: Any, /, *args: object, **kwargs: object) -> object:
         if _running.get() and not Durability.from_run_context(manager.ctx):
             refuse("the tools of a sub-agent are not durable; give it capabilities=[Durability()] too")
+        if hasattr(manager.ctx.model, IS_GATEWAY) and not Durability.from_run_context(manager.ctx):
+            refuse("the agent's tools are not durable; give it capabilities=[Durability()]")
         return original(manager, *args, **kwargs)
 
     wrap(ToolManager, "_raw_execute", execute)
