@@ -109,6 +109,13 @@ struct AccessTests {
                     if case .needsForTask = route.access {
                         isExpected = isAllowed && (isOwn || Self.reachingAllTasks.contains(role))
                     }
+                    if route.operation == "read_stream" {
+                        // A stream is content, which needs the right to control or approve its task.
+                        let controls = !Self.permissions(of: role).isDisjoint(with: [
+                            .executeTasks, .cancelTasks, .approveSteps,
+                        ])
+                        isExpected = controls && (isOwn || Self.reachingAllTasks.contains(role))
+                    }
                     #expect((reply.status == 403) == !isExpected, "\(route.operation) \(creator): \(reply.text)")
                     #expect(reply.status != 401 || permissions.isEmpty, "\(route.operation)")
                 }

@@ -64,7 +64,7 @@ struct JournalTests {
             let cursor = try #require(
                 try await node.get("\(run.path)/journal?limit=3").json["next_cursor"]?.stringValue)
             #expect(try await run.entries("cursor=\(cursor)") == [all[3]])
-            #expect(try await node.get("\(run.path)/journal?kind=message").status == 400)
+            #expect(try await node.get("\(run.path)/journal?kind=prompt_message").status == 400)
         }
     }
 
