@@ -221,7 +221,7 @@ public struct Limits: Sendable {
     public var topicsPerWait = 32
     /// Also bounds the sum of their topics.
     public var waitsPerSuspension = 1_000
-    /// Of one run. The IDs of this many fit in one command.
+    /// The children that one run may start. Their IDs fit in one command.
     public var childrenPerTask = 20_000
     public var ancestors = 16
     public var childTaskTypes = 64

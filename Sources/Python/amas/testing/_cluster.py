@@ -1,4 +1,4 @@
-"""The life of tasks in memory, on a clock that moves only when it is told to."""
+"""Runs tasks in memory, on a virtual clock."""
 
 import itertools
 import json
