@@ -41,7 +41,8 @@ extension Automation {
     package func receive(
         _ webhook: Webhook, for id: String
     ) async throws(AutomationError) -> (reply: WebhookReply?, events: Int) {
-        let state = log.state
+        // A node that lags would reject a secret that was just stored, or accept one that was just replaced.
+        let state = try await log.current()
         let integration = try Integration.registry.get(id, in: state).value
         let account = try await credentials(of: integration, in: state).account(of: integration)
         func count(_ outcome: WebhookOutcome) {
