@@ -1,7 +1,7 @@
 """Rules that send a message to a waiting task."""
 
 import webhooks
-from harness import NODES, unique
+from harness import NODES, eventually, unique
 from mocks.slack import Slack
 
 THREAD = "slack:{{event.thread_ts}}"
@@ -60,3 +60,32 @@ def test_simultaneous_events_start_one_conversation(amas):
     (task,) = amas.api("GET", f"/tasks?task_type={agent}&consistency=strong")["tasks"]
     assert len(amas.api("GET", f"/tasks/{task['task_id']}/journal?kind=message&consistency=strong")["entries"]) == 4
     amas.api("POST", f"/tasks/{task['task_id']}/cancel")
+
+
+def test_messages_that_a_completed_task_has_not_received_start_the_next_one(amas, start):
+    mock = start(Slack)
+    integration = amas.connect(mock)
+    agent = unique("chat_")
+    amas.api("POST", "/agents", {"name": agent, "queue": agent})
+    amas.rule(
+        integration["name"],
+        ["app_mention"],
+        dedupe_key="{{event.text}}",
+        message={"concurrency_key": agent, "topic": "chat", "value": "{{event.text}}"},
+        task={"title": "{{event.text}}", "task_type": agent, "concurrency_key": agent},
+    )
+    for text in "first", "received", "late", "later":
+        webhooks.slack(mock.webhook_secret, webhooks.mention(text)).deliver(amas, integration)
+    amas.settle()
+    amas.rule(integration["name"], ["app_mention"], task={"title": "of a newer rule", "task_type": agent})
+    claim = {"queues": [agent], "worker": agent, "protocol": 2, "lease_seconds": 600, "max": 8}
+    conversations = []
+    for _ in range(2):
+        (job,) = eventually(lambda: amas.api("POST", "/work/claim", claim)["jobs"], "a conversation")
+        amas.settle()
+        wait = amas.api("POST", "/work/wait", {"lease": job["lease"], "name": "turn", "topics": ["chat"]})
+        conversations.append([job["title"].split()[-1], wait["value"]["value"].split()[-1]])
+        amas.api("POST", "/work/complete", {"lease": job["lease"], "result": {"summary": "done"}})
+    assert conversations == [["first", "received"], ["late", "later"]]
+    outcomes = sorted([firing["outcome"] for firing in event["firings"]] for event in amas.events(integration))
+    assert outcomes == [["sent"], ["submitted"], ["unread", "sent"], ["unread", "submitted"]]

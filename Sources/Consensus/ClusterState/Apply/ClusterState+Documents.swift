@@ -130,7 +130,7 @@ extension ClusterState {
         BytesKey([tenant.utf8, collection.utf8, id.utf8])
     }
 
-    private mutating func putDocument(_ record: DocumentRecord, at key: BytesKey) {
+    mutating func putDocument(_ record: DocumentRecord, at key: BytesKey) {
         var record = record
         record.revision = currentRevision.rawValue
         indexes.documentChanged(key, from: tables.documents[key], to: record)

@@ -96,6 +96,7 @@ extension ClusterState {
             record.checkpoints + record.notes > 0
             && steps(of: key).contains { $0.status == .failed && !$0.plan.queue.isEmpty }
         record.isResumable = status == .failed || status == .completed && hasFailedWorker
+        if status == .completed, !record.isResumable, record.checkpoints > 0 { returnUnreadMessages(of: key) }
         if !record.isResumable, indexes.outboxBytes > settings.admissionLimitBytes / Self.journalShare {
             dropUnwritten(checkpointRows(of: key, step: nil).map(\.key), of: key, &record)
             trimStream(of: key, &record, to: StreamLimits.bytesPerTaskUnderPressure)

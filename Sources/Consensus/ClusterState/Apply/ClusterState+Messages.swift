@@ -19,6 +19,7 @@ extension ClusterState {
         message.sentBy = command.sentBy
         message.sentWall = entry.wallTime
         message.sequence = record.lastSequence
+        if command.hasOrigin { message.origin = command.origin }
         enqueue(message, value: keep(command.value), key, &record)
         touch(&record)
         wake(key, &record) { $0.topics.contains { Bytes.equal($0, command.topic) } }
@@ -31,6 +32,7 @@ extension ClusterState {
     public func rejection(of command: MessageSent, to key: TaskKey, _ record: TaskRecord) -> Rejection? {
         guard isTopic(command.topic) else { return .invalid(field: "topic") }
         guard command.sentBy.utf8.count <= limits.principalBytes else { return .invalid(field: "sent_by") }
+        guard command.origin.eventID.utf8.count <= limits.documentNameBytes else { return .invalid(field: "origin") }
         switch command.value.problem(limit: limits.checkpointBytes) {
         case .tooLarge: return .tooLarge(limitBytes: limits.checkpointBytes)
         case .invalid: return .invalid(field: "value")
@@ -56,6 +58,21 @@ extension ClusterState {
         row.value = value
         row.sequence = message.sequence
         putCheckpoint(row, at: CheckpointKey(key, topic: message.topic, sequence: message.sequence), of: &record)
+    }
+
+    /// Queues the events again whose messages a completed task has not received, so that their rules find another task.
+    mutating func returnUnreadMessages(of key: TaskKey) {
+        for row in checkpointRows(of: key, step: CheckpointKey.mailboxStep) {
+            let origin = row.value.record.message.origin
+            guard origin.eventID.utf8.count <= limits.documentNameBytes else { continue }
+            let place = documentKey(key.tenant, DocumentName.event, origin.eventID)
+            guard var event = tables.documents[place] else { continue }
+            event.queue = DocumentName.events(from: DocumentName.source(ofEvent: origin.eventID))
+            event.unreadFirings.append(origin.firing)
+            event.isHistory = false
+            event.expiresAt = 0
+            putDocument(event, at: place)
+        }
     }
 
     func isTopic(_ text: String) -> Bool { (1...limits.topicBytes).contains(text.utf8.count) && !text.utf8.contains(0) }

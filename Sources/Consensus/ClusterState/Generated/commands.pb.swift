@@ -2564,12 +2564,22 @@ public nonisolated struct MessageSent: Sendable {
   /// Clears the value of `idempotency`. Subsequent reads from it will return its default value.
   public mutating func clearIdempotency() {self._idempotency = nil}
 
+  public var origin: MessageOrigin {
+    get {_origin ?? MessageOrigin()}
+    set {_origin = newValue}
+  }
+  /// Returns true if `origin` has been explicitly set.
+  public var hasOrigin: Bool {self._origin != nil}
+  /// Clears the value of `origin`. Subsequent reads from it will return its default value.
+  public mutating func clearOrigin() {self._origin = nil}
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
 
   fileprivate var _value: Payload? = nil
   fileprivate var _idempotency: IdempotencyKey? = nil
+  fileprivate var _origin: MessageOrigin? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -6650,7 +6660,7 @@ nonisolated extension DocumentsChanged: SwiftProtobuf.Message, SwiftProtobuf._Me
 
 nonisolated extension MessageSent: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".MessageSent"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}topic\0\u{3}sent_by\0\u{1}value\0\u{1}idempotency\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}task_id\0\u{1}topic\0\u{3}sent_by\0\u{1}value\0\u{1}idempotency\0\u{1}origin\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -6663,6 +6673,7 @@ nonisolated extension MessageSent: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 3: try { try decoder.decodeSingularStringField(value: &self.sentBy) }()
       case 4: try { try decoder.decodeSingularMessageField(value: &self._value) }()
       case 5: try { try decoder.decodeSingularMessageField(value: &self._idempotency) }()
+      case 6: try { try decoder.decodeSingularMessageField(value: &self._origin) }()
       default: break
       }
     }
@@ -6688,6 +6699,9 @@ nonisolated extension MessageSent: SwiftProtobuf.Message, SwiftProtobuf._Message
     try { if let v = self._idempotency {
       try visitor.visitSingularMessageField(value: v, fieldNumber: 5)
     } }()
+    try { if let v = self._origin {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 6)
+    } }()
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -6697,6 +6711,7 @@ nonisolated extension MessageSent: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.sentBy != rhs.sentBy {return false}
     if lhs._value != rhs._value {return false}
     if lhs._idempotency != rhs._idempotency {return false}
+    if lhs._origin != rhs._origin {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

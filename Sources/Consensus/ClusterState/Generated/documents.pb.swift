@@ -65,95 +65,70 @@ public nonisolated struct TaskAutomation: Sendable {
 }
 
 /// Table 31, by (tenant, collection, id).
-public nonisolated struct DocumentRecord: Sendable {
+public nonisolated struct DocumentRecord: @unchecked Sendable {
   // SwiftProtobuf.Message conformance is added in an extension below. See the
   // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
   // methods supported on all messages.
 
-  public var body: Data = Data()
+  public var body: Data {
+    get {_storage._body}
+    set {_uniqueStorage()._body = newValue}
+  }
 
   /// For filtering without reading the body.
-  public var tags: [String] = []
+  public var tags: [String] {
+    get {_storage._tags}
+    set {_uniqueStorage()._tags = newValue}
+  }
 
   /// The queue that the document waits in; empty for none.
-  public var queue: String = String()
+  public var queue: String {
+    get {_storage._queue}
+    set {_uniqueStorage()._queue = newValue}
+  }
 
   /// Its place in the queue.
-  public var dueWall: UInt64 = 0
+  public var dueWall: UInt64 {
+    get {_storage._dueWall}
+    set {_uniqueStorage()._dueWall = newValue}
+  }
 
   /// It is removed before it expires if the history grows too large.
-  public var isHistory: Bool = false
+  public var isHistory: Bool {
+    get {_storage._isHistory}
+    set {_uniqueStorage()._isHistory = newValue}
+  }
 
   /// For a task event: its `EventRecord`, and the task's `automation`.
-  public var taskEvent: Data = Data()
+  public var taskEvent: Data {
+    get {_storage._taskEvent}
+    set {_uniqueStorage()._taskEvent = newValue}
+  }
 
   public var automation: TaskAutomation {
-    get {_automation ?? TaskAutomation()}
-    set {_automation = newValue}
+    get {_storage._automation ?? TaskAutomation()}
+    set {_uniqueStorage()._automation = newValue}
   }
   /// Returns true if `automation` has been explicitly set.
-  public var hasAutomation: Bool {self._automation != nil}
+  public var hasAutomation: Bool {_storage._automation != nil}
   /// Clears the value of `automation`. Subsequent reads from it will return its default value.
-  public mutating func clearAutomation() {self._automation = nil}
+  public mutating func clearAutomation() {_uniqueStorage()._automation = nil}
 
   /// Set by apply.
-  public var revision: UInt64 = 0
-
-  public var expiresAt: UInt64 = 0
-
-  public var unknownFields = SwiftProtobuf.UnknownStorage()
-
-  public init() {}
-
-  fileprivate var _automation: TaskAutomation? = nil
-}
-
-public nonisolated struct DocumentChange: @unchecked Sendable {
-  // SwiftProtobuf.Message conformance is added in an extension below. See the
-  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
-  // methods supported on all messages.
-
-  public var collection: String {
-    get {_storage._collection}
-    set {_uniqueStorage()._collection = newValue}
+  public var revision: UInt64 {
+    get {_storage._revision}
+    set {_uniqueStorage()._revision = newValue}
   }
 
-  public var id: String {
-    get {_storage._id}
-    set {_uniqueStorage()._id = newValue}
+  public var expiresAt: UInt64 {
+    get {_storage._expiresAt}
+    set {_uniqueStorage()._expiresAt = newValue}
   }
 
-  /// Without a record, the document is removed.
-  public var record: DocumentRecord {
-    get {_storage._record ?? DocumentRecord()}
-    set {_uniqueStorage()._record = newValue}
-  }
-  /// Returns true if `record` has been explicitly set.
-  public var hasRecord: Bool {_storage._record != nil}
-  /// Clears the value of `record`. Subsequent reads from it will return its default value.
-  public mutating func clearRecord() {_uniqueStorage()._record = nil}
-
-  /// 0: the document does not expire.
-  public var lifetimeMilliseconds: UInt64 {
-    get {_storage._lifetimeMilliseconds}
-    set {_uniqueStorage()._lifetimeMilliseconds = newValue}
-  }
-
-  /// Whether the document must have `observed_revision`; 0 means that it must not exist.
-  public var isConditional: Bool {
-    get {_storage._isConditional}
-    set {_uniqueStorage()._isConditional = newValue}
-  }
-
-  public var observedRevision: UInt64 {
-    get {_storage._observedRevision}
-    set {_uniqueStorage()._observedRevision = newValue}
-  }
-
-  /// The condition is checked, and the document stays as it is.
-  public var onlyChecks: Bool {
-    get {_storage._onlyChecks}
-    set {_uniqueStorage()._onlyChecks = newValue}
+  /// For an event: the positions of the firings whose message a task has left unread (since 12).
+  public var unreadFirings: [UInt32] {
+    get {_storage._unreadFirings}
+    set {_uniqueStorage()._unreadFirings = newValue}
   }
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
@@ -161,6 +136,43 @@ public nonisolated struct DocumentChange: @unchecked Sendable {
   public init() {}
 
   fileprivate var _storage = _StorageClass.defaultInstance
+}
+
+public nonisolated struct DocumentChange: Sendable {
+  // SwiftProtobuf.Message conformance is added in an extension below. See the
+  // `Message` and `Message+*Additions` files in the SwiftProtobuf library for
+  // methods supported on all messages.
+
+  public var collection: String = String()
+
+  public var id: String = String()
+
+  /// Without a record, the document is removed.
+  public var record: DocumentRecord {
+    get {_record ?? DocumentRecord()}
+    set {_record = newValue}
+  }
+  /// Returns true if `record` has been explicitly set.
+  public var hasRecord: Bool {self._record != nil}
+  /// Clears the value of `record`. Subsequent reads from it will return its default value.
+  public mutating func clearRecord() {self._record = nil}
+
+  /// 0: the document does not expire.
+  public var lifetimeMilliseconds: UInt64 = 0
+
+  /// Whether the document must have `observed_revision`; 0 means that it must not exist.
+  public var isConditional: Bool = false
+
+  public var observedRevision: UInt64 = 0
+
+  /// The condition is checked, and the document stays as it is.
+  public var onlyChecks: Bool = false
+
+  public var unknownFields = SwiftProtobuf.UnknownStorage()
+
+  public init() {}
+
+  fileprivate var _record: DocumentRecord? = nil
 }
 
 // MARK: - Code below here is support for the SwiftProtobuf runtime.
@@ -234,90 +246,19 @@ nonisolated extension TaskAutomation: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension DocumentRecord: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".DocumentRecord"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}body\0\u{1}tags\0\u{1}queue\0\u{3}due_wall\0\u{3}is_history\0\u{3}task_event\0\u{1}automation\0\u{1}revision\0\u{3}expires_at\0")
-
-  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
-    while let fieldNumber = try decoder.nextFieldNumber() {
-      // The use of inline closures is to circumvent an issue where the compiler
-      // allocates stack space for every case branch when no optimizations are
-      // enabled. https://github.com/apple/swift-protobuf/issues/1034
-      switch fieldNumber {
-      case 1: try { try decoder.decodeSingularBytesField(value: &self.body) }()
-      case 2: try { try decoder.decodeRepeatedStringField(value: &self.tags) }()
-      case 3: try { try decoder.decodeSingularStringField(value: &self.queue) }()
-      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.dueWall) }()
-      case 5: try { try decoder.decodeSingularBoolField(value: &self.isHistory) }()
-      case 6: try { try decoder.decodeSingularBytesField(value: &self.taskEvent) }()
-      case 7: try { try decoder.decodeSingularMessageField(value: &self._automation) }()
-      case 8: try { try decoder.decodeSingularFixed64Field(value: &self.revision) }()
-      case 9: try { try decoder.decodeSingularUInt64Field(value: &self.expiresAt) }()
-      default: break
-      }
-    }
-  }
-
-  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
-    // The use of inline closures is to circumvent an issue where the compiler
-    // allocates stack space for every if/case branch local when no optimizations
-    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
-    // https://github.com/apple/swift-protobuf/issues/1182
-    if !self.body.isEmpty {
-      try visitor.visitSingularBytesField(value: self.body, fieldNumber: 1)
-    }
-    if !self.tags.isEmpty {
-      try visitor.visitRepeatedStringField(value: self.tags, fieldNumber: 2)
-    }
-    if !self.queue.isEmpty {
-      try visitor.visitSingularStringField(value: self.queue, fieldNumber: 3)
-    }
-    if self.dueWall != 0 {
-      try visitor.visitSingularUInt64Field(value: self.dueWall, fieldNumber: 4)
-    }
-    if self.isHistory != false {
-      try visitor.visitSingularBoolField(value: self.isHistory, fieldNumber: 5)
-    }
-    if !self.taskEvent.isEmpty {
-      try visitor.visitSingularBytesField(value: self.taskEvent, fieldNumber: 6)
-    }
-    try { if let v = self._automation {
-      try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
-    } }()
-    if self.revision != 0 {
-      try visitor.visitSingularFixed64Field(value: self.revision, fieldNumber: 8)
-    }
-    if self.expiresAt != 0 {
-      try visitor.visitSingularUInt64Field(value: self.expiresAt, fieldNumber: 9)
-    }
-    try unknownFields.traverse(visitor: &visitor)
-  }
-
-  public static func ==(lhs: DocumentRecord, rhs: DocumentRecord) -> Bool {
-    if lhs.body != rhs.body {return false}
-    if lhs.tags != rhs.tags {return false}
-    if lhs.queue != rhs.queue {return false}
-    if lhs.dueWall != rhs.dueWall {return false}
-    if lhs.isHistory != rhs.isHistory {return false}
-    if lhs.taskEvent != rhs.taskEvent {return false}
-    if lhs._automation != rhs._automation {return false}
-    if lhs.revision != rhs.revision {return false}
-    if lhs.expiresAt != rhs.expiresAt {return false}
-    if lhs.unknownFields != rhs.unknownFields {return false}
-    return true
-  }
-}
-
-nonisolated extension DocumentChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
-  public static let protoMessageName: String = _protobuf_package + ".DocumentChange"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}collection\0\u{1}id\0\u{1}record\0\u{3}lifetime_milliseconds\0\u{3}is_conditional\0\u{3}observed_revision\0\u{3}only_checks\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}body\0\u{1}tags\0\u{1}queue\0\u{3}due_wall\0\u{3}is_history\0\u{3}task_event\0\u{1}automation\0\u{1}revision\0\u{3}expires_at\0\u{3}unread_firings\0")
 
   fileprivate class _StorageClass {
-    var _collection: String = String()
-    var _id: String = String()
-    var _record: DocumentRecord? = nil
-    var _lifetimeMilliseconds: UInt64 = 0
-    var _isConditional: Bool = false
-    var _observedRevision: UInt64 = 0
-    var _onlyChecks: Bool = false
+    var _body: Data = Data()
+    var _tags: [String] = []
+    var _queue: String = String()
+    var _dueWall: UInt64 = 0
+    var _isHistory: Bool = false
+    var _taskEvent: Data = Data()
+    var _automation: TaskAutomation? = nil
+    var _revision: UInt64 = 0
+    var _expiresAt: UInt64 = 0
+    var _unreadFirings: [UInt32] = []
 
       // This property is used as the initial default value for new instances of the type.
       // The type itself is protecting the reference to its storage via CoW semantics.
@@ -328,13 +269,16 @@ nonisolated extension DocumentChange: SwiftProtobuf.Message, SwiftProtobuf._Mess
     private init() {}
 
     init(copying source: _StorageClass) {
-      _collection = source._collection
-      _id = source._id
-      _record = source._record
-      _lifetimeMilliseconds = source._lifetimeMilliseconds
-      _isConditional = source._isConditional
-      _observedRevision = source._observedRevision
-      _onlyChecks = source._onlyChecks
+      _body = source._body
+      _tags = source._tags
+      _queue = source._queue
+      _dueWall = source._dueWall
+      _isHistory = source._isHistory
+      _taskEvent = source._taskEvent
+      _automation = source._automation
+      _revision = source._revision
+      _expiresAt = source._expiresAt
+      _unreadFirings = source._unreadFirings
     }
   }
 
@@ -353,13 +297,16 @@ nonisolated extension DocumentChange: SwiftProtobuf.Message, SwiftProtobuf._Mess
         // allocates stack space for every case branch when no optimizations are
         // enabled. https://github.com/apple/swift-protobuf/issues/1034
         switch fieldNumber {
-        case 1: try { try decoder.decodeSingularStringField(value: &_storage._collection) }()
-        case 2: try { try decoder.decodeSingularStringField(value: &_storage._id) }()
-        case 3: try { try decoder.decodeSingularMessageField(value: &_storage._record) }()
-        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._lifetimeMilliseconds) }()
-        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._isConditional) }()
-        case 6: try { try decoder.decodeSingularFixed64Field(value: &_storage._observedRevision) }()
-        case 7: try { try decoder.decodeSingularBoolField(value: &_storage._onlyChecks) }()
+        case 1: try { try decoder.decodeSingularBytesField(value: &_storage._body) }()
+        case 2: try { try decoder.decodeRepeatedStringField(value: &_storage._tags) }()
+        case 3: try { try decoder.decodeSingularStringField(value: &_storage._queue) }()
+        case 4: try { try decoder.decodeSingularUInt64Field(value: &_storage._dueWall) }()
+        case 5: try { try decoder.decodeSingularBoolField(value: &_storage._isHistory) }()
+        case 6: try { try decoder.decodeSingularBytesField(value: &_storage._taskEvent) }()
+        case 7: try { try decoder.decodeSingularMessageField(value: &_storage._automation) }()
+        case 8: try { try decoder.decodeSingularFixed64Field(value: &_storage._revision) }()
+        case 9: try { try decoder.decodeSingularUInt64Field(value: &_storage._expiresAt) }()
+        case 10: try { try decoder.decodeRepeatedUInt32Field(value: &_storage._unreadFirings) }()
         default: break
         }
       }
@@ -372,47 +319,123 @@ nonisolated extension DocumentChange: SwiftProtobuf.Message, SwiftProtobuf._Mess
       // allocates stack space for every if/case branch local when no optimizations
       // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
       // https://github.com/apple/swift-protobuf/issues/1182
-      if !_storage._collection.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._collection, fieldNumber: 1)
+      if !_storage._body.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._body, fieldNumber: 1)
       }
-      if !_storage._id.isEmpty {
-        try visitor.visitSingularStringField(value: _storage._id, fieldNumber: 2)
+      if !_storage._tags.isEmpty {
+        try visitor.visitRepeatedStringField(value: _storage._tags, fieldNumber: 2)
       }
-      try { if let v = _storage._record {
-        try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+      if !_storage._queue.isEmpty {
+        try visitor.visitSingularStringField(value: _storage._queue, fieldNumber: 3)
+      }
+      if _storage._dueWall != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._dueWall, fieldNumber: 4)
+      }
+      if _storage._isHistory != false {
+        try visitor.visitSingularBoolField(value: _storage._isHistory, fieldNumber: 5)
+      }
+      if !_storage._taskEvent.isEmpty {
+        try visitor.visitSingularBytesField(value: _storage._taskEvent, fieldNumber: 6)
+      }
+      try { if let v = _storage._automation {
+        try visitor.visitSingularMessageField(value: v, fieldNumber: 7)
       } }()
-      if _storage._lifetimeMilliseconds != 0 {
-        try visitor.visitSingularUInt64Field(value: _storage._lifetimeMilliseconds, fieldNumber: 4)
+      if _storage._revision != 0 {
+        try visitor.visitSingularFixed64Field(value: _storage._revision, fieldNumber: 8)
       }
-      if _storage._isConditional != false {
-        try visitor.visitSingularBoolField(value: _storage._isConditional, fieldNumber: 5)
+      if _storage._expiresAt != 0 {
+        try visitor.visitSingularUInt64Field(value: _storage._expiresAt, fieldNumber: 9)
       }
-      if _storage._observedRevision != 0 {
-        try visitor.visitSingularFixed64Field(value: _storage._observedRevision, fieldNumber: 6)
-      }
-      if _storage._onlyChecks != false {
-        try visitor.visitSingularBoolField(value: _storage._onlyChecks, fieldNumber: 7)
+      if !_storage._unreadFirings.isEmpty {
+        try visitor.visitPackedUInt32Field(value: _storage._unreadFirings, fieldNumber: 10)
       }
     }
     try unknownFields.traverse(visitor: &visitor)
   }
 
-  public static func ==(lhs: DocumentChange, rhs: DocumentChange) -> Bool {
+  public static func ==(lhs: DocumentRecord, rhs: DocumentRecord) -> Bool {
     if lhs._storage !== rhs._storage {
       let storagesAreEqual: Bool = withExtendedLifetime((lhs._storage, rhs._storage)) { (_args: (_StorageClass, _StorageClass)) in
         let _storage = _args.0
         let rhs_storage = _args.1
-        if _storage._collection != rhs_storage._collection {return false}
-        if _storage._id != rhs_storage._id {return false}
-        if _storage._record != rhs_storage._record {return false}
-        if _storage._lifetimeMilliseconds != rhs_storage._lifetimeMilliseconds {return false}
-        if _storage._isConditional != rhs_storage._isConditional {return false}
-        if _storage._observedRevision != rhs_storage._observedRevision {return false}
-        if _storage._onlyChecks != rhs_storage._onlyChecks {return false}
+        if _storage._body != rhs_storage._body {return false}
+        if _storage._tags != rhs_storage._tags {return false}
+        if _storage._queue != rhs_storage._queue {return false}
+        if _storage._dueWall != rhs_storage._dueWall {return false}
+        if _storage._isHistory != rhs_storage._isHistory {return false}
+        if _storage._taskEvent != rhs_storage._taskEvent {return false}
+        if _storage._automation != rhs_storage._automation {return false}
+        if _storage._revision != rhs_storage._revision {return false}
+        if _storage._expiresAt != rhs_storage._expiresAt {return false}
+        if _storage._unreadFirings != rhs_storage._unreadFirings {return false}
         return true
       }
       if !storagesAreEqual {return false}
     }
+    if lhs.unknownFields != rhs.unknownFields {return false}
+    return true
+  }
+}
+
+nonisolated extension DocumentChange: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
+  public static let protoMessageName: String = _protobuf_package + ".DocumentChange"
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}collection\0\u{1}id\0\u{1}record\0\u{3}lifetime_milliseconds\0\u{3}is_conditional\0\u{3}observed_revision\0\u{3}only_checks\0")
+
+  public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
+    while let fieldNumber = try decoder.nextFieldNumber() {
+      // The use of inline closures is to circumvent an issue where the compiler
+      // allocates stack space for every case branch when no optimizations are
+      // enabled. https://github.com/apple/swift-protobuf/issues/1034
+      switch fieldNumber {
+      case 1: try { try decoder.decodeSingularStringField(value: &self.collection) }()
+      case 2: try { try decoder.decodeSingularStringField(value: &self.id) }()
+      case 3: try { try decoder.decodeSingularMessageField(value: &self._record) }()
+      case 4: try { try decoder.decodeSingularUInt64Field(value: &self.lifetimeMilliseconds) }()
+      case 5: try { try decoder.decodeSingularBoolField(value: &self.isConditional) }()
+      case 6: try { try decoder.decodeSingularFixed64Field(value: &self.observedRevision) }()
+      case 7: try { try decoder.decodeSingularBoolField(value: &self.onlyChecks) }()
+      default: break
+      }
+    }
+  }
+
+  public func traverse<V: SwiftProtobuf.Visitor>(visitor: inout V) throws {
+    // The use of inline closures is to circumvent an issue where the compiler
+    // allocates stack space for every if/case branch local when no optimizations
+    // are enabled. https://github.com/apple/swift-protobuf/issues/1034 and
+    // https://github.com/apple/swift-protobuf/issues/1182
+    if !self.collection.isEmpty {
+      try visitor.visitSingularStringField(value: self.collection, fieldNumber: 1)
+    }
+    if !self.id.isEmpty {
+      try visitor.visitSingularStringField(value: self.id, fieldNumber: 2)
+    }
+    try { if let v = self._record {
+      try visitor.visitSingularMessageField(value: v, fieldNumber: 3)
+    } }()
+    if self.lifetimeMilliseconds != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lifetimeMilliseconds, fieldNumber: 4)
+    }
+    if self.isConditional != false {
+      try visitor.visitSingularBoolField(value: self.isConditional, fieldNumber: 5)
+    }
+    if self.observedRevision != 0 {
+      try visitor.visitSingularFixed64Field(value: self.observedRevision, fieldNumber: 6)
+    }
+    if self.onlyChecks != false {
+      try visitor.visitSingularBoolField(value: self.onlyChecks, fieldNumber: 7)
+    }
+    try unknownFields.traverse(visitor: &visitor)
+  }
+
+  public static func ==(lhs: DocumentChange, rhs: DocumentChange) -> Bool {
+    if lhs.collection != rhs.collection {return false}
+    if lhs.id != rhs.id {return false}
+    if lhs._record != rhs._record {return false}
+    if lhs.lifetimeMilliseconds != rhs.lifetimeMilliseconds {return false}
+    if lhs.isConditional != rhs.isConditional {return false}
+    if lhs.observedRevision != rhs.observedRevision {return false}
+    if lhs.onlyChecks != rhs.onlyChecks {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

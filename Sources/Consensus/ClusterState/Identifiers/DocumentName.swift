@@ -33,4 +33,9 @@ public enum DocumentName {
         bytes.appendBigEndian(ordinal)
         return "\(tasks)/evt_\(Hexadecimal.text(bytes))"
     }
+
+    /// An event's ID starts with `tasks` or with the ID of its integration.
+    public static func source(ofEvent id: String) -> String {
+        String(decoding: id.utf8.prefix { $0 != UInt8(ascii: "/") }, as: UTF8.self)
+    }
 }

@@ -662,7 +662,7 @@ export interface Schemas {
   "Firing": {
     "delivery_id": string | null;
     "error": string | null;
-    "outcome": "submitted" | "queued" | "duplicate" | "loop" | "failed" | "sent";
+    "outcome": "submitted" | "queued" | "duplicate" | "loop" | "failed" | "sent" | "unread";
     "rule_id": string;
     "task_id": string | null;
     "time": string;

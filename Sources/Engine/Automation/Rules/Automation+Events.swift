@@ -48,7 +48,7 @@ extension Automation {
             transaction.put(record, in: .event, document.id, if: .as(document))
             transaction.requireRunning()
             guard try await log.commit(transaction, act: act), let stored = log.state.document(.event, document.id),
-                stored.record.body == record.body
+                stored.record.body == record.body, stored.record.unreadFirings == record.unreadFirings
             else { return false }
             document = stored
             return true
@@ -65,12 +65,14 @@ extension Automation {
         var failure: AutomationError?
         let rules =
             document.record.automation.isSilent
-            ? [] : rules(seeing: entry.type, from: String(document.id.prefix { $0 != "/" }))
+            ? [] : rules(seeing: entry.type, from: DocumentName.source(ofEvent: document.id))
         if !rules.isEmpty, let trigger = try await triggerIfReadable(document, intake) {
             for rule in rules
             where rule.reaches(trigger.context, as: try? owners.principal(of: rule.owner), in: log.state) {
                 for item in trigger.items(for: rule) where entry.firings.count < Self.firingsPerEvent {
-                    guard !entry.firings.contains(where: { $0.ruleID == rule.id && $0.item == item.key }),
+                    let earlier = entry.firings.last { $0.ruleID == rule.id && $0.item == item.key }
+                    let isRedelivery = earlier?.outcome == .unread
+                    guard isRedelivery || earlier == nil && entry.isProcessed != true,
                         Filter.mismatch(rule.definition["filter"] ?? [:], in: item.context) == nil
                     else { continue }
                     if let later = throttle.admit(rule, at: now) {
@@ -79,7 +81,12 @@ extension Automation {
                     }
                     let committed = entry.firings
                     do throws(AutomationError) {
-                        let (firing, transaction, act) = try await fire(rule, item, trigger, intake)
+                        var (firing, transaction, act) = try await fire(
+                            rule, item, trigger, intake, isRedelivery: isRedelivery)
+                        if firing.outcome == .sent {
+                            transaction.command.message.origin.eventID = document.id
+                            transaction.command.message.origin.firing = UInt32(entry.firings.count)
+                        }
                         entry.firings.append(firing)
                         guard try await save(transaction, act: act) else { return .now }
                         report(firing, of: rule)
@@ -104,6 +111,9 @@ extension Automation {
         if document.taskEvent != nil, entry.firings.isEmpty {
             transaction.remove(.event, document.id, if: .as(document))
         } else {
+            var processed = entry
+            processed.isProcessed = true
+            record.body = DocumentRecord(processed).body
             (record.queue, record.isHistory) = ("", true)
             transaction.put(record, in: .event, document.id, if: .as(document), lifetime: Delivery.historyLifetime)
         }
@@ -143,13 +153,14 @@ extension Automation {
     }
 
     private func fire(
-        _ rule: Rule, _ item: Trigger.Item, _ trigger: Trigger, _ intake: any TaskIntake
+        _ rule: Rule, _ item: Trigger.Item, _ trigger: Trigger, _ intake: any TaskIntake, isRedelivery: Bool
     ) async throws(AutomationError) -> (Firing, Transaction, Act?) {
         var (firing, transaction) = (
             Firing(ruleID: rule.id, item: item.key, wall: now, outcome: .failed), Transaction()
         )
         do throws(AutomationError) {
-            (firing, transaction) = try await effect(of: rule, item, trigger, in: log.state, intake)
+            (firing, transaction) = try await effect(
+                of: rule, item, trigger, in: log.state, intake, isRedelivery: isRedelivery)
         } catch {
             guard !error.isTemporary else { throw error }
             firing.error = Self.redacted(error.description).cut(toBytes: 500)
@@ -164,14 +175,15 @@ extension Automation {
                     "integration.trigger", on: "delivery/\(firing.deliveryID ?? "")", for: rule.owner,
                     by: "rule/\(rule.id)")
             case .sent: Act("message.send", on: "task/\(firing.taskID ?? "")", for: rule.owner, by: "rule/\(rule.id)")
-            case .duplicate, .loop, .failed: nil
+            case .duplicate, .loop, .failed, .unread: nil
             }
         return (firing, transaction, act)
     }
 
     /// What a matching rule does, with its owner's current permissions.
     func effect(
-        of rule: Rule, _ item: Trigger.Item, _ trigger: Trigger, in state: ClusterState, _ intake: any TaskIntake
+        of rule: Rule, _ item: Trigger.Item, _ trigger: Trigger, in state: ClusterState, _ intake: any TaskIntake,
+        isRedelivery: Bool = false
     ) async throws(AutomationError) -> (Firing, Transaction) {
         var (firing, transaction) = (
             Firing(ruleID: rule.id, item: item.key, wall: now, outcome: .duplicate), Transaction()
@@ -199,7 +211,7 @@ extension Automation {
             firing.outcome = .loop
             return (firing, transaction)
         }
-        let receipt = dedupeKey(of: rule, item).map { digest(rule.id, $0) }
+        let receipt = isRedelivery ? nil : dedupeKey(of: rule, item).map { digest(rule.id, $0) }
         firing.taskID = receipt.flatMap { state.document(.receipt, $0)?.decoded() }
         guard firing.taskID == nil else { return (firing, transaction) }
         let message = rule.definition["message"].map { MessageTemplate(template: $0) }

@@ -9,12 +9,17 @@ struct EventEntry: Codable, Sendable {
     var receivedWall: Wall
     var firings: [Firing] = []
     var hasCalledBack: Bool = false
+    /// True once all rules have seen the event. Optional, because earlier releases did not store it.
+    var isProcessed: Bool?
 }
 
 extension EventEntry {
     init?(_ document: StoredDocument) {
         if let entry = document.decoded(EventEntry.self) {
             self = entry
+            for position in document.record.unreadFirings.map(Int.init) where firings.indices.contains(position) {
+                firings[position].outcome = .unread
+            }
         } else if let event = document.taskEvent {
             self.init(
                 type: TaskEvents.name(of: event.kind), data: ["task_id": .string(event.taskID)],
@@ -29,6 +34,8 @@ extension EventEntry {
 struct Firing: Codable, Sendable {
     enum Outcome: String, Codable, CaseIterable {
         case submitted, queued, duplicate, loop, failed, sent
+        /// The task completed without receiving the message, so the rule fires again.
+        case unread
     }
 
     var ruleID: String

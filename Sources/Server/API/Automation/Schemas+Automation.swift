@@ -96,7 +96,7 @@ extension Schemas {
             "Firing",
             record([
                 "rule_id": string, "time": time,
-                "outcome": choice(["submitted", "queued", "duplicate", "loop", "failed", "sent"]),
+                "outcome": choice(["submitted", "queued", "duplicate", "loop", "failed", "sent", "unread"]),
                 "task_id": optionalText, "delivery_id": optionalText, "error": optionalText,
             ])
         ),
