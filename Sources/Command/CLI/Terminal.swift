@@ -25,6 +25,20 @@ enum Terminal {
             ? text : String(String.UnicodeScalarView(text.unicodeScalars.map { isControl($0) ? "\u{FFFD}" : $0 }))
     }
 
+    /// Like `printable`, but for compact JSON, whose value stays the same.
+    static func printable(json: [UInt8]) -> String {
+        var text = ""
+        for scalar in String(decoding: json, as: UTF8.self).unicodeScalars {
+            guard isControl(scalar) else {
+                text.unicodeScalars.append(scalar)
+                continue
+            }
+            let digits = String(scalar.value, radix: 16)
+            text += "\\u\(String(repeating: "0", count: 4 - digits.count))\(digits)"
+        }
+        return text
+    }
+
     private static func isControl(_ scalar: Unicode.Scalar) -> Bool {
         switch scalar.value {
         case 0x09, 0x0A: false

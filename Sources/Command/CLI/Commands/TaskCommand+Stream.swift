@@ -76,13 +76,12 @@ private struct StreamPrinter {
             printedParts.insert(item["part"]?.numberValue)
             let value = printsJSON ? item : item["value"] ?? .null
             let text =
-                value.stringValue ?? "\(isInLine ? "\n" : "")\(String(decoding: value.written(), as: UTF8.self))\n"
+                value.stringValue ?? "\(isInLine ? "\n" : "")\(Terminal.printable(json: value.written()))\n"
             output += text
             if let last = text.utf8.last { isInLine = last != UInt8(ascii: "\n") }
         }
         pending = []
-        if isatty(STDOUT_FILENO) == 1 { output = Terminal.printable(output) }
-        if Terminal.write(Array(output.utf8), to: STDOUT_FILENO) { return true }
+        if Terminal.write(Array(Terminal.printable(output).utf8), to: STDOUT_FILENO) { return true }
         guard errno != EPIPE else { return false }
         throw CommandFailure(code: .failed, message: "cannot write the output: \(String(cString: strerror(errno)))")
     }
