@@ -66,13 +66,16 @@ public nonisolated struct StreamWrite: Sendable {
   /// Redacted JSON values, each followed by a line feed.
   public var values: Data = Data()
 
-  /// The end of the part's text, which the redaction of the next values needs.
+  /// The ends of the part's texts, which the redaction of the next values needs.
   public var context: Data = Data()
 
   /// The part takes no more items, and a later attempt keeps it if the step has all of `checkpoints`.
   public var ends: Bool = false
 
   public var checkpoints: [String] = []
+
+  /// With `ends`: what the worker wants to know about the part in a later attempt.
+  public var note: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -149,6 +152,8 @@ public nonisolated struct StreamPart: Sendable {
   public var isEnded: Bool = false
 
   public var checkpoints: [String] = []
+
+  public var note: String = String()
 
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
@@ -235,7 +240,7 @@ nonisolated extension StreamsWritten: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension StreamWrite: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StreamWrite"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}part\0\u{1}version\0\u{1}index\0\u{1}values\0\u{1}context\0\u{1}ends\0\u{1}checkpoints\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}holder\0\u{1}part\0\u{1}version\0\u{1}index\0\u{1}values\0\u{1}context\0\u{1}ends\0\u{1}checkpoints\0\u{1}note\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -251,6 +256,7 @@ nonisolated extension StreamWrite: SwiftProtobuf.Message, SwiftProtobuf._Message
       case 6: try { try decoder.decodeSingularBytesField(value: &self.context) }()
       case 7: try { try decoder.decodeSingularBoolField(value: &self.ends) }()
       case 8: try { try decoder.decodeRepeatedStringField(value: &self.checkpoints) }()
+      case 9: try { try decoder.decodeSingularStringField(value: &self.note) }()
       default: break
       }
     }
@@ -285,6 +291,9 @@ nonisolated extension StreamWrite: SwiftProtobuf.Message, SwiftProtobuf._Message
     if !self.checkpoints.isEmpty {
       try visitor.visitRepeatedStringField(value: self.checkpoints, fieldNumber: 8)
     }
+    if !self.note.isEmpty {
+      try visitor.visitSingularStringField(value: self.note, fieldNumber: 9)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -297,6 +306,7 @@ nonisolated extension StreamWrite: SwiftProtobuf.Message, SwiftProtobuf._Message
     if lhs.context != rhs.context {return false}
     if lhs.ends != rhs.ends {return false}
     if lhs.checkpoints != rhs.checkpoints {return false}
+    if lhs.note != rhs.note {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }
@@ -383,7 +393,7 @@ nonisolated extension StreamChunk: SwiftProtobuf.Message, SwiftProtobuf._Message
 
 nonisolated extension StreamPart: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".StreamPart"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}version\0\u{1}count\0\u{1}context\0\u{3}is_ended\0\u{1}checkpoints\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{1}id\0\u{1}version\0\u{1}count\0\u{1}context\0\u{3}is_ended\0\u{1}checkpoints\0\u{1}note\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -397,6 +407,7 @@ nonisolated extension StreamPart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
       case 4: try { try decoder.decodeSingularBytesField(value: &self.context) }()
       case 5: try { try decoder.decodeSingularBoolField(value: &self.isEnded) }()
       case 6: try { try decoder.decodeRepeatedStringField(value: &self.checkpoints) }()
+      case 7: try { try decoder.decodeSingularStringField(value: &self.note) }()
       default: break
       }
     }
@@ -421,6 +432,9 @@ nonisolated extension StreamPart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if !self.checkpoints.isEmpty {
       try visitor.visitRepeatedStringField(value: self.checkpoints, fieldNumber: 6)
     }
+    if !self.note.isEmpty {
+      try visitor.visitSingularStringField(value: self.note, fieldNumber: 7)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -431,6 +445,7 @@ nonisolated extension StreamPart: SwiftProtobuf.Message, SwiftProtobuf._MessageI
     if lhs.context != rhs.context {return false}
     if lhs.isEnded != rhs.isEnded {return false}
     if lhs.checkpoints != rhs.checkpoints {return false}
+    if lhs.note != rhs.note {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -26,6 +26,24 @@ extension ClusterState {
         return tables.streams[place]?.part
     }
 
+    /// The parts of a step that have ended with a note. Only a write or a claim changes their order.
+    public func streamNotes(ofStep step: UInt32, of key: TaskKey, in range: Range<Int>) -> [(
+        part: String, note: String
+    )] {
+        var notes: [(part: String, note: String)] = []
+        var count = 0
+        for kind in [StreamKey.Kind.openPart, .keptPart] {
+            for (place, row) in streamRows(from: StreamKey(key, kind, number: UInt64(step))) {
+                guard place.kind == kind, place.number == UInt64(step), count < range.upperBound else { break }
+                let note = row.record.part.note
+                guard !note.isEmpty else { continue }
+                if count >= range.lowerBound { notes.append((String(decoding: place.name, as: UTF8.self), note)) }
+                count += 1
+            }
+        }
+        return notes
+    }
+
     /// The rest of one task's rows.
     func streamRows(from start: StreamKey) -> some Sequence<(key: StreamKey, value: Row<StreamRecord>)> {
         tables.streams.rows.from(start).lazy.prefix { $0.key.task == start.task }

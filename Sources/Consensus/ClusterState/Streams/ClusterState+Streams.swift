@@ -21,6 +21,7 @@ extension ClusterState {
     private func isBounded(_ write: StreamWrite) -> Bool {
         (1...StreamLimits.partNameBytes).contains(write.part.utf8.count)
             && write.values.count <= StreamLimits.writeBytes && write.context.count <= StreamLimits.contextBytes
+            && write.note.utf8.count <= StreamLimits.noteBytes
             && write.checkpoints.count <= StreamLimits.checkpointsPerPart
             && write.checkpoints.allSatisfy { $0.utf8.count <= limits.checkpointNameBytes }
     }
@@ -50,6 +51,7 @@ extension ClusterState {
         if write.ends {
             part.isEnded = true
             part.checkpoints = write.checkpoints
+            part.note = write.note
             part.context = Data()
         }
         putStreamRow(.with { $0.part = part }, at: place, of: &record)

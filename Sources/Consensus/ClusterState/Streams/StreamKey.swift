@@ -66,7 +66,8 @@ struct StreamKey: TableKey {
             switch kind {
             case .chunk: row.chunk.lines.count
             case .head: StreamLimits.chunkBytes
-            case .openPart, .keptPart: row.part.checkpoints.reduce(name.count) { $0 + $1.utf8.count }
+            case .openPart, .keptPart:
+                row.part.checkpoints.reduce(name.count + row.part.note.utf8.count) { $0 + $1.utf8.count }
             }
         return UInt64(content + Self.overheadBytes)
     }

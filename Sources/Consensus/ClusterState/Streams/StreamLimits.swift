@@ -6,7 +6,8 @@ public enum StreamLimits {
     public static let partNameBytes = 64
     public static let partsPerTask: UInt32 = 100_000
     public static let checkpointsPerPart = 2
-    public static let contextBytes = 320
+    public static let noteBytes = 96
+    public static let contextBytes = 2 << 10
     /// Every append rewrites the head, so it becomes a full chunk at this small size.
     static let chunkBytes = 1 << 10
     /// A longer stream loses its oldest chunks.

@@ -14,7 +14,7 @@ package struct EmitRoute: RouteGroup, RequestHandler {
     private static let smallBodyBytes = 8 << 10
     /// A command ends with the write that takes it past this.
     private static let commandBytes = 384 << 10
-    /// The most that a write adds to a command besides its values.
+    /// The most that a write adds to a command besides its values and its context.
     private static let writeOverheadBytes = 1_200
 
     private struct PartID: Hashable {
@@ -170,28 +170,27 @@ package struct EmitRoute: RouteGroup, RequestHandler {
                 if group.token.job(in: state) == nil { continue }
                 throw .invalid("writes[\(group.places[0])].index", "leaves a gap: the part has \(part.count) items")
             }
-            var values = group.places.flatMap { writes[$0].values }.dropFirst(Int(part.count - first.command.index))
-            var context = [UInt8](part.context)
-            var texts = redactor.redact(
-                pieces: values.map { $0.text ?? [] }, after: context,
-                mayContinue: writes[group.places[group.places.count - 1]].mayContinue)[...]
+            var unseen = group.places.flatMap { writes[$0].values }
+            unseen.removeFirst(min(unseen.count, Int(part.count - first.command.index)))
+            var texts = PartTexts(context: [UInt8](part.context))
+            var values = texts.redact(
+                unseen, mayContinue: writes[group.places[group.places.count - 1]].mayContinue, redactor)
             var index = part.count
             for place in group.places {
                 var command = writes[place].command
                 command.holder = group.token.holder
                 command.index = index
                 var lines: [UInt8] = []
-                while index < writes[place].endIndex, let text = texts.popFirst() {
-                    lines += values.removeFirst().line(text: text, redactor)
-                    context += text
+                while index < writes[place].endIndex, let value = values.popFirst() {
+                    value.appendLine(to: &lines, redactor)
+                    texts.publish(value)
                     index += 1
                 }
                 guard lines.count <= StreamLimits.writeBytes else {
                     throw Problem(.tooLarge, "the values of one write can have \(StreamLimits.writeBytes) bytes")
                 }
-                context = Redactor.context(after: context)
                 command.values = Data(lines)
-                command.context = Data(context)
+                command.context = Data(texts.context)
                 if !lines.isEmpty || command.ends || command.version != part.version { commands[place] = command }
             }
         }
@@ -205,7 +204,7 @@ package struct EmitRoute: RouteGroup, RequestHandler {
             var bytes = 0
             while bytes < Self.commandBytes, let write = rest.popFirst() {
                 command.writes.append(write)
-                bytes += write.values.count + Self.writeOverheadBytes
+                bytes += write.values.count + write.context.count + Self.writeOverheadBytes
             }
             let outcome = try await work.propose(.streamsWritten(command), call)
             if case .rejected(let rejection) = outcome { throw Problem(rejection) }

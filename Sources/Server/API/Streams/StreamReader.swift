@@ -56,6 +56,7 @@ struct StreamReader: RequestHandler {
             var nextCheck = ContinuousClock.now
             for await _ in changes {
                 var hasMore = true
+                let previous = cursor
                 while hasMore {
                     if ContinuousClock.now >= nextCheck {
                         try await authorize(caller, at: address, key)
@@ -67,7 +68,7 @@ struct StreamReader: RequestHandler {
                     hasMore = page.hasMore
                 }
                 // A node without a leader would leave the reader waiting while others have new items.
-                if cluster.isFenced { break }
+                if cursor == previous, cluster.isFenced { break }
             }
             return false
         }

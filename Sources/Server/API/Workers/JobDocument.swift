@@ -33,7 +33,9 @@ struct JobDocument {
             record.deadlineAt == 0
             ? nil : tasks.moment(in: state).wall(at: ClusterTime(microseconds: record.deadlineAt))
         budgetLeft = state.remainingBudget(of: key)?.left
-        hasCheckpoints = record.checkpoints > 0 && state.hasCheckpoints(key, step: job.record.step)
+        let hasNotes =
+            record.stream.parts > 0 && !state.streamNotes(ofStep: job.record.step, of: key, in: 0..<1).isEmpty
+        hasCheckpoints = hasNotes || (record.checkpoints > 0 && state.hasCheckpoints(key, step: job.record.step))
     }
 
     /// Whether loading it may need the disk, PostgreSQL or the file store.

@@ -11,7 +11,12 @@ extension Schemas {
             "Checkpoint",
             record(["name": string, "value": anything], optional: ["stored": boolean, "cancelling": boolean])
         ),
-        ("WorkLease", underLease([:])), ("WorkCursor", underLease([:], optional: ["cursor": checkpointName])),
+        ("WorkLease", underLease([:])),
+        (
+            "WorkCursor",
+            underLease(
+                [:], optional: ["cursor": checkpointName, "parts_from": whole(0...Int(StreamLimits.partsPerTask))])
+        ),
         ("WorkName", underLease(["name": checkpointName])), ("WorkLog", underLease(["lines": logLines])),
         ("WorkUpload", underLease(["upload_id": text(1...Limits.version1.identifierBytes)])),
         ("Job", job), ("Jobs", record(["jobs": list(of: reference("Job"))])),
@@ -68,13 +73,16 @@ extension Schemas {
         ], required: ["lease", "name"], isClosed: true,
         others: ["oneOf": [["required": ["value"]], ["required": ["error"]], ["required": ["pending"]]]])
 
-    private static let checkpointPage: JSONValue = record([
-        "checkpoints": list(
-            of: record(
-                ["name": string, "call": nullable(string), "sequence": integer],
-                optional: ["value": anything, "error": ["type": "object"], "value_bytes": integer, "pending": boolean])),
-        "approvals": approvals, "rejections": rejections, "next_cursor": nullable(string),
-    ])
+    private static let checkpointPage: JSONValue = record(
+        [
+            "checkpoints": list(
+                of: record(
+                    ["name": string, "call": nullable(string), "sequence": integer],
+                    optional: [
+                        "value": anything, "error": ["type": "object"], "value_bytes": integer, "pending": boolean,
+                    ])),
+            "approvals": approvals, "rejections": rejections, "next_cursor": nullable(string),
+        ], optional: ["parts": list(of: record(["name": string, "note": string])), "more_parts": boolean])
 
     private static let approvals: JSONValue = [
         "type": "object", "description": "The approved requests, by name.",

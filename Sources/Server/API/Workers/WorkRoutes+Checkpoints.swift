@@ -14,6 +14,7 @@ extension WorkRoutes {
     private static let checkpointPageBytes = 1 << 20
     /// A larger value is fetched by itself, when the replay reaches it.
     private static let listedValueBytes: UInt64 = 256 << 10
+    private static let partsPerPage = 5_000
 
     // MARK: Storing
 
@@ -162,9 +163,10 @@ extension WorkRoutes {
 
     /// `POST /api/v1/work/checkpoints`
     func listCheckpoints(_ call: Call) async throws(Problem) -> Answer {
-        var fields = try fields(of: call, known: ["lease", "cursor"])
+        var fields = try fields(of: call, known: ["lease", "cursor", "parts_from"])
         let text = fields.requiredText("lease", Self.leaseBytes)
         let cursor = fields.text("cursor", 1...Limits.version1.checkpointNameBytes)
+        let firstPart = fields.integer("parts_from", 0...Int64(StreamLimits.partsPerTask)).map { Int($0) }
         try fields.check()
         let (token, job) = try await lease(text, call)
         let state = cluster.state
@@ -193,6 +195,17 @@ extension WorkRoutes {
             json.decisions("approvals", approvals.filter { $0.view.record.rejectedBy.isEmpty }, withSequence: true)
             json.decisions("rejections", approvals.filter { !$0.view.record.rejectedBy.isEmpty }, withSequence: true)
             json.field("next_cursor", next)
+            guard let firstPart else { return }
+            let notes = state.streamNotes(
+                ofStep: token.step, of: job.task.key, in: firstPart..<(firstPart + Self.partsPerPage))
+            json.name("parts")
+            json.array(of: notes) { json, element in
+                json.object { json in
+                    json.field("name", element.part)
+                    json.field("note", element.note)
+                }
+            }
+            json.field("more_parts", notes.count == Self.partsPerPage)
         }
     }
 

@@ -33,8 +33,9 @@ public struct LeaseToken: Sendable, CustomReflectable {
 
     public init?(_ text: Substring) {
         guard text.utf8.starts(with: Self.prefix.utf8) else { return nil }
-        let parts = text.dropFirst(Self.prefix.count).split(
-            separator: "_", maxSplits: 3, omittingEmptySubsequences: false)
+        let parts = text.utf8.dropFirst(Self.prefix.utf8.count)
+            .split(separator: UInt8(ascii: "_"), maxSplits: 3, omittingEmptySubsequences: false)
+            .map { Substring($0) }
         guard parts.count == 4, let revision = UInt64(parts[1], radix: 16), let step = UInt32(parts[2]) else {
             return nil
         }

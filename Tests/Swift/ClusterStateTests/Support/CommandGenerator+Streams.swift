@@ -16,6 +16,7 @@ extension CommandGenerator {
             let count = random.below(random.chance(20) ? 400 : 5)
             write.values = Data(String(repeating: "\"token\"\n", count: count).utf8)
             write.ends = random.chance(30)
+            if write.ends { write.note = "\(count) items" }
             if random.chance(50) { write.checkpoints = ["c\(random.below(4))"] }
             command.writes.append(write)
         }
