@@ -81,11 +81,11 @@ def test_messages_that_a_completed_task_has_not_received_start_the_next_one(amas
     claim = {"queues": [agent], "worker": agent, "protocol": 2, "lease_seconds": 600, "max": 8}
     conversations = []
     for _ in range(2):
-        (job,) = eventually(lambda: amas.api("POST", "/work/claim", claim)["jobs"], "a conversation")
+        (job,) = eventually(lambda: amas.api("POST", "/work/claim", claim), "a conversation")["jobs"]
         amas.settle()
         wait = amas.api("POST", "/work/wait", {"lease": job["lease"], "name": "turn", "topics": ["chat"]})
         conversations.append([job["title"].split()[-1], wait["value"]["value"].split()[-1]])
-        amas.api("POST", "/work/complete", {"lease": job["lease"], "result": {"summary": "done"}})
+        amas.api("POST", "/work/complete", {"lease": job["lease"], "result": "done"})
     assert conversations == [["first", "received"], ["late", "later"]]
     outcomes = sorted([firing["outcome"] for firing in event["firings"]] for event in amas.events(integration))
     assert outcomes == [["sent"], ["submitted"], ["unread", "sent"], ["unread", "submitted"]]

@@ -12,12 +12,12 @@ from support import TIMEOUT, create_agent, progress
 class Step:
     """A task of a new agent, and a lease on it. Each call goes to another node than the one before."""
 
-    def __init__(self, cluster, client):
+    def __init__(self, cluster, client, **fields):
         self.cluster = cluster
         self.agent = unique("agent_")
         self.nodes = itertools.cycle(NODES)
         create_agent(cluster, self.agent, self.agent, cancel_grace_seconds=3600)
-        self.id = client.submit(self.agent).id
+        self.id = client.submit(self.agent, **fields).id
         self.job = self.claim()
 
     def send(self, call, body, wait=0):
@@ -126,6 +126,26 @@ def test_the_depth_of_children_is_limited_and_a_cancellation_reaches_the_last(cl
     assert step.spawn("child").status == 413
     client.cancel(step.id)
     assert step.wait("nap", seconds=3600, prefer=30)["value"] == {"kind": "cancelled"}
+
+
+def test_cancelling_a_failed_parent_cancels_its_attached_children(cluster, client, step):
+    attached = step.spawn("attached").json["value"]["task_id"]
+    detached = step.spawn("detached", detached=True).json["value"]["task_id"]
+    step.post("complete", error={"message": "broken", "retry": False})
+    assert client.wait(step.id, timeout=TIMEOUT).status == "failed"
+    assert client.cancel(step.id).status == "failed"
+    assert client.wait(attached, timeout=TIMEOUT).status == "cancelled"
+    assert step.claim()["task_id"] == detached
+    assert cluster.send("POST", f"/api/v1/tasks/{step.id}/cancel").status == 409
+
+
+def test_joining_a_child_that_waits_for_its_parent_s_key_is_refused(cluster, client):
+    key = unique("key_")
+    step = Step(cluster, client, concurrency_key=key)
+    task = {"title": "successor", "task_type": step.agent, "concurrency_key": key}
+    child = step.post("spawn", name="successor", task=task, detached=True).json["value"]["task_id"]
+    reply = step.post("wait", name="join", children=[child])
+    assert reply.status == 422 and "concurrency_key" in reply.text
 
 
 def test_a_worker_learns_of_a_cancellation_from_every_call(client, step):

@@ -18,11 +18,14 @@ extension ClusterState {
         guard command.reason.utf8.count <= limits.messageBytes else { return .rejected(.invalid(field: "reason")) }
         let isDone: Bool
         switch record.status {
-        case .completed, .failed: return .rejected(.wrongState(record.status))
+        case .completed, .failed:
+            guard hasAttachedDescendants(key) else { return .rejected(.wrongState(record.status)) }
+            isDone = true
         case .cancelling, .cancelled: isDone = true
         case .pending, .assigned, .executing, .waitingApproval: isDone = false
         }
         if let rejection = makeRoom(for: idempotency) { return .rejected(rejection) }
+        if record.status == .completed || record.status == .failed { cancelDescendants(of: key) }
         if !isDone {
             record.cancelledBy = command.requestedBy
             record.cancelReason = command.reason

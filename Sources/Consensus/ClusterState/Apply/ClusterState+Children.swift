@@ -87,6 +87,11 @@ extension ClusterState {
 
     // MARK: Cancelling
 
+    /// Whether a cancellation of the task would reach an unfinished descendant.
+    func hasAttachedDescendants(_ key: TaskKey) -> Bool {
+        indexes.waits.descendants.tasks(under: key).contains { tables.tasks[$0]?.isAttached(to: key, at: $0) == true }
+    }
+
     mutating func cancelDescendants(of key: TaskKey) {
         guard hasUnfinishedDescendants(key) else { return }
         var work = WorkRecord()
@@ -107,12 +112,18 @@ extension ClusterState {
             entry.movesLeft -= 1
             guard var record = tables.tasks[key], !record.status.isTerminal, record.status != .cancelling,
                 record.createdRevision <= work.throughRevision,
-                record.ancestors(of: key).prefix(Int(record.lineage.attached)).contains(ancestor)
+                record.isAttached(to: ancestor, at: key)
             else { continue }
             record.cancelledBy = tables.tasks[ancestor]?.cancelledBy ?? ""
             record.cancelReason = "its ancestor \(ancestor.id) was cancelled"
             cancel(&record, at: key)
         }
         return true
+    }
+}
+
+extension TaskRecord {
+    fileprivate func isAttached(to ancestor: TaskKey, at key: TaskKey) -> Bool {
+        ancestors(of: key).prefix(Int(lineage.attached)).contains(ancestor)
     }
 }

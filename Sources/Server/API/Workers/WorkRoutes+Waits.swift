@@ -22,6 +22,7 @@ extension WorkRoutes {
         let deadline = ContinuousClock.now + .seconds(try call.wait(limits: limits) ?? 0)
         let (token, job) = try await lease(text, call)
         try job.requireProtocolTwo(for: "a wait")
+        try await refuseDeadlock(command, under: job)
         command.holder = token.holder
         command.startedWall = started.map(job.wall) ?? 0
         var current = try status(ofWait: command.name, token, call)
@@ -44,6 +45,20 @@ extension WorkRoutes {
             json.field("ready", value != nil || current.isReady && !command.takesOutcome)
             json.field("value", raw: value)
             json.field("seconds_left", decimal: current.millisecondsLeft, digits: 3)
+        }
+    }
+
+    /// A detached child may have its parent's concurrency key, but then it starts only after the parent has finished.
+    private func refuseDeadlock(_ command: WaitRequested, under job: JobView) async throws(Problem) {
+        let parent = job.task
+        guard !command.wait.children.isEmpty, !parent.spec.concurrencyKey.isEmpty else { return }
+        let state = try await newest()
+        for id in command.wait.children {
+            guard let child = TaskKey(tenant: parent.key.tenant, id: id).flatMap({ state.task($0) }),
+                child.record.lineage.ancestors.first == parent.key.id, !child.status.isTerminal,
+                child.spec.concurrencyKey == parent.spec.concurrencyKey, child.spec.concurrencyLimit == 1
+            else { continue }
+            throw .invalid("children", "\(id) cannot start while this task holds their concurrency_key")
         }
     }
 
