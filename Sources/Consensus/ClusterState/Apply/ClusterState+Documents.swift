@@ -95,11 +95,9 @@ extension ClusterState {
         let callsBack = !automation.callbackURL.isEmpty && event.kind != .approvalRequired
         guard callsBack || !automation.isSilent && hasDocuments(key.tenant, in: DocumentName.rules(on: event.kind))
         else { return }
-        var encoder = CanonicalEncoder()
-        encoder.append(event)
         var record = DocumentRecord()
         (record.queue, record.dueWall) = (DocumentName.events(from: DocumentName.tasks), entry.wallTime)
-        (record.taskEvent, record.automation) = (Data(encoder.bytes), automation)
+        (record.taskEvent, record.automation) = (Data(CanonicalEncoder.bytes(of: event)), automation)
         let id = DocumentName.taskEventID(currentRevision, offset.ordinal)
         putDocument(record, at: documentKey(key.tenant, DocumentName.event, id))
     }

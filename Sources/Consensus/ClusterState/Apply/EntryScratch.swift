@@ -20,6 +20,7 @@ struct EntryScratch: Sendable {
     var forgottenLeft = 0
 
     mutating func reset() {
+        changes.end()
         trace = .none
         tenant = ""
         session = nil

@@ -119,9 +119,7 @@ extension Envelope {
         command: Command, session: Session?, sequence: UInt64, floor: UInt64, tenant: String,
         trace: Trace = .none, limits: Limits = .version1
     ) throws(CommandEncodingError) {
-        var encoder = CanonicalEncoder()
-        encoder.append(command)
-        let body = encoder.bytes
+        let body = CanonicalEncoder.bytes(of: command)
         guard body.count <= limits.commandBytes else {
             throw .tooLarge(bytes: body.count, limit: limits.commandBytes)
         }

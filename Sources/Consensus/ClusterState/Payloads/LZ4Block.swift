@@ -5,16 +5,17 @@ enum LZ4Block {
     /// Nil if the bytes do not get smaller.
     static func compress(_ bytes: UnsafeRawBufferPointer) -> [UInt8]? {
         guard bytes.count > 0, bytes.count <= Int(Int32.max) / 2 else { return nil }
-        let bound = Int(LZ4_compressBound(Int32(bytes.count)))
-        let compressed = [UInt8](unsafeUninitializedCapacity: bound) { buffer, count in
-            let written = buffer.withMemoryRebound(to: CChar.self) { output in
-                bytes.withMemoryRebound(to: CChar.self) { input in
-                    LZ4_compress_default(input.baseAddress, output.baseAddress, Int32(input.count), Int32(bound))
-                }
-            }
-            count = max(0, Int(written))
+        var buffer = SpareBuffers.take()
+        defer { SpareBuffers.giveBack(&buffer) }
+        // This only sets the length: a block that needs more room than its input is of no use.
+        bytes.withMemoryRebound(to: UInt8.self) { buffer.append(contentsOf: $0) }
+        return buffer.withUnsafeMutableBytes { output -> [UInt8]? in
+            let written = LZ4_compress_default(
+                bytes.baseAddress?.assumingMemoryBound(to: CChar.self),
+                output.baseAddress?.assumingMemoryBound(to: CChar.self), Int32(bytes.count), Int32(output.count))
+            guard written > 0, written < bytes.count else { return nil }
+            return [UInt8](UnsafeBufferPointer(rebasing: output.assumingMemoryBound(to: UInt8.self)[..<Int(written)]))
         }
-        return compressed.isEmpty || compressed.count >= bytes.count ? nil : compressed
     }
 
     /// Nil unless the block is sound and gives exactly `length` bytes. The caller has checked `length` against a limit.

@@ -18,6 +18,20 @@ struct CanonicalEncoder: Visitor, Sendable {
 
     mutating func clear() { bytes.removeAll(keepingCapacity: true) }
 
+    /// Starts again in a spare buffer, which `returnBuffer` gives back.
+    mutating func borrowBuffer() { bytes = SpareBuffers.take() }
+
+    mutating func returnBuffer() { SpareBuffers.giveBack(&bytes) }
+
+    /// The result has no spare capacity.
+    static func bytes(of message: some SwiftProtobuf.Message) -> [UInt8] {
+        var encoder = CanonicalEncoder()
+        encoder.borrowBuffer()
+        defer { encoder.returnBuffer() }
+        encoder.append(message)
+        return encoder.bytes.withUnsafeBufferPointer { [UInt8]($0) }
+    }
+
     mutating func append(_ message: some SwiftProtobuf.Message) {
         do {
             try message.traverse(visitor: &self)
@@ -28,12 +42,7 @@ struct CanonicalEncoder: Visitor, Sendable {
 
     /// Compares by bytes: texts that are equal to Unicode are different all the same.
     static func isSame<Message: SwiftProtobuf.Message>(_ one: Message, _ other: Message) -> Bool {
-        let encoders = [one, other].map { message in
-            var encoder = CanonicalEncoder()
-            encoder.append(message)
-            return encoder
-        }
-        return encoders[0].bytes == encoders[1].bytes
+        bytes(of: one) == bytes(of: other)
     }
 
     mutating func append(_ byte: UInt8) { bytes.append(byte) }
@@ -43,7 +52,7 @@ struct CanonicalEncoder: Visitor, Sendable {
 
     /// Four bytes to be filled in when it is known how much follows them.
     mutating func openLength() -> Int {
-        bytes.append(contentsOf: [0, 0, 0, 0])
+        bytes.appendBigEndian(UInt32(0))
         return bytes.count
     }
 
@@ -96,7 +105,8 @@ struct CanonicalEncoder: Visitor, Sendable {
     mutating func visitSingularStringField(value: String, fieldNumber: Int) {
         appendTag(fieldNumber, Wire.delimited)
         appendVarint(UInt64(value.utf8.count))
-        bytes.append(contentsOf: value.utf8)
+        var text = value
+        text.withUTF8 { bytes.append(contentsOf: $0) }
     }
 
     mutating func visitSingularBytesField(value: Data, fieldNumber: Int) {
@@ -111,14 +121,14 @@ struct CanonicalEncoder: Visitor, Sendable {
         let start = bytes.count
         bytes.append(0)
         try value.traverse(visitor: &self)
-        let length = bytes.count - start - 1
-        if length < 0x80 {
-            bytes[start] = UInt8(length)
-        } else {
-            var prefix = CanonicalEncoder()
-            prefix.appendVarint(UInt64(length))
-            bytes.replaceSubrange(start...start, with: prefix.bytes)
+        var rest = bytes.count - start - 1
+        var place = start
+        while rest >= 0x80 {
+            bytes.insert(UInt8(truncatingIfNeeded: rest) | 0x80, at: place)
+            place += 1
+            rest >>= 7
         }
+        bytes[place] = UInt8(rest)
     }
 
     mutating func visitRepeatedMessageField<M: SwiftProtobuf.Message>(value: [M], fieldNumber: Int) throws {

@@ -43,12 +43,15 @@ struct ChangeLog: Sendable {
     }
 
     mutating func begin(previous: StateHash, index: LogIndex, now: ClusterTime) {
-        encoder.clear()
+        encoder.borrowBuffer()
         encoder.append(hash: previous)
         encoder.appendBigEndian(index.rawValue)
         encoder.appendBigEndian(now.microseconds)
         precondition(encoder.bytes.count == Self.prefixBytes)
     }
+
+    /// A buffer that stayed here would be shared with each published state, and allocated again for the next entry.
+    mutating func end() { encoder.returnBuffer() }
 
     /// hᵢ = SHA-256(hᵢ₋₁ ‖ index ‖ cluster time ‖ changes).
     func hash() -> StateHash {

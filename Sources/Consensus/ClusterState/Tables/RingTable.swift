@@ -3,7 +3,7 @@ import SwiftProtobuf
 /// A table whose rows are appended in key order and removed oldest first: events, audit records and examples.
 ///
 /// It is hashed and stored like a `Table`. In memory, its rows are canonical bytes in segments, and full segments are
-/// compressed. Copies share the full segments.
+/// compressed. Copies share the segments.
 struct RingTable<Key: TableKey, Record: SwiftProtobuf.Message & Sendable>: Sendable {
     struct Entry {
         let bytes: ArraySlice<UInt8>
@@ -12,9 +12,9 @@ struct RingTable<Key: TableKey, Record: SwiftProtobuf.Message & Sendable>: Senda
     }
 
     fileprivate struct Directory: Sendable {
-        var keys: [Key] = []
+        var keys = AppendOnlyArray<Key>(firstCapacity: 64)
         /// Where each row ends in the segment's bytes.
-        var ends: [UInt32] = []
+        var ends = AppendOnlyArray<UInt32>(firstCapacity: 64)
 
         func range(at place: Int) -> Range<Int> { (place == 0 ? 0 : Int(ends[place - 1]))..<Int(ends[place]) }
     }
@@ -23,7 +23,15 @@ struct RingTable<Key: TableKey, Record: SwiftProtobuf.Message & Sendable>: Senda
         let directory: Directory
         let block: RowBlock
 
-        init(_ directory: Directory, _ bytes: [UInt8]) { (self.directory, block) = (directory, RowBlock(bytes)) }
+        init(_ directory: Directory, _ bytes: AppendOnlyArray<UInt8>) {
+            self.directory = directory
+            block = bytes.withUnsafeBufferPointer { RowBlock($0) }
+        }
+    }
+
+    /// Has room for the usual row that fills a segment.
+    private static var emptyBytes: AppendOnlyArray<UInt8> {
+        AppendOnlyArray(firstCapacity: RowBlock.targetBytes + 1_024)
     }
 
     let id: TableID
@@ -31,7 +39,7 @@ struct RingTable<Key: TableKey, Record: SwiftProtobuf.Message & Sendable>: Senda
     /// By their last keys.
     private var full: OrderedMap<Key, Segment> = OrderedMap()
     private var open: Directory = Directory()
-    private var openBytes: [UInt8] = []
+    private var openBytes = Self.emptyBytes
     /// Rows at the start of the oldest segment that are no longer in the table.
     private var removed: Int = 0
 
@@ -59,7 +67,7 @@ struct RingTable<Key: TableKey, Record: SwiftProtobuf.Message & Sendable>: Senda
         changes.remove(table: id, key: key)
         (removed, count) = (removed + 1, count - 1)
         if removed == directory.keys.count {
-            if full.removeValue(forKey: key) == nil { (open, openBytes) = (Directory(), []) }
+            if full.removeValue(forKey: key) == nil { startSegment() }
             removed = 0
         }
         return byteCount
@@ -81,20 +89,25 @@ struct RingTable<Key: TableKey, Record: SwiftProtobuf.Message & Sendable>: Senda
     private func isNext(_ key: Key) -> Bool { lastKey.map { $0 < key } ?? true }
 
     private mutating func append(_ encoded: ArraySlice<UInt8>, at key: Key) {
-        openBytes += encoded
+        openBytes.append(contentsOf: encoded)
         open.keys.append(key)
         open.ends.append(UInt32(openBytes.count))
         count += 1
         guard openBytes.count >= RowBlock.targetBytes else { return }
         full.updateValue(Segment(open, openBytes), forKey: key)
-        (open, openBytes) = (Directory(), [])
+        startSegment()
+    }
+
+    private mutating func startSegment() {
+        open = Directory()
+        openBytes = Self.emptyBytes
     }
 }
 
 extension RingTable: Sequence {
     struct Iterator: IteratorProtocol, Sequence {
         private let table: RingTable
-        private var directory: Directory = Directory()
+        private var directory: Directory
         private var bytes: [UInt8] = []
         private var place: Int = 0
         /// Nil once the open segment has been reached.
@@ -102,6 +115,8 @@ extension RingTable: Sequence {
 
         fileprivate init(_ table: RingTable, from key: Key?) {
             self.table = table
+            directory = table.open
+            place = directory.keys.count
             guard let firstKey = table.firstKey else { return }
             let start: Key = Swift.max(key ?? firstKey, firstKey)
             segments = table.full.from(start).makeIterator()
@@ -115,14 +130,18 @@ extension RingTable: Sequence {
                 advance()
             }
             defer { place += 1 }
-            return (directory.keys[place], Entry(bytes: bytes[directory.range(at: place)]))
+            let range = directory.range(at: place)
+            guard segments == nil else { return (directory.keys[place], Entry(bytes: bytes[range])) }
+            let row = table.openBytes.withUnsafeBufferPointer { [UInt8](UnsafeBufferPointer(rebasing: $0[range])) }
+            return (directory.keys[place], Entry(bytes: row[...]))
         }
 
         private mutating func advance() {
             if let segment = segments?.next()?.value {
                 (directory, bytes) = (segment.directory, segment.block.bytes)
             } else {
-                (directory, bytes, segments) = (table.open, table.openBytes, nil)
+                directory = table.open
+                segments = nil
             }
             place = 0
         }

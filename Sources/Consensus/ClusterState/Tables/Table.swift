@@ -105,7 +105,7 @@ extension Table {
 
     mutating func store<Value>(_ packer: inout RowPacker<Key>) where Held == TaskRow<Value> {
         guard !packer.members.isEmpty else { return }
-        let block = RowBlock(packer.bytes)
+        let block = packer.bytes.withUnsafeBufferPointer { RowBlock($0) }
         for (key, range, namesPayloads) in packer.members {
             rows.updateValue(.packed(block, range, namesPayloads: namesPayloads), forKey: key)
         }

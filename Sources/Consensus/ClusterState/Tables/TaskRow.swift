@@ -43,9 +43,8 @@ final class RowBlock: Sendable {
     private let stored: [UInt8]
     private let length: Int
 
-    init(_ bytes: [UInt8]) {
-        // A copy has no spare capacity.
-        stored = (bytes.withUnsafeBytes { LZ4Block.compress($0) } ?? bytes).withUnsafeBufferPointer { [UInt8]($0) }
+    init(_ bytes: UnsafeBufferPointer<UInt8>) {
+        stored = LZ4Block.compress(UnsafeRawBufferPointer(bytes)) ?? [UInt8](bytes)
         length = bytes.count
     }
 
