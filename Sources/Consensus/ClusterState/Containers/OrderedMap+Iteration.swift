@@ -3,43 +3,28 @@ extension OrderedMap: Sequence {
 
     /// Walks the map as it was when the iterator was made.
     struct Iterator: IteratorProtocol {
-        private var path: ContiguousArray<(node: Node, next: Int)> = []
+        private let root: Node?
+        /// Nil at the end. The next leaf is searched from the root, because keeping the path would allocate.
+        private var place: (leaf: Node, index: Int)?
 
         fileprivate init(from root: Node?) {
-            if let root { descend(root) }
+            self.root = root
+            place = root.map { ($0.firstLeaf, 0) }
         }
 
         /// Starts at the first key that is not less than `key`.
         fileprivate init(from root: Node?, startingAt key: Key) {
-            guard var node = root else { return }
-            while !node.isLeaf {
-                let index = node.childIndex(for: key)
-                path.append((node, index + 1))
-                node = node.children[index]
-            }
-            path.append((node, node.position(of: key).index))
-        }
-
-        private mutating func descend(_ start: Node) {
-            var node = start
-            while !node.isLeaf {
-                path.append((node, 1))
-                node = node.children[0]
-            }
-            path.append((node, 0))
+            self.root = root
+            place = root?.firstPlace(from: key, isIncluded: true)
         }
 
         mutating func next() -> Element? {
-            while let (node, next) = path.last {
-                if next < (node.isLeaf ? node.keys.count : node.children.count) {
-                    path[path.count - 1].next = next + 1
-                    if node.isLeaf { return (node.keys[next], node.values[next]) }
-                    descend(node.children[next])
-                } else {
-                    path.removeLast()
-                }
+            if let (leaf, index) = place, index == leaf.keys.count {
+                place = root?.firstPlace(from: leaf.keys[index - 1], isIncluded: false)
             }
-            return nil
+            guard let (leaf, index) = place else { return nil }
+            place?.index = index + 1
+            return (leaf.keys[index], leaf.values[index])
         }
     }
 

@@ -68,6 +68,28 @@ final class OrderedMapNode<Key: Comparable & Sendable, Value: Sendable>: @unchec
         return low
     }
 
+    var firstLeaf: OrderedMapNode {
+        var node = self
+        while !node.isLeaf { node = node.children[0] }
+        return node
+    }
+
+    /// Where the first element after `key` is, or `key` itself if it is included.
+    func firstPlace(from key: Key, isIncluded: Bool) -> (leaf: OrderedMapNode, index: Int)? {
+        var node = self
+        // Where everything in the leaf is less, the answer is the first of the subtree to the right.
+        var right: OrderedMapNode?
+        while !node.isLeaf {
+            let children = node.children
+            let index = node.childIndex(for: key)
+            if index + 1 < children.count { right = children[index + 1] }
+            node = children[index]
+        }
+        let position = node.position(of: key)
+        let index = position.isFound && !isIncluded ? position.index + 1 : position.index
+        return index < node.keys.count ? (node, index) : right.map { ($0.firstLeaf, 0) }
+    }
+
     // MARK: Mutation: only of a node whose one reference the caller holds
 
     struct Split {
