@@ -44,7 +44,7 @@ struct CanonicalEncoderTests {
     }
 
     private func expectProtobuf(rowsOf state: ClusterState, _ context: String) throws {
-        let tables = state.tables
+        let tables = state.tables.wrappedValue
         for row in tables.cluster.rows { try expectProtobuf(row.value.record, "cluster, \(context)") }
         for row in tables.nodes.rows { try expectProtobuf(row.value.record, "node, \(context)") }
         for row in tables.sessions.rows { try expectProtobuf(row.value.record, "session, \(context)") }

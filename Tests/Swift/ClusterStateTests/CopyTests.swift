@@ -35,7 +35,7 @@ struct CopyTests {
 
     /// Every node of every big container.
     private func census(_ state: ClusterState) -> Set<ObjectIdentifier> {
-        let tables = state.tables
+        let tables = state.tables.wrappedValue
         return NodeCensus(tables.specs.rows).nodes
             .union(NodeCensus(tables.tasks.rows).nodes)
             .union(NodeCensus(tables.outcomes.rows).nodes)

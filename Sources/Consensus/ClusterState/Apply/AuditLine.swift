@@ -19,8 +19,14 @@ public struct AuditLine: Sendable {
     }
 
     public var text: String {
-        var text = "{\"number\":\(number),\"time_us\":\(wallMicroseconds),\"revision\":\(revision)"
+        var text = ""
         text.reserveCapacity(384)
+        text += "{\"number\":"
+        text += String(number)
+        text += ",\"time_us\":"
+        text += String(wallMicroseconds)
+        text += ",\"revision\":"
+        text += String(revision)
         Self.append("tenant", tenant, to: &text)
         Self.append("actor", act.actor, to: &text)
         Self.append("action", act.action, to: &text)
@@ -30,7 +36,8 @@ public struct AuditLine: Sendable {
         Self.append("address", act.address, to: &text)
         Self.append("request_id", act.requestID, to: &text)
         Self.append("details", act.details, to: &text)
-        return text + "}"
+        text += "}"
+        return text
     }
 
     private static func append(_ name: String, _ value: String, to text: inout String) {

@@ -38,8 +38,8 @@ extension ClusterState {
     mutating func keepPayloads(of spec: TaskSpec) -> TaskSpec {
         guard machineVersion >= Self.payloadsBesideSince else { return spec }
         var spec = spec
-        if spec.hasParameters { spec.parameters = keep(spec.parameters) }
-        if spec.hasPrediction { spec.prediction = keep(spec.prediction) }
+        if spec.parameters.inlineByteCount > limits.inlinePayloadBytes { spec.parameters = keep(spec.parameters) }
+        if spec.prediction.inlineByteCount > limits.inlinePayloadBytes { spec.prediction = keep(spec.prediction) }
         for place in spec.steps.indices where spec.steps[place].hasParameters {
             spec.steps[place].parameters = keep(spec.steps[place].parameters)
         }
@@ -67,7 +67,7 @@ extension ClusterState {
     }
 
     mutating func putCheckpoint(_ checkpoint: CheckpointRecord, at key: CheckpointKey, of record: inout TaskRecord) {
-        let old = tables.checkpoints.rows[key]
+        let old = tables.checkpoints.rows[key].map { Row($0.record, encoded: $0.bytes[...]) }
         let byteCount = tables.checkpoints.put(checkpoint, at: key, &entry.changes)
         account(for: checkpoint, byteCount, insteadOf: old, &record)
         if let old { record.uncount(old.record, at: key) }
@@ -76,8 +76,9 @@ extension ClusterState {
 
     mutating func removeCheckpoint(_ key: CheckpointKey, of record: inout TaskRecord) {
         guard let row = tables.checkpoints.remove(key, &entry.changes) else { return }
-        record.storedBytes -= forget(row)
-        record.uncount(row.record, at: key)
+        let decoded = Row(row.record, encoded: row.bytes[...])
+        record.storedBytes -= forget(decoded)
+        record.uncount(decoded.record, at: key)
     }
 
     // Each returns the bytes that the row and what it names have taken.

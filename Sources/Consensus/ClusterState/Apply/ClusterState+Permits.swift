@@ -63,6 +63,8 @@ extension Settings {
 
 extension TaskRecord {
     mutating func forgetPermits() {
+        // Any write copies a shared record.
+        guard !permits.isEmpty || !awaitedPermit.isEmpty else { return }
         permits.removeAll { [isOver = status.isTerminal] in isOver || !$0.utf8.starts(with: "key:".utf8) }
         awaitedPermit = ""
     }

@@ -11,7 +11,8 @@ extension ClusterState {
         }
         if !record.reservations.isEmpty, !record.isOnNode { record.reservations = [] }
         let old = tables.tasks[key]
-        if supportsTeams { record.reservedBytes = runningReservation(of: record, at: key, replacing: old) }
+        let reservation = supportsTeams ? runningReservation(of: record, at: key, replacing: old) : record.reservedBytes
+        if reservation != record.reservedBytes { record.reservedBytes = reservation }
         indexes.taskChanged(key, from: old, to: record)
         tables.tasks.put(record, at: key, &entry.changes)
         if old?.revision != record.revision { entry.changedTasks.append(key) }

@@ -16,7 +16,7 @@ public struct ClusterState: Sendable {
     /// Where the bytes of payloads are that do not lie in the tables. Apply never asks. Not replicated.
     public var payloadSource: (any PayloadSource)?
     @Boxed private(set) var limits: Limits
-    var tables = Tables()
+    var tables = Boxed(wrappedValue: Tables())
     @Boxed var indexes = Indexes()
     var position = Position()
     var entry = EntryScratch()

@@ -2,11 +2,7 @@ import SwiftProtobuf
 
 extension TaskSpec {
     /// The spec as it is kept where tasks go that leave the state.
-    public var archived: [UInt8] {
-        var encoder = CanonicalEncoder()
-        encoder.append(self)
-        return encoder.bytes
-    }
+    public var archived: [UInt8] { CanonicalEncoder.bytes(of: self) }
 
     /// Nil for bytes that this build cannot read without loss.
     public init?(archived bytes: [UInt8]) {

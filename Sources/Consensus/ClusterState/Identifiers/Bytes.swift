@@ -34,7 +34,15 @@ enum Bytes {
     }
 
     static func equal(_ left: String, _ right: String) -> Bool {
-        equal(left.utf8, right.utf8)
+        left.utf8.count == right.utf8.count && !precedes(left, right) && !precedes(right, left)
+    }
+
+    static func precedes(_ left: String, _ right: String) -> Bool {
+        var left = left
+        var right = right
+        return left.withUTF8 { leftBytes in
+            right.withUTF8 { precedes(UnsafeRawBufferPointer(leftBytes), UnsafeRawBufferPointer($0)) }
+        }
     }
 }
 

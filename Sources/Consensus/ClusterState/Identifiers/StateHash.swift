@@ -17,11 +17,7 @@ public struct StateHash: Hashable, Comparable, Sendable, CustomStringConvertible
     /// Nil unless there are exactly 32 bytes.
     public init?(bytes: some Collection<UInt8>) {
         guard bytes.count == Self.byteCount else { return nil }
-        var reader = ByteReader(ArraySlice(bytes))
-        guard let first = reader.bigEndian(UInt64.self), let second = reader.bigEndian(UInt64.self),
-            let third = reader.bigEndian(UInt64.self), let fourth = reader.bigEndian(UInt64.self)
-        else { return nil }
-        self.init(words: (first, second, third, fourth))
+        self.init { $0.copyBytes(from: bytes) }
     }
 
     init(_ body: (UnsafeMutableRawBufferPointer) -> Void) {

@@ -87,10 +87,15 @@ extension Payload {
         if case .inline(let data) = content { ArraySlice(data) } else { [] }
     }
 
+    /// The length of `inlineBytes`, without copying them.
+    public var inlineByteCount: Int {
+        if case .inline(let data) = content { data.count } else { 0 }
+    }
+
     /// The same payload, named by its digest: what is here was uploaded.
     public var asUploaded: Payload {
         var payload = self
-        payload.uploaded = .with { $0.storedLength = UInt64(inlineBytes.count) }
+        payload.uploaded = .with { $0.storedLength = UInt64(inlineByteCount) }
         return payload
     }
 }

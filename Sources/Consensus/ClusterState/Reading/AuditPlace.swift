@@ -19,10 +19,11 @@ public struct AuditPlace: Hashable, Sendable {
 
     /// The one formula of the chain.
     static func hash(of line: String, after previous: some Sequence<UInt8>) -> StateHash {
-        var hasher = SHA256.Hasher()
-        hasher.update(previous)
-        hasher.update(line.utf8)
-        return hasher.finish()
+        var bytes = SpareBuffers.take()
+        defer { SpareBuffers.giveBack(&bytes) }
+        bytes.append(contentsOf: previous)
+        bytes.append(contentsOf: line.utf8)
+        return SHA256.hash(bytes)
     }
 }
 

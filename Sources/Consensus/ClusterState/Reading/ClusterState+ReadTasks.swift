@@ -157,7 +157,7 @@ extension ClusterState {
     public var retainedBytes: UInt64 { indexes.retainedBytes }
 
     /// What the state keeps: the rows of each table, by its name.
-    public var rowCounts: KeyValuePairs<String, Int> { tables.rowCounts }
+    public var rowCounts: KeyValuePairs<String, Int> { tables.wrappedValue.rowCounts }
 
     public var counts: TaskCounts {
         TaskCounts(

@@ -147,7 +147,7 @@ public struct SnapshotReader: Sendable {
     private mutating func takeEnd(_ bytes: [UInt8]) throws(SnapshotError) {
         state.complete(&restoration)
         guard let header, rowBytes.isEmpty, rowsRead == header.rows,
-            UInt64(state.tables.rowCount) == header.rows
+            UInt64(state.tables.wrappedValue.rowCount) == header.rows
         else { throw .damaged(chunk: number - 1) }
         guard StateHash(bytes: bytes) == digest.finish() else { throw .damaged(chunk: number - 1) }
         if let table = state.inconsistentTable(plannedSteps: { restoration.plannedSteps[$0] }) {

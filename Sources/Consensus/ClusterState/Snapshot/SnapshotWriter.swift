@@ -21,7 +21,7 @@ public struct SnapshotWriter: Sendable {
 
     public init(_ state: ClusterState) {
         self.state = state
-        cursor = RowCursor(state.tables)
+        cursor = RowCursor(state.tables.wrappedValue)
         digest.update(state.snapshotHeaderBytes)
     }
 
@@ -78,7 +78,7 @@ extension ClusterState {
     public func canonicalDigest() -> StateHash {
         var digest = SHA256.Hasher()
         digest.update(snapshotHeaderBytes)
-        var cursor = RowCursor(tables)
+        var cursor = RowCursor(tables.wrappedValue)
         var bytes: [UInt8] = []
         repeat {
             bytes.removeAll(keepingCapacity: true)
@@ -101,7 +101,7 @@ extension ClusterState {
         header.wallTimeMicroseconds = position.wallTime
         header.windowFloorIndex = position.windowFloor.index.rawValue
         header.windowFloorOrdinal = position.windowFloor.ordinal
-        header.rows = UInt64(tables.rowCount)
+        header.rows = UInt64(tables.wrappedValue.rowCount)
         return header
     }
 

@@ -8,9 +8,12 @@ struct CheckpointKey: TableKey {
 
     init(_ task: TaskKey, step: UInt32, isApproval: Bool = false, name: String = "") {
         var rest: [UInt8] = []
+        rest.reserveCapacity(5 + name.utf8.count)
         rest.appendBigEndian(step)
         rest.append(isApproval ? 1 : 0)
-        (self.task, self.rest) = (task, rest + name.utf8)
+        rest.append(contentsOf: name.utf8)
+        self.task = task
+        self.rest = rest
     }
 
     /// No plan has this step. Its rows are the task's history.

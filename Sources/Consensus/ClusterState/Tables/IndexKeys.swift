@@ -138,7 +138,7 @@ struct UserKey: Comparable, Sendable {
     init(_ name: String) { self.name = name }
 
     static func == (left: UserKey, right: UserKey) -> Bool { Bytes.equal(left.name, right.name) }
-    static func < (left: UserKey, right: UserKey) -> Bool { left.name.utf8.lexicographicallyPrecedes(right.name.utf8) }
+    static func < (left: UserKey, right: UserKey) -> Bool { Bytes.precedes(left.name, right.name) }
 }
 
 /// What one user's tasks take.

@@ -27,7 +27,7 @@ public struct JobClass: Hashable, Comparable, Sendable {
 
     public static func < (left: JobClass, right: JobClass) -> Bool {
         if left.queue != right.queue { return left.queue < right.queue }
-        if left.agent != right.agent { return left.agent.lexicographicallyPrecedes(right.agent) }
+        if !Bytes.equal(left.agent, right.agent) { return Bytes.precedes(left.agent, right.agent) }
         return !left.needsProtocolTwo && right.needsProtocolTwo
     }
 }

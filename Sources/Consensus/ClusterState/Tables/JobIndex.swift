@@ -32,7 +32,7 @@ struct JobIndex: Sendable {
     private(set) var counts = OrderedMap<BytesKey, QueueCounts>()
 
     mutating func taskChanged(_ key: TaskKey, from old: [JobRecord], to new: [JobRecord]) {
-        guard !old.isEmpty || !new.isEmpty else { return }
+        guard !old.elementsEqual(new, by: { $0.isIndexed(like: $1) }) else { return }
         for job in old { move(job, of: key, by: -1) }
         for job in new { move(job, of: key, by: 1) }
     }
@@ -121,6 +121,13 @@ public struct QueueCounts: Equatable, Sendable {
 extension JobRecord {
     /// The digest that identifies its lease; nil unless a worker has it.
     public var leaseID: StateHash? { hasLease ? StateHash(bytes: lease.sha256) : nil }
+
+    /// Compares the fields that `JobIndex` reads. A checkpoint changes none of them.
+    fileprivate func isIndexed(like other: JobRecord) -> Bool {
+        step == other.step && dueAt == other.dueAt && resumeAt == other.resumeAt
+            && needsProtocolTwo == other.needsProtocolTwo && leaseID == other.leaseID && Bytes.equal(queue, other.queue)
+            && Bytes.equal(agent, other.agent) && Bytes.equal(user, other.user)
+    }
 }
 
 extension TaskRecord {

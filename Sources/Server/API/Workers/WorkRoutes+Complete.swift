@@ -94,7 +94,7 @@ extension WorkRoutes {
             for candidate in candidates {
                 let command = await report(candidate, on: job, token)
                 let payload = command.report.result
-                if payload.length <= limit, payload.inlineBytes.count <= WorkerResult.commandBytes { return command }
+                if payload.length <= limit, payload.inlineByteCount <= WorkerResult.commandBytes { return command }
             }
             return nil
         }

@@ -17,7 +17,7 @@ extension Cluster {
         var changes = ChangeLog()
         func spoiled(_ spoil: (inout Tables) -> Void) -> ClusterState {
             var copy = state
-            spoil(&copy.tables)
+            spoil(&copy.tables.wrappedValue)
             return copy
         }
         guard let task = state.tables.tasks.rows.first else { return [] }

@@ -41,7 +41,7 @@ enum Invariants {
 
     private static func indexProblems(_ state: ClusterState) -> [String] {
         let kept = state.indexes
-        let right = rebuilt(state.tables)
+        let right = rebuilt(state.tables.wrappedValue)
         var problems: [String] = []
         func compare(_ name: String, _ isEqual: Bool) { if !isEqual { problems.append("\(name) is off") } }
         compare("settings", kept.settings == right.settings && kept.machineVersion == right.machineVersion)
