@@ -17,7 +17,15 @@ extension Aggregation {
                 Result { () throws(PayloadError) in try Self.results(of: steps, besides: ordinal, in: state) }
             }.get()
         }
-        let parts = steps.map { step -> Aggregation.Part in
+        let all = parts(of: steps, results: found, ending: ordinal, with: report)
+        return Aggregation.finish(all, resultLimitBytes: task.record.resultLimitBytes)
+    }
+
+    @inline(never)
+    private static func parts(
+        of steps: [StepView], results found: [UInt32: [UInt8]], ending ordinal: UInt32?, with report: StepReport?
+    ) -> [Part] {
+        steps.map { step -> Aggregation.Part in
             if step.ordinal == ordinal {
                 return .init(
                     step: step.plan.id, agent: step.plan.agent, outcome: report?.outcome ?? .skipped,
@@ -32,7 +40,6 @@ extension Aggregation {
                 step: step.plan.id, agent: step.plan.agent, outcome: .completed,
                 result: found[step.ordinal].flatMap { try? AgentJSON.decode(AgentResult.self, from: $0) })
         }
-        return Aggregation.finish(parts, resultLimitBytes: task.record.resultLimitBytes)
     }
 
     /// What completed steps have brought. Blocks on the disk.

@@ -2,17 +2,42 @@ import AgentRuntime
 package import ClusterState
 
 /// What running one step has brought, ready to become a checkpoint.
-package struct StepReport: Sendable {
-    package var outcome: StepOutcomeCode
+/// A class, because it passes through many async frames.
+package final class StepReport: Sendable {
+    package let outcome: StepOutcomeCode
+    let result: AgentResult?
     /// The agent's result as JSON; nil if there is none.
-    var result: AgentResult?
-    package var payload: Payload?
-    package var summary: String
-    var usage: StepUsage?
-    var durationMilliseconds: UInt64
-    package var failure: Failure?
+    package let payload: Payload?
+    package let summary: String
+    let usage: StepUsage?
+    let durationMilliseconds: UInt64
+    package let failure: Failure?
     /// Whether another attempt may go better.
-    var retry = Retry.never
+    let retry: Retry
+
+    init(
+        outcome: StepOutcomeCode, result: AgentResult?, payload: Payload?, summary: String, usage: StepUsage?,
+        durationMilliseconds: UInt64, failure: Failure?, retry: Retry
+    ) {
+        self.outcome = outcome
+        self.result = result
+        self.payload = payload
+        self.summary = summary
+        self.usage = usage
+        self.durationMilliseconds = durationMilliseconds
+        self.failure = failure
+        self.retry = retry
+    }
+
+    /// The report of a failure that may pass: a retry, or the final failure if no attempt is left.
+    @inline(never)
+    func retried(hasAttempt: Bool) -> StepReport {
+        var failure = self.failure
+        if !hasAttempt { failure?.reasonCode = .maxAttempts }
+        return StepReport(
+            outcome: hasAttempt ? .retry : outcome, result: result, payload: payload, summary: summary, usage: usage,
+            durationMilliseconds: durationMilliseconds, failure: failure, retry: retry)
+    }
 
     package enum Retry: Sendable {
         case never

@@ -56,23 +56,46 @@ public struct StepRunner: Sendable {
     }
 
     /// What a step is given beside its task.
-    struct Surroundings: Sendable {
-        var taskID: String
-        var runAttempt: UInt32
-        var agents: KnownAgents
-        var earlier: [EarlierResult]
-        var effects: any EffectLog
-        var checkpoints: (any CheckpointLog)?
-        var account: Account
+    final class Surroundings: Sendable {
+        let taskID: String
+        let runAttempt: UInt32
+        let agents: KnownAgents
+        let earlier: [EarlierResult]
+        let effects: any EffectLog
+        let checkpoints: (any CheckpointLog)?
+        let account: Account
         /// Whatever the step asks a model goes through this.
-        var meter: @Sendable (any Reasoner) -> any Reasoner
+        let meter: @Sendable (any Reasoner) -> any Reasoner
         /// What the cluster takes; the agent leaves out what is beyond it.
-        var resultLimitBytes: UInt64
-        var deadline: ContinuousClock.Instant?
-        var inputs: StepInputs?
-        var journal: StepJournal?
-        var stream: StepStream?
-        var progress: @Sendable (AgentProgress) -> Void
+        let resultLimitBytes: UInt64
+        let deadline: ContinuousClock.Instant?
+        let inputs: StepInputs?
+        let journal: StepJournal?
+        let stream: StepStream?
+        let progress: @Sendable (AgentProgress) -> Void
+
+        init(
+            taskID: String, runAttempt: UInt32, agents: KnownAgents, earlier: [EarlierResult], effects: any EffectLog,
+            checkpoints: (any CheckpointLog)?, account: @escaping Account,
+            meter: @escaping @Sendable (any Reasoner) -> any Reasoner, resultLimitBytes: UInt64,
+            deadline: ContinuousClock.Instant?, inputs: StepInputs?, journal: StepJournal?, stream: StepStream?,
+            progress: @escaping @Sendable (AgentProgress) -> Void
+        ) {
+            self.taskID = taskID
+            self.runAttempt = runAttempt
+            self.agents = agents
+            self.earlier = earlier
+            self.effects = effects
+            self.checkpoints = checkpoints
+            self.account = account
+            self.meter = meter
+            self.resultLimitBytes = resultLimitBytes
+            self.deadline = deadline
+            self.inputs = inputs
+            self.journal = journal
+            self.stream = stream
+            self.progress = progress
+        }
     }
 
     /// Never throws for the agent's sake: an agent that fails is a failed step. Nil if the run was cancelled.
@@ -83,24 +106,7 @@ public struct StepRunner: Sendable {
         guard let declaration = surroundings.agents.agent(id) else {
             return Self.failed("unknown agent \(step.agent)", after: elapsed())
         }
-        var limits = limits
-        limits.resultBytes = min(limits.resultBytes, Int(clamping: surroundings.resultLimitBytes))
-        var context = AgentContext(
-            workspace: workspace, tools: TracedTools(host: toolHost(for: step, of: spec, in: surroundings)),
-            reasoner: reasoner?(surroundings.account, surroundings.agents.preferredModel(of: id)).map(
-                surroundings.meter),
-            limits: limits, deadline: surroundings.deadline, effects: surroundings.effects,
-            redact: redact, progress: surroundings.progress)
-        context.checkpoints = surroundings.checkpoints
-        context.source = source
-        context.sandbox = sandbox
-        context.spareResultBytes = Int(Int32(clamping: surroundings.resultLimitBytes)) - limits.resultBytes
-        if spec.budgetMicroUsd > 0 { context.budgetMicroUSD = Int64(clamping: spec.budgetMicroUsd) }
-        if let journal = surroundings.journal { context.recordToolCall = { journal.record($0) } }
-        if let stream = surroundings.stream {
-            context.showModelText = { stream.show($0) }
-            context.showsDrafts = redactDraft != nil
-        }
+        var context = makeContext(for: step, of: spec, in: surroundings)
         do throws(AgentError) {
             guard declaration.queue.isEmpty else {
                 throw .unavailable(
@@ -120,6 +126,30 @@ public struct StepRunner: Sendable {
             if Task.isCancelled { return nil }
             return Self.failed(redact("\(error)"), after: elapsed(), retry: error.retry)
         }
+    }
+
+    @inline(never)
+    private func makeContext(for step: PlanStep, of spec: TaskSpec, in surroundings: Surroundings) -> AgentContext {
+        let id = AgentID(rawValue: step.agent)
+        var limits = limits
+        limits.resultBytes = min(limits.resultBytes, Int(clamping: surroundings.resultLimitBytes))
+        var context = AgentContext(
+            workspace: workspace, tools: TracedTools(host: toolHost(for: step, of: spec, in: surroundings)),
+            reasoner: reasoner?(surroundings.account, surroundings.agents.preferredModel(of: id)).map(
+                surroundings.meter),
+            limits: limits, deadline: surroundings.deadline, effects: surroundings.effects,
+            redact: redact, progress: surroundings.progress)
+        context.checkpoints = surroundings.checkpoints
+        context.source = source
+        context.sandbox = sandbox
+        context.spareResultBytes = Int(Int32(clamping: surroundings.resultLimitBytes)) - limits.resultBytes
+        if spec.budgetMicroUsd > 0 { context.budgetMicroUSD = Int64(clamping: spec.budgetMicroUsd) }
+        if let journal = surroundings.journal { context.recordToolCall = { journal.record($0) } }
+        if let stream = surroundings.stream {
+            context.showModelText = { stream.show($0) }
+            context.showsDrafts = redactDraft != nil
+        }
+        return context
     }
 
     private func run(
@@ -149,6 +179,7 @@ public struct StepRunner: Sendable {
     }
 
     /// The task's parameters that are for this agent, with the step's own on top.
+    @inline(never)
     private static func input(
         _ step: PlanStep, _ spec: TaskSpec, of agent: AgentDeclaration
     ) throws(AgentError) -> AgentInput {
@@ -156,14 +187,15 @@ public struct StepRunner: Sendable {
         for payload in [spec.parameters, step.parameters] where !payload.isEmpty {
             guard let bytes = try? payload.decoded(), case .object(let object)? = JSONValue.read(bytes)
             else { throw .invalidInput([FieldError(field: "parameters", message: "cannot be read")]) }
-            parameters.merge(object.dictionary) { $1 }
+            parameters = parameters.isEmpty ? object.dictionary : parameters.merging(object.dictionary) { $1 }
         }
-        parameters = parameters.filter { agent.takes($0.key) }
+        if !parameters.keys.allSatisfy(agent.takes) { parameters = parameters.filter { agent.takes($0.key) } }
         return AgentInput(
             target: spec.target.isEmpty ? nil : spec.target, parameters: parameters, title: spec.title,
             description: spec.description_p)
     }
 
+    @inline(never)
     package static func report(_ result: AgentResult, after milliseconds: UInt64) -> StepReport {
         StepReport(
             outcome: result.success ? .completed : .failed, result: result, payload: Payload(bytes: result.json),
@@ -186,6 +218,7 @@ public struct StepRunner: Sendable {
         return failures.isEmpty ? result.summary : failures.joined(separator: "; ")
     }
 
+    @inline(never)
     package static func failed(
         _ message: String, after milliseconds: UInt64, retry: StepReport.Retry = .never
     ) -> StepReport {

@@ -55,11 +55,16 @@ extension TaskRun {
         }
     }
 
+    static func exceedsCommand(_ payload: Payload?) -> Bool {
+        guard case .inline(let data)? = payload?.content else { return false }
+        return data.count > inlineResultBytes
+    }
+
     /// A result that does not fit into a command goes into the log in chunks, and is then named by its digest.
     /// - Returns: why that was not possible; nil if the payload can be committed now.
     func uploadIfLarge(_ payload: inout Payload?) async -> CommitResult? {
         let limits = Limits.version1
-        guard let whole = payload, whole.inlineBytes.count > limits.chunkBytes,
+        guard let whole = payload, Self.exceedsCommand(whole),
             cluster.state.machineVersion >= ClusterState.payloadsBesideSince
         else { return nil }
         let bytes = whole.inlineBytes
@@ -97,6 +102,7 @@ extension TaskRun {
     }
 
     /// Nil: to be proposed again.
+    @inline(never)
     private func judge(_ outcome: Outcome) -> CommitResult? {
         let rejection: Rejection
         switch outcome {

@@ -31,7 +31,8 @@ extension TaskRun {
         }
         let surroundings: StepRunner.Surroundings
         do throws(StorageError) {
-            surroundings = try await self.surroundings(of: ordinal, in: view)
+            let earlier = try await EarlierResults(state: cluster.state, archive: archive).before(ordinal, of: key)
+            surroundings = self.surroundings(of: ordinal, in: view, after: earlier)
         } catch {
             let reason = "cannot read the results of the task's dependencies: \(error)"
             return .reported(StepRunner.failed(reason, after: 0, retry: .onceReadable))
@@ -43,22 +44,23 @@ extension TaskRun {
         await surroundings.stream?.finish()
         if let report { return .reported(report) }
         // A tool may give up by itself. Without a report nobody would run the task any more, and it would never end.
-        guard !Task.isCancelled, isOurs, cluster.state.task(key)?.status == .executing else { return .cancelled }
+        guard !Task.isCancelled, isOurs, currentView?.status == .executing else { return .cancelled }
         return .reported(
             StepRunner.failed("a tool was interrupted, but not by the cluster", after: 0, retry: .afterPause))
     }
 
     /// What the step needs of the cluster's state, which nobody keeps while the step runs: see `KnownAgents`.
-    private func surroundings(
-        of ordinal: UInt32, in view: TaskView
-    ) async throws(StorageError) -> StepRunner.Surroundings {
+    @inline(never)
+    private func surroundings(of ordinal: UInt32, in view: TaskView, after earlier: [EarlierResult])
+        -> StepRunner.Surroundings
+    {
         let state = cluster.state
         let steps = view.spec.steps
         let journal = runner.journal?.journal(ofStep: ordinal, attempt: view.record.attempt, of: key)
         return StepRunner.Surroundings(
             taskID: key.id, runAttempt: view.record.runAttempt,
             agents: KnownAgents(runner.catalog, in: state, for: view),
-            earlier: try await EarlierResults(state: state, archive: archive).before(ordinal, of: key),
+            earlier: earlier,
             effects: StepEffects(run: self, ordinal: ordinal),
             checkpoints: state.machineVersion < ClusterState.workersSince
                 ? nil : StepCheckpoints(run: self, ordinal: ordinal),
@@ -102,11 +104,7 @@ extension TaskRun {
     func complete(_ ordinal: UInt32, _ report: StepReport) async -> Bool {
         var report = report
         if report.retry != .never, cluster.state.machineVersion >= ClusterState.waitingSince {
-            if cluster.state.hasAttemptsLeft(key) || sparesAttempt(report) {
-                report.outcome = .retry
-            } else {
-                report.failure?.reasonCode = .maxAttempts
-            }
+            report = report.retried(hasAttempt: cluster.state.hasAttemptsLeft(key) || sparesAttempt(report))
         }
         var result = await commit(ordinal, report)
         if case .refused(let reason) = result {
@@ -117,7 +115,7 @@ extension TaskRun {
         switch result {
         case .committed:
             expenses.book(ordinal)
-            return cluster.state.task(key)?.status.isTerminal == false
+            return currentView?.status.isTerminal == false
         case .refused(let reason):
             await fail("the step's completion was rejected: \(reason)")
             return false
@@ -134,6 +132,14 @@ extension TaskRun {
         } catch {
             return isOurs ? .refused("the result of an earlier step cannot be read: \(error)") : .taken
         }
+        guard Self.exceedsCommand(report.payload) || Self.exceedsCommand(finish?.result) else {
+            return await commit(completion(of: ordinal, report, payload: report.payload, finish: finish))
+        }
+        return await uploadAndCommit(ordinal, report, finish: finish)
+    }
+
+    @inline(never)
+    private func uploadAndCommit(_ ordinal: UInt32, _ report: StepReport, finish: Finish?) async -> CommitResult {
         var (payload, whole) = (report.payload, finish)
         if let result = await uploadIfLarge(&payload) { return result }
         if case .result(var own)? = whole?.resultSource {
@@ -142,26 +148,32 @@ extension TaskRun {
             own = large ?? own
             whole?.resultSource = .result(own)
         }
-        return await commit(
-            .stepCompleted(
-                .with {
-                    $0.taskID = key.id
-                    $0.epoch = epoch.rawValue
-                    $0.step = ordinal
-                    $0.outcomeCode = report.outcome
-                    if let payload { $0.result = payload }
-                    $0.summary = report.summary
-                    if let usage = usage(of: ordinal, report) { $0.usage = usage }
-                    $0.durationMilliseconds = report.durationMilliseconds
-                    if let quality = report.qualityPpm { $0.qualityPpm = quality }
-                    if let failure = report.failure { $0.failure = failure }
-                    if let whole { $0.finish = whole }
-                    guard report.outcome == .retry else { return }
-                    if report.retry == .afterPause || report.retry == .onceReadable {
-                        $0.retryMilliseconds = retryPause()
-                    }
-                    $0.sparesAttempt = sparesAttempt(report)
-                }))
+        return await commit(completion(of: ordinal, report, payload: payload, finish: whole))
+    }
+
+    @inline(never)
+    private func completion(of ordinal: UInt32, _ report: StepReport, payload: Payload?, finish: Finish?)
+        -> Command.OneOf_Body
+    {
+        .stepCompleted(
+            .with {
+                $0.taskID = key.id
+                $0.epoch = epoch.rawValue
+                $0.step = ordinal
+                $0.outcomeCode = report.outcome
+                if let payload { $0.result = payload }
+                $0.summary = report.summary
+                if let usage = usage(of: ordinal, report) { $0.usage = usage }
+                $0.durationMilliseconds = report.durationMilliseconds
+                if let quality = report.qualityPpm { $0.qualityPpm = quality }
+                if let failure = report.failure { $0.failure = failure }
+                if let finish { $0.finish = finish }
+                guard report.outcome == .retry else { return }
+                if report.retry == .afterPause || report.retry == .onceReadable {
+                    $0.retryMilliseconds = retryPause()
+                }
+                $0.sparesAttempt = sparesAttempt(report)
+            })
     }
 
     private func sparesAttempt(_ report: StepReport) -> Bool {
@@ -174,6 +186,7 @@ extension TaskRun {
     }
 
     /// Nothing runs and nothing can begin: either all has ended, or what is left waits for its next attempt or for approval.
+    @inline(never)
     func park() async {
         let finish: Finish?
         do throws(PayloadError) {
@@ -202,9 +215,9 @@ extension TaskRun {
     ///
     /// Only what has failed in the log dooms another step: were it the other way round, a node that died in between would leave
     /// steps skipped for a failure that the next attempt may not repeat.
+    @inline(never)
     func skipDoomed(_ spec: TaskSpec) async -> Bool {
-        if cluster.state.takesTurns(spec) { return true }
-        while let ordinal = doomedStep(cluster.state.steps(of: key)) {
+        while let ordinal = doomedStep(in: spec) {
             let finish: Finish?
             do throws(PayloadError) {
                 finish = try await finishIfLast(ordinal, nil)
@@ -232,8 +245,11 @@ extension TaskRun {
         return true
     }
 
-    private func doomedStep(_ steps: [StepView]) -> UInt32? {
-        steps.first { step in
+    @inline(never)
+    func doomedStep(in spec: TaskSpec) -> UInt32? {
+        guard spec.steps.contains(where: { !$0.needs.isEmpty }), !cluster.state.takesTurns(spec) else { return nil }
+        let steps = cluster.state.steps(of: key)
+        return steps.first { step in
             step.status?.isSettled != true
                 && step.plan.needs.contains { steps[Int($0)].status == .failed || steps[Int($0)].status == .skipped }
         }?.ordinal
@@ -244,6 +260,7 @@ extension TaskRun {
     }
 
     /// Ends the task as failed, where the run can do nothing more for it: an error that is seen instead of a task that hangs.
+    @inline(never)
     func fail(_ message: String) async {
         logger.error(
             "task failed with an internal error", metadata: ["task_id": "\(key.id)", "reason": "\(message)"])
@@ -271,6 +288,7 @@ extension TaskRun {
     }
 
     /// What came to no result that the log has taken was paid for all the same: it was cancelled, fenced or too late.
+    @inline(never)
     func bookExpenses() async {
         for (ordinal, usage) in expenses.unbooked where usage.inputTokens + usage.outputTokens + usage.costMicroUsd > 0
         {

@@ -13,7 +13,8 @@ import Tracing
 /// that begins in the middle does the same as one that began at the start.
 ///
 /// `TaskRun+Steps` runs and completes steps, `TaskRun+Commit` speaks to the log. It is a class, because every async
-/// frame of a waiting task would hold a copy of a struct.
+/// frame of a waiting task would hold a copy of a struct. An async function allocates room for all its locals on entry,
+/// so rare paths and synchronous work with large values are in functions that are never inlined.
 package final class TaskRun: Sendable {
     let key: TaskKey
     let epoch: Epoch
@@ -34,7 +35,9 @@ package final class TaskRun: Sendable {
         isStopping: @escaping @Sendable () -> Bool
     ) {
         (self.key, self.epoch, self.cluster, self.runner, self.reporter) = (key, epoch, cluster, runner, reporter)
-        (self.counters, self.fence, self.archive, self.logger, self.isStopping) = (counters, fence, archive, logger, isStopping)
+        (self.counters, self.fence, self.archive, self.logger, self.isStopping) = (
+            counters, fence, archive, logger, isStopping
+        )
     }
 
     /// How often a node without a leader looks again.
@@ -54,12 +57,13 @@ package final class TaskRun: Sendable {
     func run() async {
         let (trace, span) = startSpan()
         await LogContext.with(trace: span?.traceContext ?? trace, taskID: key.id) { await runInContext() }
-        span?.end(errorType: cluster.state.task(key)?.status == .failed ? "failed" : nil)
+        span?.end(errorType: currentView?.status == .failed ? "failed" : nil)
     }
 
     /// Every attempt is a child of the request that made the task, on whichever node it runs.
+    @inline(never)
     private func startSpan() -> (parent: Telemetry.TraceContext?, span: (any Tracing.Span)?) {
-        guard let view = cluster.state.task(key), let trace = Telemetry.TraceContext(view.spec.trace) else {
+        guard let view = currentView, let trace = Telemetry.TraceContext(view.spec.trace) else {
             return (nil, nil)
         }
         let span = trace.startSpan(
@@ -73,7 +77,7 @@ package final class TaskRun: Sendable {
 
     private func runInContext() async {
         defer { reporter.forget(key) }
-        guard let view = cluster.state.task(key), view.assignment?.epoch == epoch else { return }
+        guard let view = currentView, view.assignment?.epoch == epoch else { return }
         if view.status == .assigned {
             guard await begin() else { return }
         }
@@ -82,7 +86,7 @@ package final class TaskRun: Sendable {
             "task started",
             metadata: ["epoch": .stringConvertible(epoch.rawValue), "attempt": .stringConvertible(attempt)])
         await runSteps(view)
-        let status = cluster.state.task(key)?.status.name ?? "gone"
+        let status = currentView?.status.name ?? "gone"
         logger.info(
             "task run ended on this node",
             metadata: [
@@ -92,6 +96,7 @@ package final class TaskRun: Sendable {
     }
 
     /// Says that the task runs, where its assignment has not said so.
+    @inline(never)
     private func begin() async -> Bool {
         let begun = await commit(
             .taskStarted(
@@ -111,12 +116,14 @@ package final class TaskRun: Sendable {
             let awaitsDecisions = view.spec.steps.contains { $0.requiresApproval || !$0.queue.isEmpty }
             func watch() {
                 // Read before the state is searched for work, so that no change falls between the two.
-                let before = Self.outsideChanges(cluster.state.task(key))
+                let before = Self.outsideChanges(currentView)
                 group.addTask { [self] in (.max, await waitForChange(from: before)) }
             }
             if awaitsDecisions { watch() }
             while await mayGoOn() {
-                guard await skipDoomed(view.spec) else { break }
+                if doomedStep(in: view.spec) != nil {
+                    guard await skipDoomed(view.spec) else { break }
+                }
                 guard let steps = await begin(besides: inFlight) else { break }
                 for ordinal in steps {
                     inFlight.insert(ordinal)
@@ -138,7 +145,7 @@ package final class TaskRun: Sendable {
             }
             group.cancelAll()
         }
-        await bookExpenses()
+        if !expenses.unbooked.isEmpty { await bookExpenses() }
     }
 
     /// Changes when a user decides about a step, and when a worker's step ends.
@@ -150,7 +157,9 @@ package final class TaskRun: Sendable {
     /// A step that becomes ready while other steps run starts beside them.
     private func waitForChange(from before: [UInt32]) async -> StepEnd {
         while !Task.isCancelled {
-            let state = await cluster.waitForTask(key, milliseconds: Self.decisionPause) { Self.outsideChanges($0) != before }
+            let state = await cluster.waitForTask(key, milliseconds: Self.decisionPause) {
+                Self.outsideChanges($0) != before
+            }
             if Self.outsideChanges(state.task(key)) != before { return .decided }
         }
         return .cancelled
@@ -169,30 +178,39 @@ package final class TaskRun: Sendable {
         return false
     }
 
-    var isOurs: Bool { cluster.state.task(key)?.assignment?.epoch == epoch }
+    var currentView: TaskView? {
+        @inline(never) get { cluster.state.task(key) }
+    }
+
+    var isOurs: Bool { currentView?.assignment?.epoch == epoch }
 
     /// What can run now and does not: steps that nobody has begun, and steps that this assignment began and let go of while it
     /// was fenced. Nil if the task is lost.
     private func begin(besides inFlight: Set<UInt32>) async -> [UInt32]? {
-        let state = cluster.state
-        let fresh = state.readySteps(of: key)
+        let fresh = cluster.state.readySteps(of: key)
         if !fresh.isEmpty {
-            let begun = await commit(
-                .stepStarted(
-                    .with {
-                        $0.taskID = key.id
-                        $0.epoch = epoch.rawValue
-                        $0.steps = fresh
-                    }))
-            switch begun {
-            case .committed: break
-            case .refused(let reason):
-                await fail("cannot start a step: \(reason)")
-                return nil
-            case .taken, .stopped: return nil
-            }
+            guard await start(fresh) else { return nil }
         }
-        return cluster.state.steps(of: key).filter { step in
+        return startedSteps(besides: inFlight)
+    }
+
+    @inline(never)
+    private func start(_ steps: [UInt32]) async -> Bool {
+        let begun = await commit(
+            .stepStarted(
+                .with {
+                    $0.taskID = key.id
+                    $0.epoch = epoch.rawValue
+                    $0.steps = steps
+                }))
+        if case .refused(let reason) = begun { await fail("cannot start a step: \(reason)") }
+        if case .committed = begun { return true }
+        return false
+    }
+
+    @inline(never)
+    private func startedSteps(besides inFlight: Set<UInt32>) -> [UInt32] {
+        cluster.state.steps(of: key).filter { step in
             step.status == .running && step.record?.epoch == epoch.rawValue && !inFlight.contains(step.ordinal)
         }.map(\.ordinal)
     }

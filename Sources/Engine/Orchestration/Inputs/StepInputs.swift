@@ -104,6 +104,7 @@ struct StepInputs: InputOwner {
         }
     }
 
+    @inline(never)
     private func addBaseline(to input: inout AgentInput) async throws(AgentError) {
         let name = "baseline \(spec.baselineTaskID)"
         do {
@@ -134,6 +135,7 @@ struct StepInputs: InputOwner {
 
 extension AgentResult {
     /// A failed step shows no coverage, although what its agent misses may be what was not fetched.
+    @inline(never)
     fileprivate func namingOnFailure(_ notFetched: [String]) -> AgentResult {
         guard !success, !notFetched.isEmpty else { return self }
         let parts = notFetched.joined(separator: ", ")

@@ -75,6 +75,7 @@ struct Responder: RequestHandler {
         metrics.activeRequests.add(-1)
     }
 
+    @inline(never)
     private func makeCall(_ head: HTTPRequest, _ channel: any Channel) -> Call {
         var random = BatchedRandom()
         let requestID = RequestID.accepting(head.headerFields[.requestID], using: &random)
@@ -180,6 +181,7 @@ struct Responder: RequestHandler {
     }
 
     /// Whoever is turned away with a credential in hand, or for want of a permission, is worth a record.
+    @inline(never)
     private func noteRefusal(_ problem: Problem, _ call: Call) {
         var act = call.act(call.path)
         act.resultCode = .refused
@@ -256,6 +258,7 @@ struct Responder: RequestHandler {
 
     // MARK: The answer
 
+    @inline(never)
     private func complete(_ answer: inout Answer, _ call: Call) {
         answer.omitKnownVersion(call)
         call.deprecation?.announce(in: &answer)
@@ -297,6 +300,7 @@ struct Responder: RequestHandler {
         }
     }
 
+    @inline(never)
     private func tell(_ call: Call, _ answer: Answer, since start: ContinuousClock.Instant) {
         let elapsed = ContinuousClock.now - start
         metrics.observe(call, answer.status, elapsed)

@@ -41,8 +41,9 @@ public struct Agent: Sendable {
         guard !declaration.tools.isEmpty else { return GatheredEvidence() }
         // Composing takes the last share of the bar.
         let (names, shares) = (declaration.tools.map(\.name.rawValue), declaration.tools.count + 1)
-        let session = ToolSession(deadline: context.deadline, effects: context.effects) { place in
-            context.progress(AgentProgress(percent: place * 100 / shares, step: names[place]))
+        let session = ToolSession(deadline: context.deadline, effects: context.effects) {
+            [progress = context.progress] place in
+            progress(AgentProgress(percent: place * 100 / shares, step: names[place]))
         }
         var input = input.declared(by: declaration)
         // An agent without this parameter, such as a custom one, reports all that its tools find.
@@ -50,7 +51,18 @@ public struct Agent: Sendable {
         let outcomes = try await context.tools.run(declaration.tools, input.arguments, in: session)
         var gathered = GatheredEvidence()
         for outcome in outcomes { gathered.add(outcome) }
-        guard context.sandbox != nil || input.parameters[AgentDeclaration.sarifParameter] != nil else { return gathered }
+        guard context.sandbox != nil || input.parameters[AgentDeclaration.sarifParameter] != nil else {
+            return gathered
+        }
+        return try await addingLinters(to: gathered, input, in: context)
+    }
+
+    /// Not inlined, so that a run without linters does not allocate this large async frame.
+    @inline(never)
+    private func addingLinters(to evidence: GatheredEvidence, _ input: AgentInput, in context: AgentContext)
+        async throws(AgentError) -> GatheredEvidence
+    {
+        var gathered = evidence
         guard let access = InputAccess(input, in: context) else {
             guard input.parameters[AgentDeclaration.sarifParameter] != nil else { return gathered }
             throw .invalidInput([FieldError(field: "parameters.sarif", message: "needs a target with files")])
@@ -59,7 +71,8 @@ public struct Agent: Sendable {
         var known = gathered.evidence.flatMap(\.findings)
         for var outcome in try await Linters(declaration, access).run() {
             let unfolded = outcome.evidence?.findings ?? []
-            outcome.evidence?.condense(known: known, includesInfo: input.parameters["include_info"]?.boolValue, inputFiles: files)
+            outcome.evidence?.condense(
+                known: known, includesInfo: input.parameters["include_info"]?.boolValue, inputFiles: files)
             known += unfolded
             gathered.add(outcome)
         }

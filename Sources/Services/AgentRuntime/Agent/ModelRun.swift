@@ -28,6 +28,14 @@ struct ModelRun {
             context.progress(AgentProgress(percent: percent, step: "composing"))
             return plain
         }
+        return try await ask(reasoner, toImprove: plain, percent: percent)
+    }
+
+    /// Not inlined, so that a run without a model does not allocate this large async frame.
+    @inline(never)
+    private mutating func ask(_ reasoner: any Reasoner, toImprove plain: AgentResult, percent: Int)
+        async throws(AgentError) -> AgentResult
+    {
         if !declaration.needsModel { context.progress(AgentProgress(percent: percent, step: "reasoning")) }
         if !declaration.remoteTools.isEmpty { context.limits = context.limits.forToolLoop(turns: declaration.maxTurns) }
         let files = try await openFiles(for: reasoner)
@@ -48,6 +56,7 @@ struct ModelRun {
         return result
     }
 
+    @inline(never)
     private func composed(models: String = "without a model") -> AgentResult {
         guard !declaration.tools.isEmpty else {
             var result = AgentResult(summary: "", output: "", provider: Synthesiser.provider)
