@@ -24,7 +24,8 @@ extension AgentResult {
 extension [Finding] {
     /// The findings with every text transformed. A text that repeats is transformed once.
     func mappingTexts(_ transform: (String) -> String) -> [Finding] {
-        var known: [String: String] = [:]
+        guard !isEmpty else { return [] }
+        var known = [String: String](minimumCapacity: Swift.min(4 * count, 12))
         func shared(_ text: String) -> String {
             if let transformed = known[text] { return transformed }
             let transformed = transform(text)

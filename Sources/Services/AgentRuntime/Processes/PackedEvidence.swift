@@ -158,8 +158,11 @@ private enum PackedFindings {
     static func unpack(_ reader: inout PackedReader) throws(MalformedMessage) -> [Finding] {
         var known: [String] = []
         var findings: [Finding] = []
+        var texts: [String] = []
+        known.reserveCapacity(10)
+        texts.reserveCapacity(5)
         while try Bool(unpacking: &reader) {
-            var texts: [String] = []
+            texts.removeAll(keepingCapacity: true)
             for _ in 0..<5 {
                 let number = try Int(unpacking: &reader)
                 if number == known.count { known.append(try reader.next()) }

@@ -20,26 +20,51 @@ struct FindingList {
         guard !findings.isEmpty else { return "" }
         // Once is enough for what a rule says each time.
         var explained: Set<String> = [""]
-        let items = findings.enumerated().map { place, finding -> String in
-            var lines = ["\(place + 1). \(head(finding))", SafeMarkdown.code(finding.evidence)]
-            if explained.insert(finding.description).inserted { lines.append(SafeMarkdown.text(finding.description)) }
-            if let doubt = finding.doubt { lines.append("The model doubts this: \(SafeMarkdown.text(doubt))") }
-            if let more = repeats[finding.rule], !findings[(place + 1)...].contains(where: { $0.rule == finding.rule }) {
-                lines.append("\(Grouped.many(more, "more finding")) of \(SafeMarkdown.code(finding.rule)).")
+        var text = ""
+        text.reserveCapacity(256 * (findings.count + otherRules.count))
+        text += "## Findings\n"
+        for (place, finding) in findings.enumerated() {
+            text += "\n\(place + 1). "
+            appendHead(of: finding, to: &text)
+            appendLine(SafeMarkdown.code(finding.evidence), to: &text)
+            if explained.insert(finding.description).inserted {
+                appendLine(SafeMarkdown.text(finding.description), to: &text)
             }
-            return lines.joined(separator: "\\\n   ")
+            if let doubt = finding.doubt { appendLine("The model doubts this: \(SafeMarkdown.text(doubt))", to: &text) }
+            if let more = repeats[finding.rule], !findings[(place + 1)...].contains(where: { $0.rule == finding.rule })
+            {
+                appendLine("\(Grouped.many(more, "more finding")) of \(SafeMarkdown.code(finding.rule)).", to: &text)
+            }
         }
-        let rest = omitted > 0 ? "\n\nand \(Grouped.count(omitted)) more." : ""
-        let others = otherRules.isEmpty ? "" : " These are of other rules:\n" + otherRules.map { "\n- \(head($0))" }.joined()
-        return "## Findings\n\n" + items.joined(separator: "\n") + rest + others
+        if omitted > 0 { text += "\n\nand \(Grouped.count(omitted)) more." }
+        if !otherRules.isEmpty { text += " These are of other rules:\n" }
+        for finding in otherRules {
+            text += "\n- "
+            appendHead(of: finding, to: &text)
+        }
+        return text
     }
 
-    private func head(_ finding: Finding) -> String {
-        let doubt = finding.rule == Finding.modelRule ? " · from the model" : finding.certainty == .possible ? " · possible" : ""
-        let role = finding.isRelevant ? "" : " · \(finding.role.rawValue) file"
-        let weakness = finding.cwe.map { " (\($0))" } ?? ""
-        return "**\(finding.severity.rawValue)**\(doubt)\(role) · \(SafeMarkdown.text(finding.title))\(weakness) — "
-            + SafeMarkdown.code("\(finding.location)") + origin(makers(finding))
+    /// Continues a list item after a hard line break.
+    private func appendLine(_ line: String, to text: inout String) {
+        text += "\\\n   "
+        text += line
+    }
+
+    private func appendHead(of finding: Finding, to text: inout String) {
+        text += "**\(finding.severity.rawValue)**"
+        if finding.rule == Finding.modelRule {
+            text += " · from the model"
+        } else if finding.certainty == .possible {
+            text += " · possible"
+        }
+        if !finding.isRelevant { text += " · \(finding.role.rawValue) file" }
+        text += " · "
+        text += SafeMarkdown.text(finding.title)
+        if let weakness = finding.cwe { text += " (\(weakness))" }
+        text += " — "
+        text += SafeMarkdown.code(finding.location.description)
+        text += origin(makers(finding))
     }
 
     private func origin(_ makers: [String]) -> String {

@@ -24,11 +24,20 @@ struct Report {
     private static let shownRows = 15
 
     var markdown: String {
-        var parts = ["# \(subject.agent) of \(subject.thing)", "**\(tally.capitalisedFirst).**"]
-        parts += [coverage.warning.map { SafeMarkdown.text($0) } ?? "", glance, findingsPart, recommendationsPart, coveragePart]
-        parts += evidence.flatMap(\.tables).map(table)
-        parts += [earlierPart, notesPart, origin]
-        return parts.filter { !$0.isEmpty }.joined(separator: "\n\n") + "\n"
+        let parts: [String] = [
+            "# \(subject.agent) of \(subject.thing)", "**\(tally.capitalisedFirst).**",
+            coverage.warning.map { SafeMarkdown.text($0) } ?? "", glance, findingsPart, recommendationsPart,
+            coveragePart,
+            evidence.flatMap(\.tables).map(table).joined(separator: "\n\n"), earlierPart, notesPart, origin,
+        ]
+        var text = ""
+        text.reserveCapacity(parts.reduce(0) { $0 + $1.utf8.count + 2 })
+        for part in parts where !part.isEmpty {
+            if !text.isEmpty { text += "\n\n" }
+            text += part
+        }
+        text += "\n"
+        return text
     }
 
     private var glance: String {
@@ -43,6 +52,7 @@ struct Report {
     private var findingsPart: String {
         var taken: [String: Int] = [:]
         var shown: [Finding] = []
+        shown.reserveCapacity(min(findings.count, Finding.headCount))
         var repeats: [String: Int] = [:]
         for finding in findings {
             if shown.count < Finding.headCount, taken[finding.rule, default: 0] < Finding.repeatsInHead {
@@ -72,8 +82,14 @@ struct Report {
 
     private var recommendationsPart: String {
         guard !recommendations.isEmpty else { return "" }
-        let lines = recommendations.enumerated().map { "\($0 + 1). \(SafeMarkdown.text($1))" }
-        return "## Recommendations\n\n" + lines.joined(separator: "\n")
+        var text = ""
+        text.reserveCapacity(recommendations.reduce(32) { $0 + $1.utf8.count + 8 })
+        text += "## Recommendations\n"
+        for (place, recommendation) in recommendations.enumerated() {
+            text += "\n\(place + 1). "
+            text += SafeMarkdown.text(recommendation)
+        }
+        return text
     }
 
     private func table(_ table: EvidenceTable) -> String {

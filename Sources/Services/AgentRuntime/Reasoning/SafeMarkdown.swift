@@ -27,6 +27,13 @@ public enum SafeMarkdown {
 
     /// Text in code marks, on one line, also where it contains code marks itself.
     public static func code(_ text: String) -> String {
+        if !text.isEmpty, text.utf8.allSatisfy({ (32..<127).contains($0) && $0 != UInt8(ascii: "`") }) {
+            var marked = "`"
+            marked.reserveCapacity(text.utf8.count + 2)
+            marked += text
+            marked += "`"
+            return marked
+        }
         var inner = ""
         var run = 0
         var longest = 0

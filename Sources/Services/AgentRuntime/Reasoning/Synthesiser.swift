@@ -18,7 +18,7 @@ struct Synthesiser: Sendable {
     ) -> AgentResult {
         let findings = Finding.ranked(evidence.flatMap(\.findings))
         let omitted = evidence.reduce(0) { $0 + $1.omitted.values.reduce(0, +) }
-        var counts: [Severity: Int] = [:]
+        var counts = [Severity: Int](minimumCapacity: Severity.allCases.count)
         for severity in Severity.allCases { counts[severity] = 0 }
         for finding in findings { counts[finding.severity, default: 0] += 1 }
         for (severity, count) in evidence.flatMap(\.omitted) { counts[severity, default: 0] += count }

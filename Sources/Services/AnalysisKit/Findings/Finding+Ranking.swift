@@ -25,6 +25,7 @@ extension Finding {
     /// The order in which findings are shown and kept: relevant ones first, each part by severity and with a varied head.
     public static func ranked(_ findings: [Finding]) -> [Finding] {
         let sorted: [Finding] = bySeverity(findings)
+        if sorted.allSatisfy(\.isRelevant) { return varied(sorted) }
         return varied(sorted.filter(\.isRelevant)) + varied(sorted.filter { !$0.isRelevant })
     }
 
@@ -45,6 +46,7 @@ extension Finding {
 
     /// Moves the first findings of each rule to the front. The head is short, so that severe repeats are not cut off.
     private static func varied(_ sorted: [Finding]) -> [Finding] {
+        guard sorted.count > 1 else { return sorted }
         var groups: [[Finding]] = []
         var rest: [Finding] = []
         var taken: [String: Int] = [:]
