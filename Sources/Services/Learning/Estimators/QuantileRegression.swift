@@ -17,20 +17,32 @@ struct QuantileRegression: Archived {
     /// In standard deviations, for the median and the 90th percentile.
     private var offsets: [Double] = [0, 1.28]
 
-    private static func terms(_ features: Features) -> [Double] {
+    /// Holds the first `size` values inline. The other lanes stay zero.
+    private typealias Vector = SIMD16<Double>
+
+    private static func terms(_ features: Features) -> Vector {
         let size = features.logSize
-        return [
-            1, size / 2, features.complexity * 2, features.boundedLoad * 2, log(features.planSteps),
-            features.openBreakers,
-        ]
-            + hinges.map { max(0, size - $0) }
+        var terms = Vector.zero
+        terms[0] = 1
+        terms[1] = size / 2
+        terms[2] = features.complexity * 2
+        terms[3] = features.boundedLoad * 2
+        terms[4] = log(features.planSteps)
+        terms[5] = features.openBreakers
+        for (place, hinge) in hinges.enumerated() { terms[6 + place] = max(0, size - hinge) }
+        return terms
     }
 
     /// - Returns: `gain` is the covariance times the terms.
-    private func project(_ terms: [Double]) -> (mean: Double, variance: Double, gain: [Double]) {
-        var (mean, variance, gain) = (0.0, noise, terms)
+    private func project(_ terms: Vector) -> (mean: Double, variance: Double, gain: Vector) {
+        var (mean, variance, gain) = (0.0, noise, Vector.zero)
         for row in 0..<Self.size {
-            gain[row] = (0..<Self.size).reduce(0) { $0 + covariance[row * Self.size + $1] * terms[$1] }
+            var sum: Double = 0
+            for column in 0..<Self.size {
+                let term: Double = terms[column]
+                sum += covariance[row * Self.size + column] * term
+            }
+            gain[row] = sum
             mean += weights[row] * terms[row]
             variance += gain[row] * terms[row]
         }
