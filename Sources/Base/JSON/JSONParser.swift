@@ -247,7 +247,9 @@ extension JSONParser {
 
     /// Begins anew at the opening quote of a string that has an escape.
     private mutating func escapedString(_ start: Int) throws(JSONError) -> String {
-        var content = Array(bytes[(start + 1)..<position])
+        var content: [UInt8] = []
+        content.reserveCapacity(RawJSON.endOfString(from: start + 1, in: bytes) - start)
+        content.append(contentsOf: bytes[(start + 1)..<position])
         while position < bytes.count {
             let byte = bytes[position]
             switch byte {

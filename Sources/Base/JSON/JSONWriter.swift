@@ -72,7 +72,20 @@ public struct JSONWriter: Sendable {
     public mutating func bool(_ value: Bool) { literal(value ? "true" : "false") }
 
     @inlinable
-    public mutating func integer(_ value: some BinaryInteger & Sendable) { number(written: String(value)) }
+    public mutating func integer(_ value: some BinaryInteger & Sendable) {
+        if let value = UInt64(exactly: value) { unsigned(value) } else { number(written: String(value)) }
+    }
+
+    @usableFromInline
+    mutating func unsigned(_ value: UInt64) {
+        separate()
+        var scale: UInt64 = 1
+        while scale <= value / 10 { scale *= 10 }
+        while scale > 0 {
+            bytes.append(UInt8(ascii: "0") + UInt8(value / scale % 10))
+            scale /= 10
+        }
+    }
 
     public mutating func number(written digits: String) {
         separate()
@@ -140,11 +153,11 @@ public struct JSONWriter: Sendable {
                 guard byte < 0x20 || byte == UInt8(ascii: "\"") || byte == UInt8(ascii: "\\") || byte == 0x7F else {
                     continue
                 }
-                bytes.append(contentsOf: utf8[start..<position])
+                bytes.append(contentsOf: UnsafeBufferPointer(rebasing: utf8[start..<position]))
                 escape(byte)
                 start = position + 1
             }
-            bytes.append(contentsOf: utf8[start...])
+            bytes.append(contentsOf: UnsafeBufferPointer(rebasing: utf8[start...]))
         }
         bytes.append(UInt8(ascii: "\""))
     }
@@ -202,6 +215,11 @@ extension JSONWriter {
     public mutating func field(_ name: StaticString, raw json: [UInt8]?) {
         self.name(name)
         if let json, !json.isEmpty { raw(json) } else { null() }
+    }
+
+    public mutating func field(_ name: StaticString, slice json: ArraySlice<UInt8>?) {
+        self.name(name)
+        if let json, !json.isEmpty { verbatim(json) } else { null() }
     }
 
     public mutating func field(_ name: StaticString, object body: (inout JSONWriter) -> Void) {

@@ -3,8 +3,8 @@ public enum RawJSON {
     /// A member of the object that `text` is, as it stands there, without reading the rest into values. Only for text that
     /// is known to be JSON without white space before colons, as `JSONWriter` writes it: nothing is checked.
     public static func member(_ name: String, of text: [UInt8]) -> ArraySlice<UInt8>? {
-        let name = Array(name.utf8)
-        let place = text.withUnsafeBufferPointer { range(of: name, in: $0) }
+        var name = name
+        let place = name.withUTF8 { wanted in text.withUnsafeBufferPointer { range(of: wanted, in: $0) } }
         return place.map { text[$0] }
     }
 
@@ -35,7 +35,7 @@ public enum RawJSON {
         return (try? JSONReader.read(Array(literal), limits: .lenient))?.stringValue
     }
 
-    private static func range(of name: [UInt8], in text: UnsafeBufferPointer<UInt8>) -> Range<Int>? {
+    private static func range(of name: UnsafeBufferPointer<UInt8>, in text: UnsafeBufferPointer<UInt8>) -> Range<Int>? {
         var position = 0
         var depth = 0
         var start: Int?
@@ -63,7 +63,7 @@ public enum RawJSON {
     }
 
     /// The place of the closing quote.
-    private static func endOfString(from content: Int, in text: UnsafeBufferPointer<UInt8>) -> Int {
+    static func endOfString(from content: Int, in text: UnsafeBufferPointer<UInt8>) -> Int {
         var position = content
         while position < text.count, text[position] != UInt8(ascii: "\"") {
             position += text[position] == UInt8(ascii: "\\") ? 2 : 1

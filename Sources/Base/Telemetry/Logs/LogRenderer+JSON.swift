@@ -15,7 +15,9 @@ extension LogRenderer {
         var metadata = record.mergedMetadata
         for field in LogField.topLevel {
             guard let value = metadata.removeValue(forKey: field) else { continue }
-            bytes.append(contentsOf: #","\#(field)":"#.utf8)
+            bytes.append(UInt8(ascii: ","))
+            bytes.appendJSONString(field)
+            bytes.append(UInt8(ascii: ":"))
             if let number = value.jsonNumber {
                 bytes.append(contentsOf: number.utf8)
             } else {
@@ -91,7 +93,9 @@ extension Logger.MetadataValue {
     fileprivate var jsonNumber: String? {
         guard case .stringConvertible(let value) = self else { return nil }
         // Much cheaper than the cast to a protocol below.
-        if type(of: value) == Int.self || type(of: value) == UInt64.self || type(of: value) == UInt32.self { return value.description }
+        if type(of: value) == Int.self || type(of: value) == UInt64.self || type(of: value) == UInt32.self {
+            return value.description
+        }
         switch value {
         case let integer as any BinaryInteger: return "\(integer)"
         case let number as Double: return number.isFinite ? "\(number)" : nil
