@@ -20,7 +20,10 @@ extension PostgresValue {
     /// A text that PostgreSQL casts to `text[]`, because an array cannot hold arrays of different lengths.
     static func arrayLiteral(_ texts: [String]) -> PostgresValue {
         let (quote, backslash): (UInt8, UInt8) = (UInt8(ascii: "\""), UInt8(ascii: "\\"))
-        var bytes: [UInt8] = [UInt8(ascii: "{")]
+        guard !texts.isEmpty else { return .text("{}") }
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(texts.reduce(2) { $0 + $1.utf8.count + 3 })
+        bytes.append(UInt8(ascii: "{"))
         for text in texts {
             if bytes.count > 1 { bytes.append(UInt8(ascii: ",")) }
             bytes.append(quote)
