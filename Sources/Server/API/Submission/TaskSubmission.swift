@@ -50,10 +50,10 @@ package final class TaskSubmission: RequestHandler {
         if let wait { isWaitApplied = await tasks.waitUntilTerminal(accepted.key, seconds: wait) }
         let state = cluster.state
         let document = try await tasks.document(accepted.key, state, isStrong: true)
-        var answer = tasks.answer(document, state, status: 201)
+        var answer = tasks.answer(document, state, status: 201, isMinimal: call.prefersMinimal)
         answer.headers[.location] = "/api/v1/tasks/\(accepted.key.id)"
         if accepted.isReplayed { answer.headers[.idempotencyReplayed] = "true" }
-        if let wait, isWaitApplied { answer.headers[.preferenceApplied] = "wait=\(wait)" }
+        if let wait, isWaitApplied { answer.noteApplied("wait=\(wait)") }
         return answer
     }
 

@@ -104,12 +104,17 @@ extension Schemas {
             "strategy": ["type": "string", "enum": ["auto", "parallel", "sequential", "plan"]],
             "prediction": nullable(reference("Prediction")), "assigned_agents": strings,
             "agent_results": ["type": "object", "additionalProperties": AgentResult.schema], "result": anything,
-            "output": nullable(string), "summary": nullable(string), "quality_score": share, "success_rate": share,
+            "summary": nullable(string), "quality_score": share, "success_rate": share,
             "duration_seconds": nullable(number), "execution_metadata": metadata,
             "error_details": failure,
             "created_at": time, "updated_at": time, "started_at": nullable(time), "completed_at": nullable(time),
             "created_by": string, "team": nullable(string), "parent_id": nullable(string), "revision": integer,
-        ], optional: ["waiting": waiting])
+        ], optional: ["waiting": waiting, "output": output])
+
+    private static let output: JSONValue = [
+        "type": ["string", "null"],
+        "description": "A copy of `result.output`. Absent only with `Prefer: return=minimal`.",
+    ]
 
     private static let failure = nullable(
         record(["reason": string, "message": nullable(string), "subject": nullable(string)]))

@@ -7,8 +7,28 @@ extension StoredTask {
     /// The entity tag of this version.
     var entityTag: String { "\"\(revision)\"" }
 
-    func encoded() -> [UInt8] {
-        JSONWriter.document(capacity: 1024 + (parameters?.count ?? 0) + 2 * (result?.count ?? 0)) { write(to: &$0) }
+    /// - Parameter isMinimal: omits `output` and the entry of `agent_results` that equals `result`.
+    func encoded(isMinimal: Bool = false) -> [UInt8] {
+        var capacity: Int = 1_280 + title.utf8.count + description.utf8.count
+        capacity += parameters?.count ?? 0
+        capacity += execution.selection?.count ?? 0
+        // The full form has the result twice, and its report a third time.
+        capacity += (result?.count ?? 0) * (isMinimal ? 2 : 5) / 2
+        return JSONWriter.document(capacity: capacity) { write(to: &$0, isMinimal: isMinimal) }
+    }
+
+    /// The minimal form of a task that was encoded in full.
+    static func minimal(of full: [UInt8]) -> [UInt8] {
+        guard let steps = RawJSON.member("agent_results", of: full), let result = RawJSON.member("result", of: full),
+            let output = RawJSON.member("output", of: full)
+        else { return full }
+        var bytes = full
+        // `write` puts these three members next to each other.
+        bytes.removeSubrange(result.endIndex..<output.endIndex)
+        // Only a task with a single step has a step's result as its own.
+        let entries = steps.dropFirst().dropLast()
+        if entries.suffix(result.count) == result { bytes.removeSubrange(entries.indices) }
+        return bytes
     }
 
     /// Our own results are not a client's: only the depth is worth a limit. Old ones may hold U+0000.
@@ -16,7 +36,7 @@ extension StoredTask {
 
     /// In the order in which the contract lists the fields.
     /// - Parameter more: writes further fields.
-    func write(to json: inout JSONWriter, more: (inout JSONWriter) -> Void = { _ in }) {
+    func write(to json: inout JSONWriter, isMinimal: Bool = false, more: (inout JSONWriter) -> Void = { _ in }) {
         json.object { json in
             json.field("task_id", key.id)
             json.field("title", title)
@@ -28,19 +48,19 @@ extension StoredTask {
             json.field("priority", priority)
             json.field("status", status.name)
             json.field("strategy", strategy)
-            json.field("prediction", raw: execution.selected("prediction"))
+            json.field("prediction", slice: execution.selected("prediction"))
             json.field("assigned_agents", strings: assignedAgents)
             json.field(
                 "agent_results",
                 object: { json in
                     for execution in currentExecutions {
-                        guard let result = execution.result else { continue }
+                        guard let result = execution.result, !(isMinimal && result == self.result) else { continue }
                         json.name(execution.stepID)
                         json.raw(result)
                     }
                 })
             json.field("result", raw: result)
-            json.field("output", raw: result.flatMap { RawJSON.member("output", of: $0) }.map { Array($0) })
+            if !isMinimal { json.field("output", slice: result.flatMap { RawJSON.member("output", of: $0) }) }
             json.field("summary", summary)
             json.field("quality_score", decimal: qualityPpm.map { UInt64($0) }, digits: 6)
             json.field("success_rate", decimal: successPpm.map { UInt64($0) }, digits: 6)
@@ -68,10 +88,10 @@ extension StoredTask.Execution {
         json.field("epoch", epoch)
         json.field("providers", strings: providers)
         json.usage(inputTokens: inputTokens, outputTokens: outputTokens, costMicroUSD: costMicroUSD)
-        json.field("model_version", raw: selected("model_version"))
-        json.field("selection", raw: selected("reasons") ?? Array("[]".utf8))
-        json.field("selection_policy", raw: selected("policy"))
-        json.field("selection_propensity", raw: selected("propensity"))
+        json.field("model_version", slice: selected("model_version"))
+        json.field("selection", slice: selected("reasons") ?? ArraySlice("[]".utf8))
+        json.field("selection_policy", slice: selected("policy"))
+        json.field("selection_propensity", slice: selected("propensity"))
         writeChildren(to: &json)
     }
 
@@ -81,7 +101,7 @@ extension StoredTask.Execution {
     }
 
     /// A member of `Prediction.document`, as JSON.
-    func selected(_ name: String) -> [UInt8]? { selection.flatMap { RawJSON.member(name, of: $0) }.map { Array($0) } }
+    func selected(_ name: String) -> ArraySlice<UInt8>? { selection.flatMap { RawJSON.member(name, of: $0) } }
 }
 
 extension StoredTask.Failure {

@@ -75,7 +75,8 @@ package struct TaskReader: RequestHandler {
             return .success(nil)
         }
         do throws(StorageError) {
-            return .success(try await store.task(key, of: identity).flatMap { $0.isExpired(in: cluster.state) ? nil : $0 })
+            return .success(
+                try await store.task(key, of: identity).flatMap { $0.isExpired(in: cluster.state) ? nil : $0 })
         } catch {
             logger.debug("task store query failed", metadata: ["error": "\(error)"])
             return .failure(Problem(error))
@@ -97,9 +98,20 @@ package struct TaskReader: RequestHandler {
         }
     }
 
-    func answer(_ document: StoredTask, _ state: ClusterState, status: Int = 200) -> Answer {
-        var answer = Answer.json(document.encoded(), status: status)
-        answer.headers[.eTag] = document.entityTag
+    func answer(_ document: StoredTask, _ state: ClusterState, status: Int = 200, isMinimal: Bool = false) -> Answer {
+        answer(
+            json: document.encoded(isMinimal: isMinimal), tag: document.entityTag, state, status: status,
+            isMinimal: isMinimal)
+    }
+
+    /// - Parameter tag: the entity tag of the full form. The minimal form gets its own, so that no cache confuses them.
+    func answer(json: [UInt8], tag: String, _ state: ClusterState, status: Int = 200, isMinimal: Bool) -> Answer {
+        var answer = Answer.json(json, status: status)
+        answer.headers[.eTag] = isMinimal ? "\(tag.dropLast())-minimal\"" : tag
+        if isMinimal {
+            answer.headers[.vary] = "Prefer"
+            answer.noteApplied("return=minimal")
+        }
         answer.headers[.amasIndex] = state.revision.position
         return answer
     }

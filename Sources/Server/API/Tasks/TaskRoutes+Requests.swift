@@ -12,6 +12,7 @@ extension TaskRoutes {
     func readTask(_ call: Call) async throws(Problem) -> Answer {
         let key = try key(call)
         let wait = try call.wait(limits: limits)
+        let isMinimal = call.prefersMinimal
         var first: (state: ClusterState, isStrong: Bool)? = try await tasks.state(
             for: call, about: key, waits: wait != nil)
         var applied: UInt64?
@@ -22,9 +23,8 @@ extension TaskRoutes {
         let seen = first ?? (state: cluster.state, isStrong: true)
         do throws(StorageError) {
             if let (task, level) = try await tasks.archive?.entry(key, in: seen.state) {
-                var answer = Answer.json(task.json)
-                answer.headers[.eTag] = task.entityTag
-                answer.headers[.amasIndex] = seen.state.revision.position
+                let json = isMinimal ? StoredTask.minimal(of: task.json) : task.json
+                var answer = tasks.answer(json: json, tag: task.entityTag, seen.state, isMinimal: isMinimal)
                 answer.headers[.amasCache] = level.headerValue
                 return answer
             }
@@ -36,8 +36,8 @@ extension TaskRoutes {
             try call.consistency() == .stale
             ? try await staleDocument(key, seen.state)
             : try await tasks.document(key, seen.state, isStrong: seen.isStrong)
-        var answer = tasks.answer(document, seen.state)
-        if let applied { answer.headers[.preferenceApplied] = "wait=\(applied)" }
+        var answer = tasks.answer(document, seen.state, isMinimal: isMinimal)
+        if let applied { answer.noteApplied("wait=\(applied)") }
         return answer
     }
 

@@ -27,8 +27,18 @@ package struct Answer: Sendable {
         self.body = body
     }
 
+    /// Including those that the responder adds.
+    private static let usualHeaderCount = 16
+
+    /// Adds to `Preference-Applied`.
+    package mutating func noteApplied(_ preference: String) {
+        let earlier = headers[.preferenceApplied]
+        headers[.preferenceApplied] = earlier.map { "\($0), \(preference)" } ?? preference
+    }
+
     package static func json(_ body: [UInt8], status: Int = 200) -> Answer {
         var answer = Answer(status: status, body: body)
+        answer.headers.reserveCapacity(usualHeaderCount)
         answer.headers[.contentType] = "application/json"
         return answer
     }

@@ -61,14 +61,26 @@ package struct Call: Sendable {
 
     /// The seconds of `Prefer: wait=N` (RFC 7240), cut to the limit; nil without that preference.
     package func wait(limits: APILimits) throws(Problem) -> UInt64? {
-        for preference in (header(.prefer) ?? "").split(separator: ",") {
-            let parts = preference.prefix { $0 != ";" }.split(separator: "=", maxSplits: 1)
-            guard parts.first?.trimmed.lowercased() == "wait" else { continue }
-            let text = parts.count == 2 ? parts[1].trimmed.filter { $0 != "\"" } : ""
-            guard let seconds = UInt64(digits: text) else {
-                throw .badRequest("Prefer", "wait must be a whole number of seconds")
-            }
-            return min(seconds, limits.waitSeconds)
+        guard let text = preference("wait") else { return nil }
+        guard let seconds = UInt64(digits: text) else {
+            throw .badRequest("Prefer", "wait must be a whole number of seconds")
+        }
+        return min(seconds, limits.waitSeconds)
+    }
+
+    /// Whether the request has `Prefer: return=minimal`.
+    package var prefersMinimal: Bool { preference("return") == "minimal" }
+
+    /// The unquoted value of the first preference with this name; empty if it has no value.
+    private func preference(_ name: String) -> String? {
+        var rest: Substring = (header(.prefer) ?? "")[...]
+        while !rest.isEmpty {
+            let item: Substring = rest.prefix { $0 != "," }
+            rest = rest[item.endIndex...].dropFirst()
+            let pair: Substring = item.prefix { $0 != ";" }
+            let key: Substring = pair.prefix { $0 != "=" }
+            guard key.trimmed.lowercased() == name else { continue }
+            return pair[key.endIndex...].dropFirst().trimmed.filter { $0 != "\"" }
         }
         return nil
     }

@@ -38,7 +38,12 @@ extension OpenAPI {
         return [
             .init("Idempotency-Key", nil, Schemas.text(matching: "^(\(key)|\"\(key)\")$", example: "7d4f4a0e")),
             .init(
-                "Prefer", "`wait=SECONDS`: how long the server may delay the response, at most \(limits.waitSeconds).",
+                "Prefer",
+                """
+                `wait=SECONDS`: how long the server may delay the response, at most \(limits.waitSeconds). \
+                `return=minimal`, when creating or getting a task: omits `output` and the entry of `agent_results` \
+                that equals `result`.
+                """,
                 Schemas.string),
             .init(
                 "X-Amas-Index",
