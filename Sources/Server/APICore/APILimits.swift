@@ -7,7 +7,7 @@ public struct APILimits: Sendable {
     /// Open connections, WebSockets included; more wait in the kernel's queue.
     public var connections = 20_000
     /// Connections that the kernel queues before it refuses.
-    public var backlog = 1_024
+    public var backlog = 4_096
     /// A connection without a request is closed after this.
     public var idleSeconds: Int64 = 75
     /// From the first byte of a request's head to the last byte of its answer, waiting included.

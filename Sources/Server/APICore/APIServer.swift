@@ -44,7 +44,8 @@ public final class APIServer: Sendable {
         let origins = CrossOrigin(allowed: configuration.allowedOrigins, groups: groups)
         func listener(_ address: PeerAddress, _ routes: [Route]) -> Listener {
             let responder = Responder(
-                context: context, table: RouteTable(contract.completed(routes).map(authorizer.guarded)), origins: origins,
+                context: context, table: RouteTable(contract.completed(routes).map(authorizer.guarded)),
+                origins: origins,
                 serviceLevels: serviceLevels,
                 nodeName: configuration.showsNode ? context.cluster.name(of: context.cluster.identity.node) : nil)
             return Listener(address: address, responder: responder)
@@ -97,6 +98,9 @@ public final class APIServer: Sendable {
     private func start(_ listener: Listener) async throws -> Running {
         let bound = AsyncThrowingStream<Int, any Error>.makeStream()
         let responder = listener.responder
+        // NIO accepts four connections per turn of the event loop. Under load a turn is long, so new connections, health
+        // checks among them, would wait for seconds. A batch can exceed the connection limit, so it is a small part of it.
+        let acceptsPerTurn = UInt(min(256, max(4, configuration.limits.connections / 64)))
         let service = try builder.buildServer(
             configuration: ServerConfiguration(
                 address: .hostname(listener.address.host, port: listener.address.port), serverName: nil,
@@ -107,6 +111,7 @@ public final class APIServer: Sendable {
             onServerRunning: { channel in
                 // Before the first connection is accepted, and before anybody is told that there is a server.
                 try? await channel.eventLoop.submit { try CloseOnExec.set(channel) }.get()
+                try? await channel.setOption(ChannelOptions.maxMessagesPerRead, value: acceptsPerTurn).get()
                 bound.continuation.yield(channel.localAddress?.port ?? 0)
                 bound.continuation.finish()
             })

@@ -65,7 +65,7 @@ struct TaskDraft {
         }
         var conditions = context.conditions
         conditions.inputBytes =
-            draft.spec.parameters.length &+ context.uploadBytes 
+            draft.spec.parameters.length &+ context.uploadBytes
             &+ (await context.sizes.bytes(of: draft.spec.target, in: workspace))
         draft.spec.conditions = conditions
         draft.select(agents, workspace, egress, context)
@@ -110,7 +110,9 @@ struct TaskDraft {
         for field in ["title", "task_type"] where !members.contains(where: { $0.name == field }) {
             refuse(field, "is required")
         }
-        if spec.concurrencyKey.isEmpty, spec.concurrencyLimit > 0 { refuse("concurrency_limit", "needs a concurrency_key") }
+        if spec.concurrencyKey.isEmpty, spec.concurrencyLimit > 0 {
+            refuse("concurrency_limit", "needs a concurrency_key")
+        }
         if !spec.concurrencyKey.isEmpty { spec.concurrencyLimit = max(1, spec.concurrencyLimit) }
     }
 
@@ -122,8 +124,9 @@ struct TaskDraft {
         let agents = spec.steps.compactMap { known.agent(AgentID(rawValue: $0.agent)) }
         let stray = Set(parameters.keys.filter { name in !agents.contains { $0.takes(name) } })
         for step in spec.steps {
-            guard let agent = known.agent(AgentID(rawValue: step.agent)) else { continue }
-            var inputs = parameters.filter { agent.takes($0.key) || stray.contains($0.key) }
+            guard let agent = agents.first(where: { $0.id.rawValue == step.agent }) else { continue }
+            var inputs =
+                agents.count == 1 ? parameters : parameters.filter { agent.takes($0.key) || stray.contains($0.key) }
             if let own = stepParameters[step.id] { inputs.merge(own) { $1 } }
             let input = agent.narrowed(to: input(with: inputs)).input
             if let action = agent.action(in: input) { actions.append(action) }

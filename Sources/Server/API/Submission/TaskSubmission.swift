@@ -74,6 +74,14 @@ package final class TaskSubmission: RequestHandler {
             throw problem
         }
         defer { if isGated { submissions.leave() } }
+        return try await checkAndPropose(call, under: idempotency)
+    }
+
+    /// Not inlined, so that a rejected submission does not allocate this large async frame.
+    @inline(never)
+    private func checkAndPropose(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem)
+        -> TaskCommands.Accepted
+    {
         var submission = try await submission(call).command
         if let idempotency { submission.idempotency = idempotency }
         return try await commands.propose(Provable(.submit(submission)), call)
