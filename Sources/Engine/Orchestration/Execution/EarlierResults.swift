@@ -13,6 +13,7 @@ struct EarlierResults: Sendable {
     private static let findings = 20
 
     /// - Throws: where a task that has left the state cannot be read now.
+    @inline(never)
     func before(_ ordinal: UInt32, of key: TaskKey) async throws(StorageError) -> [EarlierResult] {
         guard let view = state.task(key) else { return [] }
         var results: [EarlierResult] = []

@@ -2,41 +2,43 @@ import AgentRuntime
 package import ClusterState
 
 /// What running one step has brought, ready to become a checkpoint.
-/// A class, because it passes through many async frames.
-package final class StepReport: Sendable {
-    package let outcome: StepOutcomeCode
-    let result: AgentResult?
-    /// The agent's result as JSON; nil if there is none.
-    package let payload: Payload?
-    package let summary: String
-    let usage: StepUsage?
-    let durationMilliseconds: UInt64
-    package let failure: Failure?
+package struct StepReport: Sendable {
+    /// The large parts are behind a reference, because a report passes through many async frames.
+    private final class Content: Sendable {
+        let result: AgentResult?
+        let payload: Payload?
+        let usage: StepUsage?
+
+        init(result: AgentResult?, payload: Payload?, usage: StepUsage?) {
+            self.result = result
+            self.payload = payload
+            self.usage = usage
+        }
+    }
+
+    private let content: Content
+    package var outcome: StepOutcomeCode
+    package var summary: String
+    var durationMilliseconds: UInt64
+    package var failure: Failure?
     /// Whether another attempt may go better.
-    let retry: Retry
+    var retry: Retry
+
+    var result: AgentResult? { content.result }
+    /// The agent's result as JSON; nil if there is none.
+    package var payload: Payload? { content.payload }
+    var usage: StepUsage? { content.usage }
 
     init(
         outcome: StepOutcomeCode, result: AgentResult?, payload: Payload?, summary: String, usage: StepUsage?,
         durationMilliseconds: UInt64, failure: Failure?, retry: Retry
     ) {
+        content = Content(result: result, payload: payload, usage: usage)
         self.outcome = outcome
-        self.result = result
-        self.payload = payload
         self.summary = summary
-        self.usage = usage
         self.durationMilliseconds = durationMilliseconds
         self.failure = failure
         self.retry = retry
-    }
-
-    /// The report of a failure that may pass: a retry, or the final failure if no attempt is left.
-    @inline(never)
-    func retried(hasAttempt: Bool) -> StepReport {
-        var failure = self.failure
-        if !hasAttempt { failure?.reasonCode = .maxAttempts }
-        return StepReport(
-            outcome: hasAttempt ? .retry : outcome, result: result, payload: payload, summary: summary, usage: usage,
-            durationMilliseconds: durationMilliseconds, failure: failure, retry: retry)
     }
 
     package enum Retry: Sendable {

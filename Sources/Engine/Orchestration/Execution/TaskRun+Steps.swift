@@ -31,7 +31,10 @@ extension TaskRun {
         }
         let surroundings: StepRunner.Surroundings
         do throws(StorageError) {
-            let earlier = try await EarlierResults(state: cluster.state, archive: archive).before(ordinal, of: key)
+            var earlier: [EarlierResult] = []
+            if !spec.dependsOn.isEmpty || !spec.steps[Int(ordinal)].needs.isEmpty {
+                earlier = try await EarlierResults(state: cluster.state, archive: archive).before(ordinal, of: key)
+            }
             surroundings = self.surroundings(of: ordinal, in: view, after: earlier)
         } catch {
             let reason = "cannot read the results of the task's dependencies: \(error)"
@@ -104,7 +107,11 @@ extension TaskRun {
     func complete(_ ordinal: UInt32, _ report: StepReport) async -> Bool {
         var report = report
         if report.retry != .never, cluster.state.machineVersion >= ClusterState.waitingSince {
-            report = report.retried(hasAttempt: cluster.state.hasAttemptsLeft(key) || sparesAttempt(report))
+            if cluster.state.hasAttemptsLeft(key) || sparesAttempt(report) {
+                report.outcome = .retry
+            } else {
+                report.failure?.reasonCode = .maxAttempts
+            }
         }
         var result = await commit(ordinal, report)
         if case .refused(let reason) = result {

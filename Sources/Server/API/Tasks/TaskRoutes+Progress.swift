@@ -97,7 +97,7 @@ extension TaskRoutes {
     private func remaining(_ document: StoredTask, _ percent: Int, _ elapsed: UInt64?) -> UInt64? {
         if document.status.isTerminal { return 0 }
         guard document.status != .waitingApproval else { return nil }
-        let prediction = document.execution.selected("prediction").flatMap { JSONValue.read($0) }
+        let prediction = document.execution.selected("prediction").flatMap { JSONValue.read(Array($0)) }
         let quantiles: [Double] = ["p50", "p90"].compactMap { prediction?["duration_seconds"]?[$0]?.numberValue }
         let spent = elapsed ?? 0
         let predicted: UInt64? = quantiles.map { UInt64(($0 * 1_000).rounded(.up)) }.first { $0 > spent }.map {
