@@ -86,12 +86,13 @@ package final class TaskRun: Sendable {
             "task started",
             metadata: ["epoch": .stringConvertible(epoch.rawValue), "attempt": .stringConvertible(attempt)])
         await runSteps(view)
-        let status = currentView?.status.name ?? "gone"
-        logger.info(
-            "task run ended on this node",
+        let status = currentView?.status
+        let name = status?.name ?? "gone"
+        logger.log(
+            level: status == .completed ? .debug : .info, "task run ended on this node",
             metadata: [
                 "epoch": .stringConvertible(epoch.rawValue), "attempt": .stringConvertible(attempt),
-                "status": "\(status)",
+                "status": "\(name)",
             ])
     }
 

@@ -41,7 +41,8 @@ struct TaskRoutes: RouteGroup, RequestHandler {
         let task = { (status: Int, text: String) in Route.Response(status, text, schema: "Task") }
         return [
             Route(
-                method: .post, path: "/api/v1/tasks", access: .needs(.createTasks), operation: "create_task",
+                method: .post, path: "/api/v1/tasks", access: .needs(.createTasks), traits: RouteTraits(log: .failures),
+                operation: "create_task",
                 summary: "Create a task. It is accepted once a quorum has written it to disk.",
                 headers: ["Idempotency-Key", "Prefer"],
                 body: .json(schema: "NewTask", isOptional: false), responses: [task(201, "Accepted.")],
