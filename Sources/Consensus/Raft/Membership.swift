@@ -24,7 +24,10 @@ public struct Membership: Hashable, Sendable {
 
     public var isJoint: Bool { !outgoing.isEmpty }
     /// Every member of either configuration, ascending.
-    public var members: [NodeID] { Self.normalised(voters + outgoing + joining + gateways) }
+    public var members: [NodeID] {
+        if outgoing.isEmpty, joining.isEmpty, gateways.isEmpty { return voters }
+        return Self.normalised(voters + outgoing + joining + gateways)
+    }
 
     /// Whether `node` may campaign and be counted.
     public func isVoter(_ node: NodeID) -> Bool { voters.contains(node) || outgoing.contains(node) }
@@ -47,15 +50,21 @@ public struct Membership: Hashable, Sendable {
         return count > nodes.count / 2
     }
 
-    /// Of n values sorted ascending, the one at (n - 1) / 2 is reached by a majority, and no greater one is.
+    /// The greatest value that a majority has reached. Voters are few, so counting is cheaper than sorting a new array.
     private static func majorityValue<Value: Comparable>(of nodes: [NodeID], _ reached: (NodeID) -> Value) -> Value? {
         guard !nodes.isEmpty else { return nil }
         #if AMAS_MUTANTS
-            let values = Mutant.active == .quorumOfUnsortedValues ? nodes.map(reached) : nodes.map(reached).sorted()
-        #else
-            let values = nodes.map(reached).sorted()
+            if Mutant.active == .quorumOfUnsortedValues { return reached(nodes[(nodes.count - 1) / 2]) }
         #endif
-        return values[(values.count - 1) / 2]
+        var greatest: Value?
+        for node in nodes {
+            let candidate = reached(node)
+            if let greatest, candidate <= greatest { continue }
+            var count = 0
+            for other in nodes where other == node || reached(other) >= candidate { count += 1 }
+            if count > nodes.count / 2 { greatest = candidate }
+        }
+        return greatest
     }
 
     private static func normalised(_ nodes: [NodeID]) -> [NodeID] {

@@ -166,7 +166,7 @@ extension Raft {
     /// Commits what a quorum holds durably, if it is of this leader's term: an entry of an older term is committed only
     /// together with one of the own (Raft §5.4.2, figure 8).
     mutating func advanceCommit() {
-        guard role == .leader, let state = leadership else { return }
+        guard role == .leader, log.commit < log.last.index, let state = leadership else { return }
         let reached = log.membership.quorumValue { node in
             #if AMAS_MUTANTS
                 if node == id, Mutant.active == .leaderCountsUnsynced { return log.last.index }
