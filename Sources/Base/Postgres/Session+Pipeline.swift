@@ -22,7 +22,7 @@ extension Session {
             guard send(statement, index: index, &answers) else { return (lostBeforeAnswer(), false) }
         }
         guard PQpipelineSync(connection) == 1 else { return (lostBeforeAnswer(), false) }
-        parameters.shrink(toBytes: 1 << 20)
+        parameters.shrink(toBytes: 4 << 20)
 
         let ending = converse(bounds) { result in
             guard let result else { return false }

@@ -66,6 +66,13 @@ extension Message {
 
     public func encoded() -> [UInt8] {
         var bytes: [UInt8] = []
+        encode(into: &bytes)
+        return bytes
+    }
+
+    /// Replaces the contents of `bytes`, reusing its storage.
+    public func encode(into bytes: inout [UInt8]) {
+        bytes.removeAll(keepingCapacity: true)
         bytes.reserveCapacity(encodedLengthEstimate)
         bytes.append(Self.formatVersion)
         bytes.append(kind.rawValue)
@@ -97,7 +104,6 @@ extension Message {
         case .voteResponse, .timeoutNow, .staleTerm:
             break
         }
-        return bytes
     }
 
     private var encodedLengthEstimate: Int {

@@ -85,6 +85,9 @@ private struct Writer {
     /// The write at the end of the steps: whatever follows it without something between goes into the same sync.
     private var gathered: [LogRecord] = []
     private var gatheredToken: WriteToken?
+    /// Holds the entries of one write, and is reused once they are durable.
+    private var entryBuffer: [UInt8] = []
+    private static let reusedBufferBytes = 1 << 20
     private var preparation: ServerThread?
     private var space: LogTrouble?
     /// When the disk is looked at again that had no room; nil while it has.
@@ -106,7 +109,9 @@ private struct Writer {
     private mutating func take(_ request: LogWriter.Request) {
         switch request {
         case .write(let write):
-            gathered.append(contentsOf: write.records)
+            let isBufferInUse = !gathered.isEmpty || !steps.isEmpty
+            if isBufferInUse || entryBuffer.capacity > Self.reusedBufferBytes { entryBuffer = [] }
+            write.appendRecords(to: &gathered, buffer: &entryBuffer)
             gatheredToken = write.token
         case .install(let position, let truncateFrom, let installed):
             if let truncateFrom { gathered.append(.truncate(from: truncateFrom.rawValue)) }
@@ -227,19 +232,22 @@ private struct Writer {
 
 extension Write {
     /// Within a write: what is void goes first, then term and vote, then the entries that they allow.
-    fileprivate var records: [LogRecord] {
-        var records: [LogRecord] = []
-        records.reserveCapacity(entries.count + 2)
+    /// - Parameter buffer: is overwritten. The records' payloads are slices of it.
+    fileprivate func appendRecords(to records: inout [LogRecord], buffer: inout [UInt8]) {
+        if records.isEmpty { records.reserveCapacity(entries.count + 2) }
         if let truncateFrom { records.append(.truncate(from: truncateFrom.rawValue)) }
         if let hardState {
             records.append(.vote(term: hardState.term.rawValue, votedFor: hardState.votedFor?.rawValue ?? 0))
         }
+        buffer.removeAll(keepingCapacity: true)
+        buffer.reserveCapacity(entries.reduce(0) { $0 + EntryPayload.byteCount(of: $1) })
+        for entry in entries { EntryPayload.append(entry, to: &buffer) }
+        var start = 0
         for entry in entries {
-            records.append(
-                .entry(index: entry.index.rawValue, term: entry.term.rawValue, payload: EntryPayload.encode(entry)[...])
-            )
+            let end = start + EntryPayload.byteCount(of: entry)
+            records.append(.entry(index: entry.index.rawValue, term: entry.term.rawValue, payload: buffer[start..<end]))
+            start = end
         }
-        return records
     }
 }
 
@@ -253,10 +261,15 @@ extension LogRecord {
 enum EntryPayload {
     static func encode(_ entry: Entry) -> [UInt8] {
         var bytes: [UInt8] = []
-        bytes.reserveCapacity(entry.data.count + 1)
+        append(entry, to: &bytes)
+        return bytes
+    }
+
+    static func byteCount(of entry: Entry) -> Int { entry.data.count + 1 }
+
+    static func append(_ entry: Entry, to bytes: inout [UInt8]) {
         bytes.append(entry.kind.rawValue)
         bytes.append(contentsOf: entry.data)
-        return bytes
     }
 
     /// Nil if the kind is not one that this version knows.

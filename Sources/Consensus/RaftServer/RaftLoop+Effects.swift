@@ -8,7 +8,9 @@ extension RaftLoop {
 
     private func execute(_ effect: Effect) {
         switch effect {
-        case .send(let message): ports.send(message.encoded(), .raft, message.to)
+        case .send(let message):
+            message.encode(into: &messageBuffer)
+            ports.send(messageBuffer, .raft, message.to)
         case .persist(let write):
             noteClusterTime(of: write.entries)
             batching.wrote(entries: write.entries.count, at: MonotonicTime.now)

@@ -102,6 +102,8 @@ final class RaftLoop {
     var gatheringStart: MonotonicTime?
     var lastArrival = MonotonicTime(microseconds: 0)
     var batching = LoadBatching()
+    /// Reused for every outgoing message, which the transport copies.
+    var messageBuffer: [UInt8] = []
 
     private let haltAtStart: StateMachineHalt?
     let origin: MonotonicTime

@@ -41,6 +41,8 @@ final class OutboundQueue: Sendable {
         var chunks: [ByteBuffer] = []
         /// Whether the last chunk is ours to append to.
         var lastIsShared = false
+        /// The first chunk of the last batch. Its storage is reused if the channel has released it.
+        var spare: ByteBuffer?
         var queued = Size()
         var written = Size()
         var wakePending = false
@@ -120,7 +122,9 @@ final class OutboundQueue: Sendable {
         if !hasChunk {
             // A second chunk means a burst: it gets its full size at once instead of growing to it.
             let capacity = state.chunks.isEmpty ? bytes : max(bytes, limits.coalescedBytes)
-            state.chunks.append(ByteBufferAllocator().buffer(capacity: capacity))
+            state.spare?.clear(minimumCapacity: capacity)
+            state.chunks.append(state.spare ?? ByteBufferAllocator().buffer(capacity: capacity))
+            state.spare = nil
             state.lastIsShared = false
         }
         let last = state.chunks.count - 1
@@ -174,6 +178,7 @@ final class OutboundQueue: Sendable {
             guard state.queued.frames > 0 else { return nil }
             let size = state.queued
             let batch = Batch(chunks: state.chunks, receipt: Receipt(size: size, opening: state.opening))
+            if let first = batch.chunks.first, first.capacity <= 2 * limits.coalescedBytes { state.spare = first }
             state.chunks = []
             state.lastIsShared = false
             state.written.bytes += size.bytes
