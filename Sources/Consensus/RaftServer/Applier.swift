@@ -34,7 +34,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
                 callbacks: callbacks)
             crashes.watchThisThread()
             while let batch = requests.take(until: nil) {
-                for request in batch {
+                for request in Self.merged(batch) {
                     guard worker.run(request) else { return }
                 }
             }
@@ -42,8 +42,31 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
         }
     }
 
-    func post(_ request: Request) {
-        requests.post(request)
+    /// The request may wait until the next `flush`.
+    func enqueue(_ request: Request) {
+        requests.postQuietly(request)
+    }
+
+    func flush() {
+        requests.wake()
+    }
+
+    /// Joins consecutive runs of entries, because the state machine publishes its state once per run.
+    private static func merged(_ requests: [Request]) -> [Request] {
+        guard requests.count > 1 else { return requests }
+        var merged: [Request] = []
+        var run: [Entry] = []
+        for request in requests {
+            switch request {
+            case .apply(let entries): run.append(contentsOf: entries)
+            case .install:
+                if !run.isEmpty { merged.append(.apply(run)) }
+                run = []
+                merged.append(request)
+            }
+        }
+        if !run.isEmpty { merged.append(.apply(run)) }
+        return merged
     }
 
     /// Applies what is queued, then ends. Blocks.
@@ -130,7 +153,8 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
             if isWriting, let written = writing.take(until: MonotonicTime(microseconds: 0))?.last {
                 isWriting = false
                 snapshotBytes = written.size
-                earlySnapshotAt = now.adding(milliseconds: max(limits.snapshotAfterMilliseconds, 100 * written.milliseconds))
+                earlySnapshotAt = now.adding(
+                    milliseconds: max(limits.snapshotAfterMilliseconds, 100 * written.milliseconds))
             }
             let isLong =
                 entriesSinceSnapshot >= limits.snapshotAfterEntries || bytesSinceSnapshot >= limits.snapshotAfterBytes

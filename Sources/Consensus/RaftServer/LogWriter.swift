@@ -56,8 +56,13 @@ final class LogWriter: Sendable {
         func take() -> DurableLog { log }
     }
 
-    func post(_ request: Request) {
-        requests.post(request)
+    /// The request may wait until the next `flush`.
+    func enqueue(_ request: Request) {
+        requests.postQuietly(request)
+    }
+
+    func flush() {
+        requests.wake()
     }
 
     /// Writes what is queued, as far as there is room, then ends. Blocks.

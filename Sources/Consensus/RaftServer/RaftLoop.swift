@@ -35,6 +35,8 @@ struct LoopPorts: Sendable {
     var links: @Sendable () -> [LinkStatus]
     var write: @Sendable (LogWriter.Request) -> Void
     var apply: @Sendable ([Entry]) -> Void
+    /// Wakes the threads behind `send`, `write` and `apply`. Called once per turn, so each gets the turn's work together.
+    var flush: @Sendable () -> Void
     /// The nodes that the cluster knows by their folders, as far as the log is applied.
     var recognized: @Sendable () -> Set<NodeID>?
     var install: @Sendable (SnapshotStore.Stored) -> Void
@@ -178,6 +180,7 @@ final class RaftLoop {
                 nextHousekeeping = now.adding(milliseconds: limits.housekeepingMilliseconds)
                 housekeeping(now)
             }
+            ports.flush()
             publishIfDue(at: now, isPaceReached: isHousekeepingDue)
         }
         answerTransfers(.timedOut)

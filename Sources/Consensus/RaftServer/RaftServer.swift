@@ -171,11 +171,20 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
         callbacks: RaftServerCallbacks
     ) -> LoopPorts {
         LoopPorts(
-            send: { transport.send($0, kind: $1, to: $2) },
+            send: { transport.write($0, kind: $1, to: $2) },
             links: { transport.links },
-            write: { writer.post($0) },
-            apply: { applier.post(.apply($0)) }, recognized: recognized,
-            install: { applier.post(.install($0)) },
+            write: { writer.enqueue($0) },
+            apply: { applier.enqueue(.apply($0)) },
+            flush: {
+                transport.flush()
+                writer.flush()
+                applier.flush()
+            },
+            recognized: recognized,
+            install: {
+                applier.enqueue(.install($0))
+                applier.flush()
+            },
             startSnapshot: { sender.start($0, stored: $1, leaderTerm: $2) },
             stopSnapshots: { sender.stopAll() },
             snapshotReceipt: { sender.received($1, by: $0) },

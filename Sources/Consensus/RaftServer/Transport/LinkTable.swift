@@ -16,6 +16,11 @@ final class LinkDirectory: Sendable {
     func inbound(of node: NodeID) -> InboundWindow? { windows.withLock { $0[node] } }
     func setInbound(_ window: InboundWindow?, of node: NodeID) { windows.withLock { $0[node] = window } }
 
+    func flush() {
+        let current = links.withLock { $0 }
+        for link in current.values { link.outbound.flush() }
+    }
+
     func removeAll() {
         links.withLock { $0.removeAll() }
         windows.withLock { $0.removeAll() }
@@ -85,7 +90,7 @@ final class LinkTable {
     func link(to node: NodeID) -> Link {
         if let link = links[node] { return link }
         let table = NIOLoopBound(self, eventLoop: loop)
-        let wake: @Sendable () -> Void = { table.eventLoop.execute { table.value.drain(node) } }
+        let wake: @Sendable () -> Void = { table.eventLoop.execute { table.value.drainAll() } }
         let outbound = OutboundQueue(limits: limits, withChecksum: security == nil, wake: wake)
         let inbound = InboundWindow(limitBytes: limits.inboundBytes) {
             table.eventLoop.execute { table.value.resumeReading(node) }
@@ -101,6 +106,12 @@ final class LinkTable {
         links[link.node] = nil
         directory.set(nil, for: link.node)
         directory.setInbound(nil, of: link.node)
+    }
+
+    /// A leader writes to all its links together, so one wake-up serves them all.
+    private func drainAll() {
+        let nodes = links.keys
+        for node in nodes { drain(node) }
     }
 
     func drain(_ node: NodeID, always: Bool = false) {

@@ -54,6 +54,9 @@ final class OutboundQueue: Sendable {
     private let withChecksum: Bool
     private let wake: @Sendable () -> Void
     private let state = Mutex(State())
+    /// Held during `wake`, so that nobody wakes a thread that may have ended once `close` has returned. The woken thread
+    /// needs the lock of `state` at once, and would go back to sleep if that one were held.
+    private let mayWake = Mutex(false)
 
     /// - Parameter wake: makes the transport's thread take the queue soon. Called on the sender's thread; must not come
     ///   back here at once.
@@ -66,10 +69,28 @@ final class OutboundQueue: Sendable {
     // MARK: Any thread
 
     func send(_ payload: [UInt8], kind: FrameKind, priority: PeerTransport.Priority) -> PeerTransport.SendOutcome {
-        payload.withUnsafeBytes { enqueue($0, uncopied: nil, kind: kind, priority: priority) }
+        defer { flush() }
+        return payload.withUnsafeBytes { enqueue($0, uncopied: nil, kind: kind, priority: priority) }
+    }
+
+    /// Queues a frame that may wait until the next `flush`.
+    func write(_ payload: [UInt8], kind: FrameKind) {
+        _ = payload.withUnsafeBytes { enqueue($0, uncopied: nil, kind: kind, priority: .ordinary) }
+    }
+
+    /// Wakes the transport's thread if frames are queued and it has not been woken for them.
+    func flush() {
+        let isNeeded = state.withLock { state in
+            guard state.queued.frames > 0, !state.wakePending else { return false }
+            state.wakePending = true
+            return true
+        }
+        guard isNeeded else { return }
+        mayWake.withLock { if $0 { wake() } }
     }
 
     func send(_ payload: ByteBuffer, kind: FrameKind, priority: PeerTransport.Priority) -> PeerTransport.SendOutcome {
+        defer { flush() }
         let uncopied = payload.readableBytes >= limits.uncopiedBytes ? payload : nil
         return payload.withUnsafeReadableBytes { enqueue($0, uncopied: uncopied, kind: kind, priority: priority) }
     }
@@ -88,9 +109,6 @@ final class OutboundQueue: Sendable {
             state.queued.frames += 1
             state.queued.bytes += FrameHeader.byteCount + payload.count
             if isBulk { state.queued.bulkBytes += FrameHeader.byteCount + payload.count }
-            // Under the lock: once `close` has returned nobody wakes a thread that may have ended.
-            if !state.wakePending { wake() }
-            state.wakePending = true
             return .queued
         }
     }
@@ -149,6 +167,7 @@ final class OutboundQueue: Sendable {
 
     /// The link is up: frames are taken from now on.
     func open() {
+        mayWake.withLock { $0 = true }
         state.withLock { state in
             precondition(!state.isOpen, "a link is closed before it is opened again")
             state.isOpen = true
@@ -160,6 +179,7 @@ final class OutboundQueue: Sendable {
 
     /// The link is down: what waits is lost and counted.
     func close() {
+        mayWake.withLock { $0 = false }
         state.withLock { state in
             state.isOpen = false
             state.counters.framesDropped += UInt64(state.queued.frames)

@@ -103,6 +103,14 @@ public final class PeerTransport: Sendable {
         return directory[node]?.outbound.send(payload, kind: kind, priority: priority) ?? .linkDown
     }
 
+    /// Like `send`, but the frame may wait until the next `flush`, so that several share one write to the kernel.
+    func write(_ payload: [UInt8], kind: FrameKind, to node: NodeID) {
+        precondition(kind.isApplication, "the transport's own kinds are not sent by its user")
+        directory[node]?.outbound.write(payload, kind: kind)
+    }
+
+    func flush() { directory.flush() }
+
     /// A frame with so many bytes of payload, or several together, that were `held` are not any more. Any thread.
     public func release(_ bytes: Int, of node: NodeID) {
         directory.inbound(of: node)?.release(bytes)
