@@ -29,11 +29,14 @@ enum ForwardedProposals {
         return bytes
     }
 
+    /// How many proposals the frame announces, or nil if it is too short to say.
+    static func count(in bytes: [UInt8]) -> Int? {
+        bytes.count >= 4 ? Int(bytes[...].littleEndian(at: 0) as UInt32) : nil
+    }
+
     /// The ranges of the proposals within the frame, or nil if it is malformed.
     static func ranges(in bytes: [UInt8]) -> [Range<Int>]? {
-        guard bytes.count >= 4 else { return nil }
-        let count = Int(bytes[...].littleEndian(at: 0) as UInt32)
-        guard count <= bytes.count / 4 else { return nil }
+        guard let count = Self.count(in: bytes), count <= bytes.count / 4 else { return nil }
         var ranges: [Range<Int>] = []
         ranges.reserveCapacity(count)
         var offset = 4

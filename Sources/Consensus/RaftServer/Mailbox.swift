@@ -1,5 +1,13 @@
 import Glibc
 
+/// Decides which elements end the sleep of a mailbox's owner. It is called under the mailbox's lock, and only while the
+/// owner is inside `take`, so it needs no lock of its own.
+protocol WakeFilter<Element>: AnyObject {
+    associatedtype Element
+
+    func isUrgent(_ element: Element) -> Bool
+}
+
 /// A queue into a thread that waits with a deadline. Many may post; one thread takes.
 ///
 /// It is bounded by its sources: each of them has a window of its own (bytes of a link, outstanding proposals, writes).
@@ -10,6 +18,8 @@ final class Mailbox<Element: Sendable>: @unchecked Sendable {  // Every access t
     private var isClosed = false
     /// The owner sleeps, and somebody has to wake it.
     private var isOwnerAsleep = false
+    private var filter: (any WakeFilter<Element>)?
+    private var hasUrgentElement = false
 
     init() {
         pthread_mutex_init(mutex, nil)
@@ -40,14 +50,16 @@ final class Mailbox<Element: Sendable>: @unchecked Sendable {  // Every access t
     func postQuietly(_ element: Element) -> Bool {
         pthread_mutex_lock(mutex)
         defer { pthread_mutex_unlock(mutex) }
-        if !isClosed { waiting.append(element) }
-        return !isClosed
+        guard !isClosed else { return false }
+        if filter?.isUrgent(element) ?? true { hasUrgentElement = true }
+        waiting.append(element)
+        return true
     }
 
-    /// Wakes the owner if it sleeps and there is something for it.
+    /// Wakes the owner if it sleeps and there is something urgent for it.
     func wake() {
         pthread_mutex_lock(mutex)
-        let isNeeded = isOwnerAsleep && !waiting.isEmpty
+        let isNeeded = isOwnerAsleep && hasUrgentElement
         // Once is enough: whoever posts before the owner has woken need not signal again.
         if isNeeded { isOwnerAsleep = false }
         pthread_mutex_unlock(mutex)
@@ -56,10 +68,16 @@ final class Mailbox<Element: Sendable>: @unchecked Sendable {  // Every access t
 
     /// Everything that has been posted; waits until there is something, or until `deadline` on the monotonic clock.
     /// Nil once the mailbox is closed and empty.
-    func take(until deadline: MonotonicTime?) -> [Element]? {
+    /// - Parameter filter: elements that it does not find urgent wait for an urgent one or the deadline.
+    func take(until deadline: MonotonicTime?, filter: (any WakeFilter<Element>)? = nil) -> [Element]? {
         pthread_mutex_lock(mutex)
         defer { pthread_mutex_unlock(mutex) }
-        defer { isOwnerAsleep = false }
+        self.filter = filter
+        defer {
+            self.filter = nil
+            isOwnerAsleep = false
+            hasUrgentElement = false
+        }
         while waiting.isEmpty, !isClosed {
             isOwnerAsleep = true
             guard let deadline else {

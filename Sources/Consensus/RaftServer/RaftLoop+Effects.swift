@@ -15,7 +15,9 @@ extension RaftLoop {
             noteClusterTime(of: write.entries)
             batching.wrote(entries: write.entries.count, at: MonotonicTime.now)
             ports.write(.write(write))
-        case .apply(let entries): ports.apply(entries)
+        case .apply(let entries):
+            if let last = entries.last { lastQueuedForApply = last.index }
+            ports.apply(entries)
         case .readReady(let token, let index): answerRead(token, index)
         case .readRejected(let token, _): answerRead(token, .zero)
         case .proposalsRejected(let tokens, let reason): refuse(tokens, reason)

@@ -11,7 +11,7 @@ extension RaftLoop {
         gathered.append(contentsOf: proposals)
         guard !gathered.isEmpty || !forwarded.isEmpty else { return }
         let now = MonotonicTime.now
-        if !proposals.isEmpty { lastArrival = now }
+        if !proposals.isEmpty { lastArrival = wakeFilter.lastArrival ?? now }
         if hasLostMajority, !gathered.isEmpty {
             gathered = []
             ports.failAll(.noQuorum)
@@ -36,6 +36,17 @@ extension RaftLoop {
         else { return nil }
         return min(latest, (isLeader ? lastArrival : start).adding(milliseconds: limits.batchGapMilliseconds))
     }
+
+    /// Zero unless proposals are being collected.
+    var gatheringCapacity: LoopWakeFilter.Capacity {
+        guard gatheringEnd != nil else { return LoopWakeFilter.Capacity() }
+        // A batch that is held beyond `batchProposals` waits for the disk, and only its bytes can end that wait.
+        let missing = limits.batchProposals - gatheredCount
+        return LoopWakeFilter.Capacity(
+            proposals: missing > 0 ? missing : .max, bytes: limits.gatheredBytes - gatheredBytes)
+    }
+
+    private var gatheredCount: Int { forwarded.reduce(gathered.count) { $0 + $1.proposals.count } }
 
     private var gatheredBytes: Int {
         gathered.reduce(forwarded.reduce(0) { $0 + $1.bytes.count }) { $0 + $1.count }
@@ -116,7 +127,7 @@ extension RaftLoop {
         // A node that does not lead stays silent: the sender asks again as soon as it knows who does.
         guard raft.standing.role == .leader else { return }
         forwarded.append(ForwardedFrame(peer: peer, bytes: frame, proposals: ranges))
-        lastArrival = MonotonicTime.now
+        lastArrival = wakeFilter.lastArrival ?? MonotonicTime.now
     }
 
     func refuse(_ tokens: [UInt64], _ reason: RejectionReason) {

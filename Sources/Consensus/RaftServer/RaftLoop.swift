@@ -104,6 +104,8 @@ final class RaftLoop {
     var gatheringStart: MonotonicTime?
     var lastArrival = MonotonicTime(microseconds: 0)
     var batching = LoadBatching()
+    let wakeFilter = LoopWakeFilter()
+    var lastQueuedForApply = LogIndex.zero
     /// Reused for every outgoing message, which the transport copies.
     var messageBuffer: [UInt8] = []
 
@@ -171,7 +173,7 @@ final class RaftLoop {
     func run() {
         if let haltAtStart { halt(haltAtStart) }
         publish(at: MonotonicTime.now)
-        while let events = mailbox.take(until: nextMoment) {
+        while let events = nextEvents() {
             handle(events)
             if halted == nil { step(.tick) }
             let now = MonotonicTime.now
@@ -184,6 +186,15 @@ final class RaftLoop {
             publishIfDue(at: now, isPaceReached: isHousekeepingDue)
         }
         answerTransfers(.timedOut)
+    }
+
+    private func nextEvents() -> [LoopEvent]? {
+        let isApplyQueueFull = lastQueuedForApply < min(raft.commitIndex, raft.durableIndex)
+        let isLeaderGathering = gatheringEnd != nil && raft.standing.role == .leader
+        wakeFilter.reset(
+            capacity: gatheringCapacity,
+            awaitsApply: isApplyQueueFull || isLeaderGathering || hasApplyBacklog || raft.waitsForRecognition)
+        return mailbox.take(until: nextMoment, filter: wakeFilter)
     }
 
     /// A node that takes no part any more has no timers but its housekeeping.
