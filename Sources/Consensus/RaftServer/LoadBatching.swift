@@ -14,14 +14,20 @@ struct LoadBatching {
 
     /// A write with this many entries shows concurrent proposals.
     static let concurrentEntries: Int = 6
-    /// The cores count as busy if the thread waits this many times as long as it runs.
+    /// The cores count as saturated if the thread waits this many times as long as it runs.
     static let contention: UInt64 = 2
     private static let memoryMilliseconds: UInt64 = 200
 
     private var concurrentUntil: MonotonicTime = MonotonicTime(microseconds: 0)
     private var isContended: Bool = false
+    private var hasRunQueueDelay: Bool = false
     private var last: ThreadTimes?
 
+    /// Whether proposals wait for the previous batch. That leaves the cluster with work to do, so it is enough that the
+    /// thread waits half as long as it runs.
+    func isBusy(at now: MonotonicTime) -> Bool { hasRunQueueDelay && now < concurrentUntil }
+
+    /// Whether proposals wait even if no batch is in progress. Implies `isBusy`.
     func isActive(at now: MonotonicTime) -> Bool { isContended && now < concurrentUntil }
 
     mutating func wrote(entries: Int, at now: MonotonicTime) {
@@ -34,9 +40,13 @@ struct LoadBatching {
         defer { last = times }
         guard let times, let last else {
             isContended = false
+            hasRunQueueDelay = false
             return
         }
-        isContended = times.waiting &- last.waiting > Self.contention &* (times.running &- last.running)
+        let waiting: UInt64 = times.waiting &- last.waiting
+        let running: UInt64 = times.running &- last.running
+        isContended = waiting > Self.contention &* running
+        hasRunQueueDelay = waiting > running / 2
     }
 }
 

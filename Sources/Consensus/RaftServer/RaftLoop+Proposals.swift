@@ -31,9 +31,11 @@ extension RaftLoop {
         let isLeader = raft.standing.role == .leader
         let latest = start.adding(milliseconds: limits.gatheringMilliseconds)
         if isLeader, raft.durableIndex < raft.lastLog.index { return latest }
-        guard limits.batchGapMilliseconds > 0, batching.isActive(at: now),
-            forwarded.reduce(gathered.count, { $0 + $1.proposals.count }) < limits.batchProposals
+        guard limits.batchGapMilliseconds > 0, batching.isBusy(at: now), gatheredCount < limits.batchProposals
         else { return nil }
+        if isLeader, raft.appliedIndex < raft.lastLog.index { return latest }
+        // A follower that is syncing will soon send an acknowledgement, and its proposals can share that write.
+        guard batching.isActive(at: now) || raft.durableIndex < raft.lastLog.index else { return nil }
         return min(latest, (isLeader ? lastArrival : start).adding(milliseconds: limits.batchGapMilliseconds))
     }
 

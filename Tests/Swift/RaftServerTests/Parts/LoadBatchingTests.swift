@@ -17,6 +17,18 @@ struct LoadBatchingTests {
         #expect(!batching.isActive(at: start.adding(milliseconds: 200)))
     }
 
+    @Test(
+        "less contention is enough to wait for the previous batch, but never for a single client",
+        arguments: [(entries: 6, waiting: 6, true), (6, 5, false), (1, 30, false)])
+    func previousBatch(entries: Int, waiting: Int, isBusy: Bool) {
+        let start = MonotonicTime(microseconds: 1)
+        var batching = LoadBatching()
+        batching.wrote(entries: entries, at: start)
+        batching.sample(at: start) { .init(running: 0, waiting: 0) }
+        batching.sample(at: start) { .init(running: 10, waiting: UInt64(waiting)) }
+        #expect(batching.isBusy(at: start) == isBusy)
+    }
+
     @Test("without the kernel's figures nothing waits")
     func unknown() {
         var batching = LoadBatching()
