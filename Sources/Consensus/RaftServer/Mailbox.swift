@@ -116,6 +116,11 @@ struct MonotonicTime: Comparable, Sendable {
     func adding(milliseconds: UInt64) -> MonotonicTime {
         MonotonicTime(microseconds: microseconds + milliseconds * 1000)
     }
+    /// The next multiple of the interval. Periodic timers that use it expire together and share a wake-up.
+    func nextMultiple(ofMilliseconds interval: UInt64) -> MonotonicTime {
+        let step = max(1, interval * 1000)
+        return MonotonicTime(microseconds: (microseconds / step + 1) * step)
+    }
     func milliseconds(since earlier: MonotonicTime) -> UInt64 {
         self > earlier ? (microseconds - earlier.microseconds) / 1000 : 0
     }

@@ -179,7 +179,7 @@ final class RaftLoop {
             let now = MonotonicTime.now
             let isHousekeepingDue = now >= nextHousekeeping
             if isHousekeepingDue {
-                nextHousekeeping = now.adding(milliseconds: limits.housekeepingMilliseconds)
+                nextHousekeeping = now.nextMultiple(ofMilliseconds: limits.housekeepingMilliseconds)
                 housekeeping(now)
             }
             ports.flush()

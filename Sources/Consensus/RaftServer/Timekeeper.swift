@@ -28,10 +28,15 @@ final class Timekeeper: Sendable {
                 return
             }
             var watched = threads.map { Watched(ask: $0, priority: priority) }
-            while end.take(until: MonotonicTime.now.adding(milliseconds: intervalMilliseconds)) != nil {
+            while end.take(until: Timekeeper.nextCheck(intervalMilliseconds)) != nil {
                 for place in watched.indices { watched[place].look(at: MonotonicTime.now) }
             }
         }
+    }
+
+    /// Coincides with the Raft thread's housekeeping. A late check still leaves the threads most of an interval to answer.
+    private static func nextCheck(_ interval: UInt64) -> MonotonicTime {
+        MonotonicTime.now.adding(milliseconds: interval * 4 / 5).nextMultiple(ofMilliseconds: interval)
     }
 
     /// Blocks until nothing is asked any more.

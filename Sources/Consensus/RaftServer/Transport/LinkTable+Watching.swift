@@ -8,6 +8,7 @@ extension LinkTable {
         // After a pause of our own (a stopped process, a starved thread) the peers' bytes may still wait in the kernel:
         // whether they were silent is judged at the next tick, when those have been read.
         let wasAway = now - lastTick > limits.pingInterval + limits.pingInterval + limits.pingInterval
+        let previousTick = lastTick
         lastTick = now
         for connection in Array(connections.values) {
             guard let hello = connection.established else { continue }
@@ -15,11 +16,23 @@ extension LinkTable {
                 connection.end(.handshake(.refusedHere(refusal)))
             } else if !wasAway, connection.isReading, now - connection.lastHeard > limits.silenceLimit {
                 connection.end(.timeout)
-            } else {
+            } else if needsPing(connection, of: links[hello.node], since: previousTick, now: now) {
                 pingIfUsed(connection)
             }
         }
         for link in links.values { publish(link) }
+    }
+
+    /// Traffic in both directions, such as heartbeats and their responses, already shows both sides that the link works.
+    /// The dialled connection receives only pongs, so it still needs a few within the silence limit.
+    private func needsPing(
+        _ connection: PeerConnection, of link: Link?, since previousTick: NIODeadline, now: NIODeadline
+    ) -> Bool {
+        guard let inbound = link?.accepted, inbound !== connection, connection.roundTrip.smoothed != nil,
+            connection.lastSent > previousTick, inbound.lastHeard > previousTick
+        else { return true }
+        let silence: TimeAmount = now - connection.lastHeard
+        return silence.nanoseconds >= limits.silenceLimit.nanoseconds / 8
     }
 
     /// The dialler pings; the other side learns from it that the connection lives. Who answers over an accepted

@@ -38,6 +38,8 @@ final class PeerConnection: ChannelInboundHandler {
     private var remoteAddress: SocketAddress?
     private(set) var roundTrip = RoundTrip()
     private(set) var lastHeard: NIODeadline = .now()
+    /// When application frames were last written.
+    private(set) var lastSent: NIODeadline = .distantPast
     /// Frames and bytes that came in and that the owner has not counted yet.
     private var uncounted = (frames: UInt64(0), bytes: UInt64(0))
 
@@ -120,6 +122,7 @@ final class PeerConnection: ChannelInboundHandler {
     /// Writes all that waits in `queue` in one flush, if the kernel takes bytes or `always`.
     func drain(_ queue: OutboundQueue, always: Bool = false, onBulkReady: @escaping @Sendable () -> Void) {
         guard let context, established != nil, always || isWritable, let batch = queue.take() else { return }
+        lastSent = .now()
         for chunk in batch.chunks.dropLast() { context.write(wrapOutboundOut(chunk), promise: nil) }
         guard let last = batch.chunks.last else { preconditionFailure("a batch has at least one chunk") }
         let written = context.eventLoop.makePromise(of: Void.self)
