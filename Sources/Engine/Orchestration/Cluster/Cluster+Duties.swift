@@ -8,7 +8,8 @@ import Synchronization
 // the cluster, fire timers, and declare nodes gone. Every command here is idempotent by its nature and repeated until the
 // state shows its effect, so that none of it needs a memory.
 extension Cluster {
-    func performDuties() {
+    /// - Parameter onlyIfChanged: limits the pass to timers and failure detection if its inputs are those of the last one.
+    func performDuties(onlyIfChanged: Bool = false) {
         guard let status = server.status else { return }
         if let halted = status.halted {
             tellOfDistrust(halted)
@@ -19,6 +20,15 @@ extension Cluster {
         sessionGate.expire(.now)
         contact.observe(status)
         let state = machine.state
+        let hasChanged = pace.update(
+            DutyPace.Inputs(
+                applied: state.index, standing: status.standing, membership: status.membership,
+                logTrouble: status.logTrouble, stalledThread: status.stalledThread))
+        if onlyIfChanged, !hasChanged, state.clusterID != nil {
+            guard status.standing.role == .leader else { return }
+            fireTimers(status, state)
+            return declareGone(status, state)
+        }
         if let reason = reasonToEnd(status, state) { hooks.excluded(reason) }
         if addresses.update(own: identity.node, status.membership, state) { server.setPeers(addresses.current) }
         if status.standing.role == .leader {

@@ -170,8 +170,9 @@ public final class Cluster: Sendable {
         let address = try await server.start()
         let limits = configuration.limits
         let ticksPerHashReport = max(1, limits.hashReportMilliseconds / limits.dutyMilliseconds)
+        let ticksPerFullPass = max(1, limits.idleDutyMilliseconds / limits.dutyMilliseconds)
         let isTicking = ticker.start("amas-member", intervalMilliseconds: limits.dutyMilliseconds) { [self] tick in
-            performDuties()
+            performDuties(onlyIfChanged: !tick.isMultiple(of: ticksPerFullPass))
             if tick.isMultiple(of: ticksPerHashReport) { reportHash() }
         }
         precondition(isTicking, "cannot create the thread amas-member")

@@ -38,6 +38,8 @@ public struct ClusterLimits: Sendable {
     /// A node that is further behind the last known commit is not ready.
     public var readyLagEntries: UInt64 = 10_000
     public var dutyMilliseconds: UInt64 = 25
+    /// The interval of all duties but timers and failure detection while nothing changes.
+    public var idleDutyMilliseconds: UInt64 = 100
     /// A command outside a session is proposed again if its effect has not shown after this.
     public var repeatMilliseconds: UInt64 = 300
     /// The longest wait before a node says again that it shall get no tasks.

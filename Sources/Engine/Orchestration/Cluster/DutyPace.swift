@@ -1,14 +1,33 @@
 import Raft
+import RaftServer
 import Synchronization
 
 /// Keeps duties from being proposed again before their effect can have shown.
 final class DutyPace: Sendable {
+    /// A change of these is acted on at the next tick.
+    struct Inputs: Equatable, Sendable {
+        var applied: LogIndex
+        var standing: Standing
+        var membership: Membership
+        var logTrouble: LogTrouble?
+        var stalledThread: StalledThread?
+    }
+
     private struct State {
+        var inputs: Inputs?
         var last: [Duty: (at: ContinuousClock.Instant, interval: Duration)] = [:]
         var fired: (index: LogIndex, at: ContinuousClock.Instant)?
     }
 
     private let state = Mutex(State())
+
+    /// Returns whether the inputs differ from the previous ones.
+    func update(_ inputs: Inputs) -> Bool {
+        state.withLock { state in
+            defer { state.inputs = inputs }
+            return state.inputs != inputs
+        }
+    }
 
     /// Whether an interval has passed since the last time; where the effect cannot show for long, each is twice the one before.
     /// - Parameter longest: nil for an interval that stays what it is.
