@@ -154,7 +154,7 @@ final class Applier<Machine: ReplicatedStateMachine>: Sendable {
                 isWriting = false
                 snapshotBytes = written.size
                 earlySnapshotAt = now.adding(
-                    milliseconds: max(limits.snapshotAfterMilliseconds, 100 * written.milliseconds))
+                    milliseconds: max(limits.snapshotAfterMilliseconds, 33 * written.milliseconds))
             }
             let isLong =
                 entriesSinceSnapshot >= limits.snapshotAfterEntries || bytesSinceSnapshot >= limits.snapshotAfterBytes

@@ -24,7 +24,7 @@ public struct ServerLimits: Sendable {
     /// again. A large state waits until the log has brought a quarter of its size, or writing it would cost more than it saves.
     public var snapshotAfterEntries: UInt64 = 20_000
     public var snapshotAfterBytes = 64 << 20
-    /// A tenth of those entries is enough after this long, if writing snapshots stays below 1 % of the time.
+    /// A tenth of those entries is enough after this long, if writing snapshots stays at about 3 % of the time.
     public var snapshotAfterMilliseconds: UInt64 = 30_000
     /// Kept in the log behind a snapshot, and in memory, so that a member that lags a little needs no snapshot. Whichever is
     /// less, and a tenth of it while no member lags.
