@@ -210,7 +210,7 @@ public final class Cluster: Sendable {
 
     public var identity: ServerIdentity { server.identity }
     /// The state after the last batch applied here: an immutable value, cheap to take.
-    public var state: ClusterState { _read { yield machine.state } }
+    public var state: ClusterState { machine.state }
     /// Whether the log has opened the session of this run of the node: it did so behind everything that was accepted before, so the
     /// state is no older than the start. Before that it is whatever part of the log has been applied so far, and not to be shown.
     public var hasRecovered: Bool { machine.hasRecovered }

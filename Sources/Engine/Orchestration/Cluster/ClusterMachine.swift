@@ -13,7 +13,7 @@ typealias StateOutcome = Outcome
 final class ClusterMachine: ReplicatedStateMachine {
     typealias Outcome = StateOutcome
 
-    /// A state that no longer changes. It has some fifty tables, and whoever copies it copies a reference to each.
+    /// A state that no longer changes. Readers hold the lock only to copy one reference.
     private final class Root: Sendable {
         let state: ClusterState
         init(_ state: ClusterState) { self.state = state }
@@ -32,12 +32,9 @@ final class ClusterMachine: ReplicatedStateMachine {
         self.observers = observers
     }
 
-    /// Lent, not copied, to whoever asks it one thing: `state.task(key)`.
     var state: ClusterState {
-        _read {
-            let root = published.withLock { $0 }
-            yield root.state
-        }
+        let root = published.withLock { $0 }
+        return root.state
     }
 
     private func replaceState(by state: ClusterState) {
