@@ -74,6 +74,23 @@ struct FamilyTests {
         #expect(!registry.exposition(.prometheusText).contains("\namas_age "))
     }
 
+    @Test("the stack does not grow from scrape to scrape")
+    func constantStack() {
+        let registry = MetricsRegistry()
+        let addresses = Mutex<Set<Int>>([])
+        registry.gauge(
+            "amas_age", help: "Age.",
+            sampledBy: {
+                var local = 0
+                let address = withUnsafeMutablePointer(to: &local) { Int(bitPattern: $0) }
+                addresses.withLock { _ = $0.insert(address) }
+                return 1
+            })
+        for _ in 0..<10 { _ = registry.exposition(.prometheusText) }
+        let depths = addresses.withLock { $0.count }
+        #expect(depths == 1)
+    }
+
     @Test("an info may change what it says")
     func changingInfo() {
         let registry = MetricsRegistry()

@@ -58,10 +58,15 @@ extension MetricsRegistry {
 }
 
 final class SampledFamily: RegisteredFamily {
+    /// A function that is directly in a `Mutex` gets two more thunks with every access, until the stack overflows.
+    private struct Source: Sendable {
+        let sample: @Sendable () -> [MetricSample]
+    }
+
     let description: FamilyDescription
     private let labelValueBytes: Int
     private let overflowed: Counter?
-    private let source = Mutex<@Sendable () -> [MetricSample]>({ [] })
+    private let source = Mutex(Source { [] })
 
     init(_ description: FamilyDescription, labelValueBytes: Int, overflowed: Counter?) {
         self.description = description
@@ -70,13 +75,13 @@ final class SampledFamily: RegisteredFamily {
     }
 
     func replaceSource(with source: @escaping @Sendable () -> [MetricSample]) {
-        self.source.withLock { $0 = source }
+        self.source.withLock { $0 = Source(sample: source) }
     }
 
     /// Samples with one set of labels are reduced to the first, and those past the limit are left out and counted:
     /// added up under `other`, as updates are, gauges would mean nothing.
     func snapshot() -> FamilySnapshot {
-        let sample = source.withLock { $0 }
+        let sample = source.withLock { $0 }.sample
         var series: [[String]: Double] = [:]
         for sample in sample() {
             let labelValues = sample.labelValues.map { $0.cut(toBytes: labelValueBytes) }
