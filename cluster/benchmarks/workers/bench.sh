@@ -1,4 +1,4 @@
-# Latency and throughput of a Python function with three checkpoints, compared with Temporal.
+# Latency and throughput of a Python function with three checkpoints, compared with DBOS and Temporal.
 . "$project/cluster/lib/conda.sh"
 
 products="amas"
@@ -8,6 +8,6 @@ accepted_flags="--amas"
 measure() {
   command -v micromamba >/dev/null || fail "Temporal's server comes from conda-forge; install micromamba"
   install_conda temporalio-cli=1.7.0
-  install_python temporal --constraint "$benchmarks/workers/constraints.txt" temporalio
+  install_python workers --constraint "$benchmarks/workers/constraints.txt" dbos temporalio
   run_python workers/measure_workers.py "$amas" "$conda/temporalio-cli/bin/temporal" --port "$port" --seconds "$seconds" --rounds "$rounds"
 }

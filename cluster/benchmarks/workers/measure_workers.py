@@ -1,6 +1,7 @@
-"""Runs a three-step Python function on AMAS and on Temporal's development server, in turns."""
+"""Runs a three-step Python function on AMAS, on DBOS and on Temporal's development server, in turns."""
 
 import contextlib
+import importlib.metadata
 import json
 import os
 import re
@@ -14,12 +15,13 @@ from pathlib import Path
 
 from harness import Cluster, eventually, log, print_figure, running_cluster, send
 from options import arguments
-from workload import QUEUE, SLOTS
+from workload import LONG_STEPS, QUEUE, SLOTS
 
 HERE: Path = Path(__file__).parent
 # By the suffix of their figures: the script and the agent or workflow.
 SIDES: dict[str, tuple[str, str]] = {
     "ours": ("with_amas.py", "three_steps"),
+    "_dbos": ("with_dbos.py", "three_steps"),
     "": ("with_temporal.py", "Activities"),
     "_local_activities": ("with_temporal.py", "LocalActivities"),
 }
@@ -79,9 +81,10 @@ def follower_url(cluster: Cluster) -> str:
     return f"http://127.0.0.1:{cluster.port + (2 if cluster.api('GET', '/cluster')['leader'] == 'node1' else 1)}"
 
 
-def load(side: str, clients: int, seconds: float, environment: dict[str, str]) -> tuple[float, list[float]]:
+def load(
+    script: str, name: str, clients: int, seconds: float, environment: dict[str, str]
+) -> tuple[float, list[float]]:
     """Returns the tasks per second, and the latencies in milliseconds."""
-    script, name = SIDES[side]
     command = [sys.executable, "-B", str(HERE / script), "load", name, str(clients), str(seconds)]
     result = json.loads(subprocess.check_output(command, env=environment, timeout=seconds + 120))
     return len(result["latencies"]) / result["seconds"], sorted(1000 * latency for latency in result["latencies"])
@@ -90,22 +93,29 @@ def load(side: str, clients: int, seconds: float, environment: dict[str, str]) -
 def measure(seconds: int, rounds: int, environment: dict[str, str]) -> dict[str, dict[str, list[float]]]:
     figures: dict[str, dict[str, list[float]]] = defaultdict(lambda: defaultdict(list))
     for side in SIDES:
-        load(side, SLOTS, min(seconds, 2), environment)
+        load(*SIDES[side], SLOTS, min(seconds, 2), environment)
     for number in range(rounds):
         log(f"▸ round {number + 1} of {rounds}")
         for side in SIDES:
             time.sleep(SETTLE_SECONDS)
-            latencies = load(side, 1, seconds, environment)[1]
+            latencies = load(*SIDES[side], 1, seconds, environment)[1]
             for rank in 50, 99:
                 figures[f"latency_p{rank}"][side].append(latencies[len(latencies) * rank // 100])
-            figures[f"throughput_{SLOTS}"][side].append(load(side, SLOTS, seconds, environment)[0])
+            figures[f"throughput_{SLOTS}"][side].append(load(*SIDES[side], SLOTS, seconds, environment)[0])
+            if side in ("ours", "_dbos"):
+                latencies = load(SIDES[side][0], "many_steps", 1, seconds, environment)[1]
+                figures[f"latency_{LONG_STEPS}_checkpoints"][side].append(statistics.median(latencies))
     return figures
 
 
 def report(figures: dict[str, dict[str, list[float]]], version: str) -> None:
-    peer_name = f"Temporal {version} development server (one process on SQLite)"
+    dbos = f"DBOS {importlib.metadata.version('dbos')} (in-process, on one PostgreSQL)"
+    temporal = f"Temporal {version} development server (one process on SQLite)"
     for suffix in list(SIDES)[1:]:
+        peer_name = dbos if suffix == "_dbos" else temporal
         for name, sides in figures.items():
+            if suffix not in sides:
+                continue
             ours, peer = statistics.median(sides["ours"]), statistics.median(sides[suffix])
             is_latency = name.startswith("latency")
             unit = "ms" if is_latency else "tasks/s"
@@ -125,6 +135,7 @@ def main() -> None:
             "AMAS_URL": follower_url(cluster),
             "AMAS_TOKEN": cluster.key,
             "TEMPORAL_ADDRESS": f"127.0.0.1:{temporal_port}",
+            "PEER_DATABASE": cluster.variables["AMAS_PG"],
             "no_proxy": "127.0.0.1",
         }
         for script in "with_amas.py", "with_temporal.py":

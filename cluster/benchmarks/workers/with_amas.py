@@ -1,12 +1,9 @@
 """The AMAS side. usage: with_amas.py worker | with_amas.py load AGENT CLIENTS SECONDS"""
 
-import json
 import sys
-import time
-from concurrent.futures import ThreadPoolExecutor
 
 import amas
-from workload import QUEUE, SLOTS, STEPS, check, increment
+from workload import LONG_STEPS, QUEUE, SLOTS, STEPS, increment, load, long_result, page
 
 
 def three_steps(ctx: amas.Context) -> int:
@@ -16,23 +13,15 @@ def three_steps(ctx: amas.Context) -> int:
     return number
 
 
-def load(agent: str, clients: int, seconds: float) -> None:
-    def repeat(number: int) -> list[float]:
-        latencies = []
-        while (sent := time.perf_counter()) < start + seconds:
-            check(number, client.run(agent, {"number": number}).data)
-            latencies.append(time.perf_counter() - sent)
-        return latencies
-
-    with amas.Client() as client, ThreadPoolExecutor(clients) as pool:
-        start = time.perf_counter()
-        latencies = [latency for own in pool.map(repeat, range(clients)) for latency in own]
-        print(json.dumps({"seconds": time.perf_counter() - start, "latencies": latencies}))
+def many_steps(ctx: amas.Context) -> int:
+    return long_result(ctx.parameters["number"], [ctx.step("page", page, index) for index in range(LONG_STEPS)])
 
 
 if sys.argv[1] == "worker":
     worker = amas.Worker(QUEUE, slots=SLOTS)
     worker.agent(three_steps)
+    worker.agent(many_steps)
     worker.run()
 else:
-    load(sys.argv[2], int(sys.argv[3]), float(sys.argv[4]))
+    with amas.Client() as client:
+        load(lambda number: client.run(sys.argv[2], {"number": number}).data, int(sys.argv[3]), float(sys.argv[4]))
