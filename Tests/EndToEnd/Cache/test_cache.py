@@ -9,7 +9,7 @@ from pathlib import Path
 
 import pytest
 from harness import Cluster, eventually, free_port_range, running_cluster
-from harness.archive import Connection, Reply, archive_early, await_archived, await_redis, connections
+from harness.archive import TASK, Connection, Reply, archive_early, await_archived, await_redis, connections
 from mock_provider import running_provider
 from redis_server import RedisServer
 from workload import DELETED, UNSEEN, Task, Workload, revision_of
@@ -68,6 +68,27 @@ class ClusterTests(unittest.TestCase):
         name = f"user-{uuid.uuid4().hex[:8]}"
         self.cluster.create_user(name, role)
         return name, {"Authorization": f"Bearer {self.cluster.token(name)}"}
+
+    def test_a_minimal_response_omits_only_duplicates(self) -> None:
+        node = self.nodes[0]
+        prefer = {"Prefer": "return=minimal"}
+        two_steps = {"plan": {"steps": [{"id": name, "agent": "code_analysis"} for name in "ab"]}}
+        for body, kept in (TASK, []), (TASK | two_steps, ["a", "b"]):
+            created = node.send("POST", "/api/v1/tasks", body, {"Prefer": "wait=30, return=minimal"})
+            self.assertEqual(created.headers["preference-applied"], "return=minimal, wait=30")
+            task_id = created.json["task_id"]
+            await_archived(self.cluster, self.nodes, task_id)
+            full, minimal = node.read_task(task_id), node.read_task(task_id, prefer)
+            expected = full.json
+            self.assertEqual(expected.pop("output"), expected["result"]["output"])
+            self.assertTrue(expected["agent_results"])
+            expected["agent_results"] = {name: expected["agent_results"][name] for name in kept}
+            self.assertEqual(created.json, expected)
+            self.assertEqual(minimal.json, expected)
+            self.assertEqual(minimal.headers["preference-applied"], "return=minimal")
+            known = {"If-None-Match": minimal.headers["etag"]}
+            self.assertEqual(node.read_task(task_id, known | prefer).status, 304)
+            self.assertEqual(node.read_task(task_id, known).status, 200)
 
     def test_permissions_are_checked_on_a_hit(self) -> None:
         [task_id] = self.archived_tasks(1)

@@ -298,7 +298,12 @@ export interface Schemas {
       "value"?: unknown;
       "value_bytes"?: number;
     }>;
+    "more_parts"?: boolean;
     "next_cursor": string | null;
+    "parts"?: Array<{
+      "name": string;
+      "note": string;
+    }>;
     "rejections": Record<string, {
       "details": Record<string, unknown>;
       "reason": string;
@@ -1726,7 +1731,7 @@ export interface Schemas {
         "output": number;
       };
     };
-    "output": string | null;
+    "output"?: string | null;
     "parameters": Record<string, unknown>;
     "parent_id": string | null;
     "prediction": Schemas["Prediction"] | null;
@@ -1962,6 +1967,7 @@ export interface Schemas {
   "WorkCursor": {
     "cursor"?: string;
     "lease": string;
+    "parts_from"?: number;
   };
   "WorkEmit": {
     "writes": Array<{
@@ -1969,6 +1975,7 @@ export interface Schemas {
       "index": number;
       "lease": string;
       "more"?: boolean;
+      "note"?: string;
       "part": string;
       "values": Array<unknown>;
       "version"?: number;
