@@ -60,8 +60,8 @@ final class WebSocketUpgrade: ChannelDuplexHandler, RemovableChannelHandler {
         guard !isIdentifying else { return context.close(promise: nil) }
         switch unwrapInboundIn(data) {
         case .head(let head):
-            let origin = Origin(of: head, peer: context.remoteAddress, behind: proxies)
             if outstanding == 0, gate.isSocketPath(head) {
+                let origin = Origin(of: head, peer: context.remoteAddress, behind: proxies)
                 switch gate.admit(head, from: origin) {
                 case .applicant(let applicant):
                     admitted = Handshake(head: head, origin: origin, applicant: applicant)

@@ -86,7 +86,7 @@ enum ProviderMetrics {
             for event in batch.applied.lazy.filter({ !$0.isDuplicate }).flatMap(\.events)
             where event.kind == .breakerChanged {
                 let change = event.record.provider
-                guard change.stateCode != change.previousStateCode, cluster?.status?.isLeader == true,
+                guard change.stateCode != change.previousStateCode, cluster?.leads == true,
                     let state = BreakerState(rawValue: UInt8(truncatingIfNeeded: change.stateCode.rawValue))
                 else { continue }
                 transitions.with(change.providerID, state.name).increment()

@@ -45,7 +45,7 @@ struct TaskMetrics: Sendable {
                 switch change {
                 case .assigned(_, let mine) where mine.node == node && mine.boot == boot:
                     assignments.with("assigned").increment()
-                case .released where cluster?.status?.isLeader == true: assignments.with("released").increment()
+                case .released where cluster?.leads == true: assignments.with("released").increment()
                 case .assigned, .released, .cancelRequested: break
                 }
             }
@@ -53,7 +53,7 @@ struct TaskMetrics: Sendable {
                 guard let status = Self.status(of: event.kind) else { continue }
                 let isMine =
                     event.record.nodeID == 0
-                    ? cluster?.status?.isLeader == true : NodeID(event.record.nodeID) == node
+                    ? cluster?.leads == true : NodeID(event.record.nodeID) == node
                 guard isMine else { continue }
                 executions.with(status).increment()
                 duration.with(status).observe(

@@ -52,7 +52,7 @@ public enum SafeMarkdown {
         let lines = markdown.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
         return ModelMarkdown.harmless(
             lines.map { line in
-                String(String.UnicodeScalarView(line.unicodeScalars.filter { !isControl($0) || $0 == "\t" }))
+                String(String.UnicodeScalarView(line.unicodeScalars.lazy.filter { !isControl($0) || $0 == "\t" }))
             })
     }
 
