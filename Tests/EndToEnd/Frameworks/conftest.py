@@ -75,9 +75,9 @@ def start(model):
     """Starts a task without a cluster. By default it loses its lease after every checkpoint."""
     with contextlib.ExitStack() as stack:
 
-        def submit(function, interrupt=True):
+        def submit(function, interrupt=True, **definition):
             environment = stack.enter_context(Environment(interrupt=interrupt, models_url=model.url, timeout=TIMEOUT))
-            environment.add(function, "agent")
+            environment.add(function, "agent", **definition)
             return environment.submit("agent")
 
         yield submit

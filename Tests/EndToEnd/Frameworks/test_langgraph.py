@@ -249,3 +249,29 @@ def test_a_replay_keeps_the_types_of_mappings(start):
         return [[each["a"], each["missing"]] for each in lines]
 
     assert start(function).result() == [[2, 0], [[1], []]]
+
+
+@pytest.mark.parametrize("method", ["stream", "astream", "stream_events", "astream_events"])
+def test_a_direct_stream_of_a_model_is_refused_unless_it_is_stored(start, method):
+    chat = gateway_model()
+
+    async def read_async():
+        if method == "astream_events":
+            return await (await chat.astream_events(script(), version="v3")).text
+        return "".join([chunk.text async for chunk in chat.astream(script())])
+
+    def read(*_):
+        if method == "stream":
+            return "".join(chunk.text for chunk in chat.stream(script()))
+        if method == "stream_events":
+            return str(chat.stream_events(script(), version="v3").text)
+        return asyncio.run(read_async())
+
+    def in_node(ctx):
+        return chain(Log, lambda _: {"lines": [read()]}).invoke({"lines": []})["lines"][0]
+
+    for function in read, in_node:
+        assert "a direct stream of ChatOpenAI is not durable" in start(function).error
+    expected = start(lambda ctx: chat.invoke(script()).text).result()
+    assert start(lambda ctx: ctx.step("read", lambda: read(ctx))).result() == expected
+    assert start(in_node, replay_model_calls=True).result() == expected

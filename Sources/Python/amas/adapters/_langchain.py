@@ -16,10 +16,12 @@ from langgraph.config import get_config
 from langgraph.errors import ParentCommand
 from langgraph.types import Command
 
-from ._runs import Unit, digest, label
+from ..context import current
+from ._runs import Unit, digest, label, refuse
 from ._shared_state import unchanged
 
 Original = Callable[..., Any]
+MODEL_CALL: str = "model"
 # In a node's configuration: the list of what its models have streamed.
 RESPONSES_KEY: str = "__amas_responses"
 # An attribute of the errors that tools have raised.
@@ -46,9 +48,34 @@ async def generate_async(*args: Any, **kwargs: Any) -> Any:
     return result
 
 
+def stream(original: Original, model: Any, /, *args: object, **kwargs: object) -> Any:
+    # A model that cannot stream calls `invoke`.
+    if model._should_stream(async_api=original.__name__ == "astream", stream=True):
+        _check_direct_stream(model)
+    return original(model, *args, **kwargs)
+
+
+def stream_events(original: Original, model: Any, /, *args: object, **kwargs: object) -> Any:
+    _check_direct_stream(model)
+    return original(model, *args, **kwargs)
+
+
+def _check_direct_stream(model: object) -> None:
+    """It is durable inside the agent's own checkpoint or another model's `invoke`, or if the cluster stores it."""
+    attempt = current()._attempt
+    if isinstance(model, _StoredModel) or attempt.lease.job["replay_model_calls"]:
+        return
+    call = attempt.branch().level.call
+    if not call or (isinstance(getattr(call.function, "__self__", None), Unit) and call.options.name != MODEL_CALL):
+        refuse(
+            f"a direct stream of {type(model).__name__} is not durable; call invoke(), whose tokens the graph streams, "
+            "or read the stream inside ctx.step, or use gateway_model() with replay_model_calls=True"
+        )
+
+
 def _model_call(original: Original, model: object, messages: list[Any], /, *args: object, **kwargs: object) -> Unit:
     contents = [message.content for message in messages]
-    return Unit("model", lambda: original(model, messages, *args, **kwargs), digest(contents))
+    return Unit(MODEL_CALL, lambda: original(model, messages, *args, **kwargs), digest(contents))
 
 
 def _note_response(result: Any, callbacks: Any) -> Any:

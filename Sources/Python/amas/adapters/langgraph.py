@@ -43,7 +43,9 @@ from ._langchain import (
     raise_command,
     run_tool,
     run_tool_async,
+    stream,
     stream_again,
+    stream_events,
 )
 from ._langgraph_interrupts import answering
 from ._runs import Run, Unit, digest, label, refuse, wrap
@@ -85,6 +87,10 @@ def _wrap_framework() -> None:
     wrap(BaseTool, "arun", run_tool_async)
     wrap(BaseChatModel, "_generate_with_cache", generate)
     wrap(BaseChatModel, "_agenerate_with_cache", generate_async)
+    wrap(BaseChatModel, "stream", stream)
+    wrap(BaseChatModel, "astream", stream)
+    wrap(BaseChatModel, "_chat_model_stream_v3", stream_events)
+    wrap(BaseChatModel, "_achat_model_stream_v3", stream_events)
     wrap(InMemoryStore, "_apply_put_ops", _write_to_memory)
 
 
