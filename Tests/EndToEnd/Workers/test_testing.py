@@ -121,3 +121,25 @@ def test_interruptions_repeat_only_the_code_outside_of_checkpoints():
         run = env.submit("agent")
         assert run.result() == inside == list(run.checkpoints.values())
         assert (run.attempts, run.emitted) == (5, ["start", *inside])
+
+
+@pytest.mark.parametrize("returns_its_change", [False, True])
+def test_an_interruption_at_the_end_compares_with_an_uninterrupted_run(returns_its_change):
+    def agent(ctx):
+        drawn = []
+        if returns_its_change:
+            drawn.append(ctx.step("draw", lambda: uuid.uuid4().hex))
+        else:
+            ctx.step("draw", lambda: drawn.append(uuid.uuid4().hex))
+        ctx.receive("go")
+        ctx.delay(DAY)
+        return drawn
+
+    with Environment(agent, interrupt="end") as env:
+        run = env.submit("agent")
+        run.send("go", None)
+        if returns_its_change:
+            assert (run.result(), run.attempts) == ([run.checkpoints["draw"]], 2)
+        else:
+            with pytest.raises(ReplayError, match=r"it returned \[\], but its earlier run"):
+                run.result()

@@ -6,7 +6,7 @@ import threading
 import time
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
-from typing import Any
+from typing import Any, Literal
 
 from .._attempt import Attempt
 from ..client import Task, TaskFailed
@@ -35,27 +35,32 @@ class Environment:
     """Runs the given functions, and the agents of the given workers. Use it in a `with` statement.
 
     Every action returns when all tasks have finished or wait, or raises `TimeoutError` after `timeout` real seconds.
-    With `interrupt`, each agent loses its lease after every checkpoint and before its result.
+    With `interrupt`, each agent loses its lease after every checkpoint and before its result. With "end", it loses
+    it only before its result, so that the replay is compared with an uninterrupted run.
     `models_url` is a server of your own that gets the calls to `ctx.base_url` under /v1.
     """
 
     def __init__(
         self,
         *agents: Worker | Callable[[Context], object],
-        interrupt: bool = False,
+        interrupt: bool | Literal["end"] = False,
         approve_all: bool = False,
         timeout: float = 60,
         models_url: str = NO_MODELS_URL,
     ) -> None:
+        if interrupt not in (False, True, "end"):
+            raise ValueError(f"interrupt is {interrupt!r}; it must be False, True or 'end'")
         self._cluster: MemoryCluster = MemoryCluster(approve_all)
         self._started_at: float = self._cluster.now
         self._timeout: float = timeout
-        self._worker: Worker = Worker("test", grace_seconds=0, idle_seconds=0)
+        self._worker: Worker = Worker("test", grace_seconds=0, idle_seconds=math.inf if interrupt == "end" else 0)
         self._thread: threading.Thread = threading.Thread(target=self._worker.run, name="amas-test", daemon=True)
         self._problems: list[str] = []
         transport = MemoryTransport(self._cluster, models_url)
         if interrupt:
-            transport = InterruptingTransport(self._cluster, models_url, self._worker._runner.attempts)
+            transport = InterruptingTransport(
+                self._cluster, models_url, self._worker._runner.attempts, interrupt == "end"
+            )
             self._problems = transport.problems
         self._worker._connect = lambda: transport
         for agent in agents:
@@ -151,7 +156,7 @@ class Environment:
 
 
 def _parked_names(attempt: Attempt) -> list[str]:
-    """The waits of an agent that stays in memory without a slot, because of a background task."""
+    """The waits of an agent that stays in memory without a slot."""
     with attempt.lease.lock:
         if not attempt.context or attempt.slots.is_held_by(attempt.lease):
             return []

@@ -12,15 +12,18 @@ SHOWN_CHARACTERS: int = 500
 
 
 class InterruptingTransport(MemoryTransport):
-    def __init__(self, cluster: MemoryCluster, models_url: str, attempts: Callable[[], list[Attempt]]) -> None:
+    def __init__(
+        self, cluster: MemoryCluster, models_url: str, attempts: Callable[[], list[Attempt]], only_at_end: bool
+    ) -> None:
         super().__init__(cluster, models_url)
         self.problems: list[str] = []
+        self._only_at_end: bool = only_at_end
         self._attempts: Callable[[], list[Attempt]] = attempts
         self._results: dict[MemoryTask, object] = {}
 
     def store(self, task: MemoryTask, request: Json, content: Json) -> None:
         super().store(task, request, content)
-        if "pending" not in content:
+        if "pending" not in content and not self._only_at_end:
             self._interrupt(task, self._skipped(task, f"it stored {request['name']!r}", is_final=False))
 
     def complete(self, task: MemoryTask, request: Json) -> None:
@@ -37,7 +40,8 @@ class InterruptingTransport(MemoryTransport):
     def _interrupt(self, task: MemoryTask, problem: str | None) -> None:
         """Raises the error that a worker gets for a lost lease."""
         if problem:
-            self.problems.append(f"the replay of {task.agent} differs: {problem}. Put what varies into a checkpoint.")
+            advice = "Put what varies into a checkpoint, and let a checkpoint return what it changes."
+            self.problems.append(f"the replay of {task.agent} differs: {problem}. {advice}")
             self.cluster.finish(task, "failed", self.problems[-1])
         else:
             self.cluster.expire(task.lease)
