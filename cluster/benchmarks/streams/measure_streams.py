@@ -1,6 +1,7 @@
 """One Python worker emits to many streams through a follower. Each stream has an SSE reader on one of the nodes."""
 
 import asyncio
+import math
 import multiprocessing
 import re
 import selectors
@@ -24,6 +25,16 @@ def work(url: str, key: str, streams: int, seconds: int) -> None:
     worker = amas.Worker("streams", url=url, token=key, slots=streams)
     arrived = []
     all_arrived = asyncio.Event()
+    timers: dict[int, asyncio.Future[None]] = {}
+
+    def timer(moment: float) -> asyncio.Future[None]:
+        """Streams share a timer per millisecond, the loop's resolution. One per item costs more than emitting it."""
+        due = math.ceil(moment * 1_000)
+        if due not in timers:
+            loop = asyncio.get_running_loop()
+            timers[due] = loop.create_future()
+            loop.call_at(due / 1_000, lambda: timers.pop(due).set_result(None))
+        return timers[due]
 
     @worker.agent("talk")
     async def talk(ctx: amas.Context) -> None:
@@ -34,7 +45,7 @@ def work(url: str, key: str, streams: int, seconds: int) -> None:
         await all_arrived.wait()
         start = time.monotonic() + phase
         for number in range((WARM_UP_SECONDS + seconds) * ITEMS_PER_SECOND):
-            await asyncio.sleep(start + number / ITEMS_PER_SECOND - time.monotonic())
+            await timer(start + number / ITEMS_PER_SECOND)
             ctx.emit(f" t{time.monotonic_ns() // 1_000}")
 
     worker.run()
