@@ -10,13 +10,13 @@ from ._activity import Activity
 from ._branches import Branch, Inside, Level, current_branch
 from ._call import Call
 from ._caught import CaughtErrors
-from ._chunks import ChunkCache
 from ._emitter import Emitter
 from ._failures import SpreadingFailures
 from ._history import History
 from ._lease import Lease
 from ._logs import LogBuffer
 from ._model_calls import ModelCalls
+from ._prefixes import PrefixCache
 from ._slots import Slots
 from .errors import Interrupted
 
@@ -38,7 +38,7 @@ class Attempt:
         self.context: Context | None = None
         self.history: History = History()
         self.caught: CaughtErrors = CaughtErrors()
-        self.chunks: ChunkCache = ChunkCache()
+        self.prefixes: PrefixCache = PrefixCache()
         self.failures: SpreadingFailures = SpreadingFailures()
         self.lines: LogBuffer = LogBuffer(lease)
         self.stream: Emitter = Emitter(self)
@@ -144,7 +144,7 @@ class Attempt:
             self.is_closed = True
             self.history = History()
             self.caught = CaughtErrors()
-            self.chunks = ChunkCache()
+            self.prefixes = PrefixCache()
             self.top.checkpoints = None
             self.context = None
             if self._timer:

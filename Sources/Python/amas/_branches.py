@@ -50,6 +50,26 @@ class Level:
         )
 
 
+class Fork:
+    """The concurrent branches that sequential code has started, with all that they start. They may share work."""
+
+    def __init__(self, origin: str) -> None:
+        self.origin: str = origin
+        self.last_origin: str = origin
+        self.branches: list[Branch] = []
+        # Those of its branches that have turned out to be sequential, and have forks of their own.
+        self.main_tasks: list[Branch] = []
+        self._finished: int = 0
+
+    @property
+    def is_running(self) -> bool:
+        count = self._finished
+        while count < len(self.branches) and self.branches[count].is_finished:
+            count += 1
+        self._finished = count
+        return count < len(self.branches)
+
+
 class Branch:
     """An asyncio task, a thread or an executor's job. Its path is the same in every replay."""
 
@@ -79,6 +99,11 @@ class Branch:
         self.place: tuple[str, str, int] | None = None
         self.last_call: Call | None = None
         self.last_child: Branch | None = None
+        # None in sequential code, which does the same work in every replay.
+        self.fork: Fork | None = None
+        self.last_fork: Fork | None = None
+        # Where sequential code has started this branch or its ancestor.
+        self.origin: str = ""
 
     def count(self, key: Hashable) -> int:
         """Numbers the calls with this key from 1."""
@@ -98,10 +123,28 @@ class Branch:
             child = Branch(self.level, self, path, _digest(self.shape + function))
             child.position = _digest(f"{self.position} {function} {self.count(('started', function))}")
             self.level.branches[path] = child
+            self._add_to_fork(child)
         child.is_shared = self.is_shared
         self.last_child = child
         child.is_compensating = is_compensating(self)
         return child
+
+    def _add_to_fork(self, child: "Branch") -> None:
+        child.origin = self.origin if self.fork else _digest(repr((self.level.prefix, self.position, self.place)))
+        fork = self.fork
+        if not fork:
+            fork = self.last_fork
+            if not fork or (fork.last_origin != child.origin and not fork.is_running):
+                fork = self.last_fork = Fork(child.origin)
+            fork.last_origin = child.origin
+        child.fork = fork
+        fork.branches.append(child)
+
+    def finished_forks(self) -> list[Fork]:
+        """The last fork that it has started, directly or inside `asyncio.run`, if that has finished."""
+        if not self.last_fork or self.last_fork.is_running:
+            return []
+        return [self.last_fork, *(fork for main in self.last_fork.main_tasks for fork in main.finished_forks())]
 
     def lineage(self) -> list["Branch"]:
         """This branch and its ancestors, also across levels."""

@@ -6,7 +6,7 @@ import os
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
-from ._branches import Branch, tick
+from ._branches import Branch, Fork, tick
 from ._cancellation import is_compensating
 from ._details import Details
 from ._fingerprint import MUTATED, Fingerprint, fingerprint
@@ -58,14 +58,12 @@ class Identity(NamedTuple):
         """None for a checkpoint that an earlier release or another library has stored."""
         if not text or not text.startswith(f'["{FORMAT}",'):
             return None
-        _, start, length, *fields = json.loads(text)
-        stored = Identity(name[:start], name[start : start + length], *fields)
+        _, start, length, path, position, occurrence, digests, subjects, site, *rest = json.loads(text)
         # JSON has turned the tuples into lists.
-        return stored._replace(
-            digests=Fingerprint(*stored.digests),
-            subjects=tuple(stored.subjects),
-            ticket=(stored.ticket[0], stored.ticket[1]) if stored.ticket else None,
-            details=tuple(stored.details),
+        rest = [tuple(field) if type(field) is list else field for field in rest]
+        base = name[start : start + length]
+        return Identity(
+            name[:start], base, path, position, occurrence, Fingerprint(*digests), tuple(subjects), site, *rest
         )
 
     def describe(self) -> str:
@@ -89,13 +87,13 @@ class Call:
         # Set for a call from an `except` clause.
         self.reacts_to: BaseException | None = caught_error()
         self.is_compensation: bool = is_compensating(branch)
-        chunks = branch.level.attempt.chunks
-        reading = fingerprint(function, args, kwargs, chunks)
+        prefixes = branch.level.attempt.prefixes
+        reading = fingerprint(function, args, kwargs, prefixes)
         digests = reading.digests
         self.has_data: bool = reading.has_data
         # Kept until the matcher has read their details. The plain digest says everything about scalar arguments.
         self.variables: list[object] = reading.variables if reading.is_mutable else []
-        subjects = subjects_of(self.variables, chunks) if self.variables else ()
+        subjects = subjects_of(self.variables, prefixes) if self.variables else ()
         # Kept until the function ends, and only if they can change.
         self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
         if reading.is_mutable:
@@ -124,16 +122,18 @@ class Call:
         self.is_stored: bool = False
         # True for a call from an `except` or `finally` clause during an exception.
         self.is_unwinding: bool = False
+        # The concurrent branches that had finished when it began.
+        self.finished_forks: list[Fork] = []
 
     def discount_mutations(self) -> None:
         """A replay skips the function, so a list or a counter that the function changes will differ there."""
         if arguments := self.arguments:
             self.arguments = None
-            chunks = self.branch.level.attempt.chunks
-            reading = fingerprint(self.function, *arguments, chunks)
+            prefixes = self.branch.level.attempt.prefixes
+            reading = fingerprint(self.function, *arguments, prefixes)
             self.identity = self.identity._replace(
                 digests=Fingerprint(*_unchanged(self.identity.digests, reading.digests)),
-                subjects=_unchanged(self.identity.subjects, subjects_of(reading.variables, chunks)),
+                subjects=_unchanged(self.identity.subjects, subjects_of(reading.variables, prefixes)),
             )
 
     @property

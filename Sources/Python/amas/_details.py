@@ -95,6 +95,8 @@ class DetailIndex:
 
     def add(self, details: Details, plain: str, attempt: int | None) -> bool:
         """Returns whether the call shows another variable to be identifying. The current attempt is None."""
+        if not details:
+            return False
         identifying = self._identifying[len(details)]
         known = len(identifying)
         for position, digest in enumerate(details):

@@ -1,15 +1,16 @@
 """Divides what an agent emits into parts that have the same names in every replay.
 
-A part is what one branch emits between two of its calls. It ends just before something that follows it is stored. The
-cluster ignores a replay's items for a part that has ended, and discards the other parts when the step starts again.
+A part is what one branch emits between two of its calls. It ends just before something that follows it is stored. A
+replay does not send the parts that have ended, and the cluster discards the other parts when the step starts again.
 """
 
 import sys
 from dataclasses import dataclass
 from typing import TYPE_CHECKING
 
-from ._branches import UNKNOWN, Branch, is_on_event_loop, tick
+from ._branches import UNKNOWN, Branch, Fork, is_on_event_loop, tick
 from ._call import Call
+from ._kept_parts import SEQUENTIAL, Content, KeptParts
 from ._lease import checked_json
 from ._sender import Outbox, Part
 from .errors import NonRetryableError
@@ -35,6 +36,9 @@ class _Segment:
     # The call before it. If that runs again, the agent may emit something else here.
     previous: Call | None
     starts_in_handler: bool
+    # True if readers have its items from an earlier run.
+    is_kept: bool
+    content: Content | None
     last_emitted: int = 0
 
 
@@ -43,6 +47,8 @@ class Emitter:
 
     def __init__(self, attempt: "Attempt") -> None:
         self._attempt: Attempt = attempt
+        # Most items are tokens, which are too short to hold the lease or the worker's key.
+        self._shortest_secret: int = min(len(attempt.lease.token), len(attempt.lease.transport.token))
         # Created by the first item.
         self._outbox: Outbox | None = None
         self._segments: list[_Segment] = []
@@ -50,17 +56,21 @@ class Emitter:
         self._current: dict[Branch, _Segment] = {}
         # Only the next try of a checkpoint reaches a part twice in one attempt.
         self._versions: dict[str, int] = {}
-        self._ended: set[str] = set()
+        self.kept: KeptParts = KeptParts()
 
     @property
     def is_backlogged(self) -> bool:
+        if not self._outbox or self._outbox.size <= BACKLOG_BYTES:
+            return False
         self._check()
-        return self._outbox is not None and self._outbox.size > BACKLOG_BYTES
+        return True
 
     def emit(self, value: object) -> None:
         """Does not block."""
         lease = self._attempt.lease
-        encoded = lease.redact(checked_json(value, "an emitted item").decode()).encode()
+        encoded = checked_json(value, "an emitted item")
+        if len(encoded) >= self._shortest_secret:
+            encoded = lease.redact(encoded.decode()).encode()
         if len(encoded) > ITEM_BYTES:
             self._emit_in_pieces(value, len(encoded))
             return
@@ -74,7 +84,9 @@ class Emitter:
             if not segment or _has_submitted_job(segment):
                 segment = self._open(branch, outbox)
             segment.last_emitted = tick()
-            if segment.part.identity not in self._ended:
+            if segment.content:
+                segment.content.add(encoded)
+            if not segment.is_kept:
                 outbox.add(segment.part, encoded)
 
     def note_call(self, call: Call, is_approval: bool = False) -> None:
@@ -87,6 +99,8 @@ class Emitter:
             branch.last_call = call
         if not self._outbox:
             return
+        if branch.last_fork and not call.is_unwinding:
+            call.finished_forks = branch.finished_forks()
         self._close(branch)
         while branch.parent and branch.parent.level is branch.level:
             # What a parent has emitted before it started this branch comes before this branch's checkpoints.
@@ -99,15 +113,26 @@ class Emitter:
 
     def commit_before(self, call: Call, is_wait: bool = False) -> None:
         """Blocks until the cluster has the items that a replay would no longer emit once this call is stored."""
-        if outbox := self._outbox:
-            with self._attempt.lease.lock:
+        with self._attempt.lease.lock:
+            self.kept.note_progress(call.branch)
+            if outbox := self._outbox:
                 self._end_before(call, outbox, is_wait)
+        if outbox:
             outbox.flush()
             if outbox.failure:
                 self._attempt.suspend(outbox.failure)
 
+    def check_replay(self, call: Call, has_returned: bool) -> None:
+        """Call it when a checkpoint's function has ended. One that raises may not have replayed everything."""
+        with self._attempt.lease.lock:
+            problem = self.kept.problem(call) if has_returned else None
+            self.kept.forget_run(call)
+        if problem:
+            self._attempt.suspend(problem)
+
     def restart(self, call: Call) -> None:
         """Discards the unfinished items of a checkpoint before its next try. The caller holds the lock."""
+        self.kept.forget_run(call)
         for segment in [each for each in self._segments if call in each.branch.enclosing_calls()]:
             identity = segment.part.identity
             version = self._versions[identity] = self._versions.get(identity, 0) + 1
@@ -119,11 +144,15 @@ class Emitter:
                 self._outbox.replace(empty)
 
     def finish(self) -> Exception | None:
-        """Blocks until the cluster has all items. Returns the error if it has rejected one."""
+        """Blocks until the cluster has all items. Returns the error if it has rejected one, or if a replay differs."""
         if not (outbox := self._outbox):
             return None
         with self._attempt.lease.lock:
-            is_paused = isinstance(self._attempt.suspension, dict)
+            suspension = self._attempt.suspension
+            is_paused = isinstance(suspension, dict)
+            # Any other suspension can stop a branch in the middle of its replay.
+            has_replayed = suspension is None or (isinstance(suspension, dict) and "wait" in suspension)
+            problem = self.kept.problem(None) if has_replayed else None
             for segment in self._segments:
                 branch = segment.branch
                 if is_paused and branch.is_finished and not branch.has_failed and not branch.level.call:
@@ -131,7 +160,7 @@ class Emitter:
                 outbox.release(segment.part)
             self._segments = []
         outbox.flush()
-        return outbox.failure
+        return outbox.failure or problem
 
     def _check(self) -> None:
         self._attempt.check()
@@ -168,16 +197,19 @@ class Emitter:
                 self._close(other)
             elif other in lineage and open_segment.last_emitted < branch.started:
                 outbox.release(open_segment.part)
-        identity = repr((branch.level.prefix, branch.path, branch.place, branch.count(("part", branch.place))))
+        path = branch.path if branch.fork else branch.position
+        identity = repr((branch.level.prefix, path, branch.place, branch.count(("part", branch.place))))
         previous = next((each.last_call for each in lineage if each.level is branch.level and each.last_call), None)
         part = Part(self._attempt.lease, identity, self._versions.get(identity, 0))
-        segment = self._current[branch] = _Segment(part, branch, previous, sys.exc_info()[1] is not None)
-        if identity not in self._ended:
+        is_kept, content = self.kept.open(part.name, branch)
+        segment = _Segment(part, branch, previous, sys.exc_info()[1] is not None, is_kept, content)
+        self._current[branch] = segment
+        if not is_kept:
             self._segments.append(segment)
         return segment
 
     def _close(self, branch: Branch) -> None:
-        if (segment := self._current.pop(branch, None)) and self._outbox:
+        if (segment := self._current.pop(branch, None)) and self._outbox and not segment.is_kept:
             self._outbox.release(segment.part)
 
     def _end_before(self, call: Call, outbox: Outbox, is_wait: bool) -> None:
@@ -190,7 +222,7 @@ class Emitter:
             # A nested checkpoint can outlive a failed outer one, and then ends its own parts.
             unfinished = (each for each in segment.branch.enclosing_calls() if each is call or each in running)
             if next(unfinished, None) is call:
-                self._end(segment, outbox, [call.name])
+                self._end(segment, outbox, [call.name], is_replayed=False)
             elif follower and self._precedes(segment, follower, is_wait):
                 own = [call.name] if follower is call and not is_wait else []
                 if level.call and not level.is_open:
@@ -200,6 +232,17 @@ class Emitter:
             else:
                 remaining.append(segment)
         self._segments = remaining
+        for fork in call.finished_forks:
+            self._complete_fork(fork, call, outbox, is_wait)
+
+    def _complete_fork(self, fork: Fork, call: Call, outbox: Outbox, is_wait: bool) -> None:
+        """Records that the stream has all the items of the branches that have finished before this call."""
+        if any(segment.branch.fork is fork for segment in self._segments):
+            return
+        if note := self.kept.completion(call.branch.level, fork):
+            part = Part(self._attempt.lease, note, 0)
+            self.kept.add(part.name, note)
+            outbox.end(part, [] if is_wait else [call.name], note)
 
     def _precedes(self, segment: _Segment, call: Call, is_wait: bool) -> bool:
         # An exception may have cut the segment short, and may yet end the attempt.
@@ -210,11 +253,15 @@ class Emitter:
             return True
         return self._current.get(segment.branch) is not segment and segment.branch in call.branch.lineage()
 
-    def _end(self, segment: _Segment, outbox: Outbox, checkpoints: list[str]) -> None:
-        self._ended.add(segment.part.identity)
+    def _end(self, segment: _Segment, outbox: Outbox, checkpoints: list[str], is_replayed: bool = True) -> None:
+        """A part inside a finished checkpoint needs no note, because no replay reaches it."""
+        note = ""
+        if is_replayed:
+            note = segment.content.note if segment.content else SEQUENTIAL
+        self.kept.add(segment.part.name, note)
         if self._current.get(segment.branch) is segment:
             del self._current[segment.branch]
-        outbox.end(segment.part, checkpoints)
+        outbox.end(segment.part, checkpoints, note)
 
 
 def _known(branch: Branch) -> Branch:

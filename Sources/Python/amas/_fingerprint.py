@@ -6,6 +6,7 @@ import decimal
 import enum
 import functools
 import hashlib
+import itertools
 import pathlib
 import types
 import uuid
@@ -13,8 +14,8 @@ import zlib
 from collections.abc import Mapping
 from typing import Any, NamedTuple
 
-from ._chunks import ChunkCache
 from ._frameworks import is_run_config
+from ._prefixes import PrefixCache, is_history, plain_items
 
 # The parts of a call, from the one that a replay is most likely to repeat exactly.
 PLAIN, CONTENT, CAPTURED = range(3)
@@ -62,17 +63,34 @@ class Reading(NamedTuple):
 
 
 def fingerprint(
-    function: object, args: tuple[object, ...], kwargs: Mapping[str, object], chunks: ChunkCache
+    function: object, args: tuple[object, ...], kwargs: Mapping[str, object], prefixes: PrefixCache
 ) -> Reading:
-    reader = _Reader(chunks)
+    if (
+        not args
+        and not kwargs
+        and type(function) is types.FunctionType
+        and not (function.__closure__ or function.__defaults__)
+    ):
+        return Reading(_digests_of_name(function.__qualname__), False, False, [])
+    reader = _Reader(prefixes)
     reader.read_call(function, args, kwargs)
+    is_mutable = reader.is_mutable or bool(reader.tokens[CAPTURED])
+    return Reading(_digests(*reader.tokens), reader.has_data, is_mutable, reader.variables)
+
+
+def _digests(*parts: list[str]) -> Fingerprint:
     state = hashlib.blake2b(digest_size=8)
     digests = []
-    for tokens in reader.tokens:
+    for tokens in parts:
         state.update("\0".join(tokens).encode(errors="replace"))
         digests.append(state.hexdigest())
-    is_mutable = reader.is_mutable or bool(reader.tokens[CAPTURED])
-    return Reading(Fingerprint(*digests), reader.has_data, is_mutable, reader.variables)
+    return Fingerprint(*digests)
+
+
+@functools.lru_cache(maxsize=256)
+def _digests_of_name(name: str) -> Fingerprint:
+    """For a call without any data, such as each wait of a chat."""
+    return _digests([], [name], [])
 
 
 def attributes_of(value: object) -> dict[str, object]:
@@ -89,8 +107,8 @@ def attributes_of(value: object) -> dict[str, object]:
 
 
 class _Reader:
-    def __init__(self, chunks: ChunkCache) -> None:
-        self._chunks: ChunkCache = chunks
+    def __init__(self, prefixes: PrefixCache) -> None:
+        self._prefixes: PrefixCache = prefixes
         self.tokens: tuple[list[str], list[str], list[str]] = ([], [], [])
         self.has_data: bool = False
         self.is_mutable: bool = False
@@ -146,7 +164,7 @@ class _Reader:
             tokens.append("deep")
         elif isinstance(value, list | tuple):
             tokens.append(f"list {len(value)}")
-            (self._read_chunks if type(value) is list else self._read_each)(value, part, depth)
+            (self._read_history if is_history(value) else self._read_each)(value, part, depth)
         elif isinstance(value, dict) and is_run_config(value):
             tokens.append("config")
         elif isinstance(value, dict):
@@ -167,21 +185,24 @@ class _Reader:
                 return
             self._read(value, part, depth + 1)
 
-    def _read_chunks(self, values: Any, part: int, depth: int) -> None:
+    def _read_history(self, values: Any, part: int, depth: int) -> None:
         tokens = self.tokens[part]
-        for key, chunk in self._chunks.split(values, (part, depth)):
-            budget = self._budgets[part]
-            if budget <= 0:
-                return
-            # Where the budget ends depends on what came before, so it is part of the key.
-            key = key and (key, budget, self.has_data)
-            if known := self._chunks.get(key):
-                text, self._budgets[part], self.has_data = known
-                tokens.append(text)
-            else:
-                start = len(tokens)
-                self._read_each(chunk, part, depth)
-                self._chunks.put(key, ("\0".join(tokens[start:]), self._budgets[part], self.has_data))
+        start = len(tokens)
+        # Where the budget ends depends on what came before, so it is part of the purpose.
+        known = self._prefixes.find(values, (part, depth, self._budgets[part], self.has_data))
+        if known.items:
+            text, self._budgets[part], self.has_data = known.reading
+            tokens.append(text)
+        copies = []
+        unread = plain_items(values, len(known.items))
+        while self._budgets[part] > 0 and (pair := next(unread, None)):
+            value, copy = pair
+            self._read(value, part, depth + 1)
+            copies.append(copy)
+        if copies:
+            self._prefixes.extend(known, copies, ("\0".join(tokens[start:]), self._budgets[part], self.has_data))
+        if self._budgets[part] > 0:
+            self._read_each(itertools.islice(values, len(known.items) + len(copies), None), part, depth)
 
     def _read_object(self, value: Any, part: int, depth: int) -> None:
         if isinstance(value, Opaque | type | types.ModuleType | types.FunctionType):

@@ -7,6 +7,7 @@ from typing import Any
 
 from ._call import Call, Identity
 from ._json import clean
+from ._kept_parts import KeptParts
 from ._lease import Lease
 from .errors import NonRetryableError
 
@@ -90,19 +91,25 @@ class History:
         self.decisions: dict[str, dict[str, Any]] = {}
         self.last_sequence: int = 0
 
-    def load(self, lease: Lease) -> None:
+    def load(self, lease: Lease, parts: KeptParts) -> None:
         fields: dict[str, object] = {}
+        part_count = 0
         while True:
-            page = lease.post("checkpoints", fields, "the request for the checkpoints")
+            page = lease.post("checkpoints", fields | {"parts_from": part_count}, "the request for the checkpoints")
+            for part in page["parts"]:
+                parts.add(part["name"], part["note"])
+            part_count += len(page["parts"])
             for stored in page["checkpoints"]:
+                fields["cursor"] = stored["name"]
                 self._add(stored)
             for name, decision in [*page["approvals"].items(), *page.get("rejections", {}).items()]:
                 if decision["sequence"] >= self.decisions.get(name, decision)["sequence"]:
                     self.decisions[name] = decision
                 self.last_sequence = max(self.last_sequence, decision["sequence"])
-            if not page["next_cursor"]:
+            if page["next_cursor"]:
+                fields["cursor"] = page["next_cursor"]
+            elif not page["more_parts"]:
                 return
-            fields = {"cursor": page["next_cursor"]}
 
     def has_calls_inside(self, name: str) -> bool:
         names = itertools.chain(self.checkpoints.entries, self.requests.entries, self.decisions)

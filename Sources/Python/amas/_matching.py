@@ -269,6 +269,8 @@ class Matcher:
         return stored.digests.plain in (current.digests.plain, MUTATED) and self._has_same_data(stored, current)
 
     def _has_same_data(self, stored: Identity, current: Identity) -> bool:
+        if stored.details == current.details and stored.subjects == current.subjects:
+            return True
         has_same_details = self._details[stored.base].are_compatible(stored.details, current.details)
         return has_same_details and are_compatible(stored.subjects, current.subjects)
 

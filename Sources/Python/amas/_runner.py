@@ -103,7 +103,7 @@ class Runner:
         if lease.job["deferred"]:
             lease.job = lease.post("job", {}, "the request for the job", timeout=DOWNLOAD_SECONDS)
         if has_checkpoints:
-            attempt.history.load(lease)
+            attempt.history.load(lease, attempt.stream.kept)
         return self._agents[lease.job["agent"]]
 
     def _event_loop(self) -> EventLoop:

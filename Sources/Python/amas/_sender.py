@@ -1,5 +1,6 @@
 """Sends the stream items of all of a worker's leases, in one request every few milliseconds."""
 
+import functools
 import hashlib
 import threading
 import time
@@ -24,11 +25,18 @@ class Part:
 
     def __init__(self, lease: Lease, identity: str, version: int) -> None:
         self.identity: str = identity
-        name = hashlib.blake2b(identity.encode(errors="replace"), digest_size=7).hexdigest()
-        self.fields: bytes = encode({"lease": lease.token, "part": name} | ({"version": version} if version else {}))
+        self.name: str = hashlib.blake2b(identity.encode(errors="replace"), digest_size=7).hexdigest()
+        self._lease: Lease = lease
+        self._version: int = version
         self.count: int = 0
         # While its text may continue, the cluster holds back an end that could become a credential.
         self.may_continue: bool = True
+
+    @functools.cached_property
+    def fields(self) -> bytes:
+        """The start of each write's JSON object."""
+        version = {"version": self._version} if self._version else {}
+        return encode({"lease": self._lease.token, "part": self.name, **version})[:-1]
 
 
 @dataclass(slots=True)
@@ -38,15 +46,16 @@ class _Write:
     values: list[bytes]
     size: int = 0
     end: list[str] | None = None
+    note: str = ""
     is_sent: bool = False
 
     def encoded(self, may_hold: bool) -> bytes:
         if self.end is not None:
-            rest = b',"end":' + encode(self.end)
+            rest = b',"end":' + encode(self.end) + (b',"note":' + encode(self.note) if self.note else b"")
         else:
             is_last = not self.part.may_continue and self.index + len(self.values) == self.part.count
             rest = b',"more":true' if may_hold and not is_last else b""
-        return b'%b,"index":%d,"values":[%b]%b}' % (self.part.fields[:-1], self.index, b",".join(self.values), rest)
+        return b'%b,"index":%d,"values":[%b]%b}' % (self.part.fields, self.index, b",".join(self.values), rest)
 
 
 class Outbox:
@@ -67,8 +76,9 @@ class Outbox:
         with self._sender.lock:
             write = self._open_write(part)
             write.values.append(value)
-            write.size += len(value) + 1
-            self.size += len(value) + 1
+            size = len(value) + 1
+            write.size += size
+            self.size += size
             part.count += 1
             part.may_continue = True
             self._sender.schedule(self)
@@ -80,10 +90,12 @@ class Outbox:
                 self._sender.schedule(self)
             part.may_continue = False
 
-    def end(self, part: Part, checkpoints: list[str]) -> None:
+    def end(self, part: Part, checkpoints: list[str], note: str) -> None:
         with self._sender.lock:
             part.may_continue = False
-            self._open_write(part).end = checkpoints
+            write = self._open_write(part)
+            write.end = checkpoints
+            write.note = note
             self._sender.schedule(self)
 
     def replace(self, new: Part) -> None:

@@ -270,6 +270,7 @@ class Steps:
             self._attempt.lease.check()
             if call.is_spoiled:
                 raise Interrupted("the step continues in a later claim")
+            self._attempt.stream.check_replay(call, has_returned=error is None)
             call.discount_mutations()
             if error is None:
                 self.take_ticket(call)

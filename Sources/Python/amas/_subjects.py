@@ -7,13 +7,13 @@ A subject leaves those out. Two calls with different subjects are therefore not 
 import dataclasses
 import re
 import zlib
-from collections.abc import Iterable, Iterator, Sequence
+from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Any
 
-from ._chunks import ChunkCache
 from ._fingerprint import MUTATED, Opaque, attributes_of, scalar
 from ._frameworks import has_message_id
+from ._prefixes import PrefixCache, is_history, plain_items
 
 # Their subjects and details fit in the 1,024 bytes of a stored call.
 MOST_VARIABLES: int = 12
@@ -28,8 +28,8 @@ GENERATED: re.Pattern[str] = re.compile(
 Subjects = tuple[str, ...]
 
 
-def subjects_of(variables: Iterable[object], chunks: ChunkCache) -> Subjects:
-    return tuple(_digest(variable, chunks) for variable in islice(variables, MOST_VARIABLES))
+def subjects_of(variables: Iterable[object], prefixes: PrefixCache) -> Subjects:
+    return tuple(_digest(variable, prefixes) for variable in islice(variables, MOST_VARIABLES))
 
 
 def are_compatible(stored: Subjects, current: Subjects) -> bool:
@@ -43,10 +43,10 @@ def is_record(value: object) -> bool:
     return dataclasses.is_dataclass(type(value)) or hasattr(type(value), "__pydantic_fields__")
 
 
-def _digest(variable: object, chunks: ChunkCache) -> str:
+def _digest(variable: object, prefixes: PrefixCache) -> str:
     try:
         if isinstance(variable, list | tuple):
-            tokens = _tokens_of_items(variable[:MOST_ITEMS], chunks)
+            tokens = _tokens_of_items(variable[:MOST_ITEMS], prefixes)
         else:
             tokens = list(_tokens(variable, is_whole=True))
     except Exception:
@@ -56,13 +56,19 @@ def _digest(variable: object, chunks: ChunkCache) -> str:
     return format(zlib.crc32(text.encode(errors="replace")) >> 8, "x")
 
 
-def _tokens_of_items(items: Sequence[object], chunks: ChunkCache) -> list[str]:
+def _tokens_of_items(items: Any, prefixes: PrefixCache) -> list[str]:
     tokens: list[str] = []
-    for key, chunk in chunks.split(items, "subject"):
-        own = chunks.get(key) or [token for item in chunk for token in _tokens(item, is_whole=False)]
-        chunks.put(key, own)
-        tokens += own
-    return tokens
+    if is_history(items):
+        known = prefixes.find(items, "subject")
+        tokens += known.reading or ()
+        copies = []
+        for item, copy in plain_items(items, len(known.items)):
+            tokens += _tokens(item, is_whole=False)
+            copies.append(copy)
+        if copies:
+            prefixes.extend(known, copies, tokens)
+        items = items[len(known.items) + len(copies) :]
+    return tokens + [token for item in items for token in _tokens(item, is_whole=False)]
 
 
 def _tokens(value: object, is_whole: bool) -> Iterator[str]:

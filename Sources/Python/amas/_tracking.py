@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from ._activity import ThreadWork
-from ._branches import Branch, Inside, current_branch
+from ._branches import Branch, Inside, current_branch, is_on_event_loop
 from .errors import Interrupted
 
 
@@ -46,7 +46,7 @@ def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, 
     arguments = tuple(variables.get(name) for name in frame.f_code.co_varnames[: frame.f_code.co_argcount])
     branch = parent.spawn(coro.__qualname__, arguments)
     branch.is_task = True
-    wrapper: Any = _await_as(branch, coro)
+    wrapper: Any = _await_as(branch, coro, may_be_main=not parent.fork and not is_on_event_loop())
     wrapper.__qualname__ = coro.__qualname__
     task = original(loop, wrapper, **options)
 
@@ -63,7 +63,11 @@ def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, 
     return task
 
 
-async def _await_as(branch: Branch, coroutine: Coroutine[Any, Any, object]) -> object:
+async def _await_as(branch: Branch, coroutine: Coroutine[Any, Any, object], may_be_main: bool) -> object:
+    if may_be_main and branch.fork and len(asyncio.all_tasks()) == 1:
+        # The main task of `asyncio.run` continues its caller's sequential code.
+        branch.fork.main_tasks.append(branch)
+        branch.fork = None
     try:
         with Inside(branch):
             return await coroutine

@@ -256,6 +256,48 @@ def test_credentials_are_redacted_across_items_calls_and_nodes(cluster, client):
     assert shown == "use: [API_KEY] at db://me:[URL_PASSWORD]@db.example, secret [API_KEY] and\n--[PRIVATE_KEY]\nend"
 
 
+@pytest.mark.parametrize(
+    "wrap",
+    [
+        lambda text: {"token": text},
+        lambda text: {"type": "word", "agent": "writer", "piece": text},
+        lambda text: {"id": "c1", "choices": [{"delta": {"content": text}}]},
+        lambda text: ["messages", text],
+        lambda text: {"text": text, "copy": text},
+    ],
+)
+def test_text_is_joined_in_any_member(cluster, client, wrap):
+    pieces = ["key ", KEY[:9], KEY[9:30], KEY[30:], " and secret ", "wJalr/UtnF" * 2, "wJalr/UtnFEMI7K7MDEN", " end "]
+    values = [value for piece in pieces for value in (wrap(piece), {"other": "x "})]
+    writer = Writer(cluster, client)
+    accepted = 0
+    for end in range(1, len(values) + 1):
+        accepted += writer.write(accepted, values[accepted:end], more=True)
+    writer.complete()
+    shown = ["key ", "[API_KEY]", "", "", " and secret ", "[API_KEY]", "", " end "]
+    assert client.stream(writer.task_id).values()[::2] == [wrap(text) for text in shown]
+
+
+def test_a_cut_for_one_text_does_not_split_a_credential_in_another(cluster, client):
+    values = [{"a": KEY[:20]}, {"b": KEY[:20]}, {"a": f"{KEY[20:]} "}, {"b": f"{KEY[20:]} "}]
+    writer = Writer(cluster, client)
+    assert [writer.write(0, values[:3], more=True), writer.write(0, values, more=True)] == [0, 4]
+    writer.complete()
+    assert client.stream(writer.task_id).values() == [{"a": "[API_KEY]"}, {"b": "[API_KEY]"}, {"a": " "}, {"b": " "}]
+
+
+def test_the_command_writes_no_control_characters_to_a_pipe(cluster, client):
+    text = "\x1b[31mred\x9b\u202e\tend\n"
+    writer = Writer(cluster, client)
+    writer.write(0, [text])
+    writer.complete()
+    command = [os.environ["TEST_AMAS"], "task", "stream", writer.task_id]
+    environment = os.environ | {"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key}
+    assert subprocess.check_output(command, env=environment).decode() == "\ufffd[31mred\ufffd\ufffd\tend\n"
+    line = subprocess.check_output([*command, "-o", "json"], env=environment).decode()
+    assert line.strip().isprintable() and json.loads(line)["value"] == text
+
+
 def test_the_worker_resends_held_items_and_fails_only_the_task_of_a_bad_one(client, serve):
     was_read = threading.Event()
     together = threading.Barrier(2)

@@ -8,8 +8,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amas
 import pytest
-from amas._chunks import ChunkCache
 from amas._fingerprint import fingerprint
+from amas._prefixes import PrefixCache
 from amas._subjects import subjects_of
 from amas.testing import Environment
 from amas.testing._transport import MemoryTransport
@@ -315,17 +315,17 @@ def test_current_returns_the_context_only_where_the_task_is_known(run_in_memory)
 
 
 def test_a_long_history_is_read_once_and_has_the_same_digests(monkeypatch):
-    def digests(chunks):
-        return fingerprint(len, (history,), {}, chunks).digests, subjects_of([history], chunks)
+    def digests(prefixes):
+        return fingerprint(len, (history,), {}, prefixes).digests, subjects_of([history], prefixes)
 
-    history, shared = [], ChunkCache()
+    history, shared = [], PrefixCache()
     for turn in range(12):
         history += [{"role": "user", "content": f"{turn} {number}", "seen": 1} for number in range(27)]
         history[turn]["seen"] = True
         cached = digests(shared)
         with monkeypatch.context() as patch:
-            patch.setattr("amas._chunks.CHUNK_ITEMS", 1_000)
-            assert cached == digests(ChunkCache())
+            patch.setattr("amas._prefixes.LEAST_ITEMS", 1_000)
+            assert cached == digests(PrefixCache())
     read = []
     monkeypatch.setattr("amas._fingerprint.scalar", read.append)
     assert (digests(shared), read) == (cached, [history])

@@ -110,6 +110,8 @@ class Run:
         # The parent of all that the run starts. The caller may emit meanwhile, which no checkpoint of the run divides.
         self.branch: Branch = self.context._attempt.branch().spawn("run", ())
         self.branch.is_finished = True
+        # A run can start further work at any time, so no fork of its caller covers that.
+        self.branch.fork = None
         self._counts: dict[str, int] = {}
 
     def begin(self, name: str, *inputs: object) -> None:

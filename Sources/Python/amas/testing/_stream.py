@@ -10,6 +10,7 @@ class _Part:
     version: int
     # The checkpoints that it depends on, once it has ended.
     end: list[str] | None = None
+    note: str = ""
 
 
 class MemoryStream:
@@ -21,6 +22,9 @@ class MemoryStream:
         kept = set(self._parts.values())
         return [value for part, value in self._items if part in kept]
 
+    def notes(self) -> list[dict[str, str]]:
+        return [{"name": name, "note": part.note} for name, part in self._parts.items() if part.note]
+
     def write(self, write: dict[str, Any]) -> int:
         """Returns the number of accepted values. In memory no write is repeated."""
         version = write.get("version", 0)
@@ -30,6 +34,7 @@ class MemoryStream:
         if part.end is None and version == part.version:
             self._items += [(part, value) for value in write["values"]]
             part.end = write.get("end")
+            part.note = write.get("note", "")
         return len(write["values"])
 
     def discard_unfinished(self, is_stored: Callable[[str], bool]) -> None:

@@ -111,7 +111,7 @@ class MemoryTask:
             "deadline": None,
             "traceparent": None,
             "deferred": False,
-            "has_checkpoints": bool(self.checkpoints or self.approvals or self.rejections),
+            "has_checkpoints": bool(self.checkpoints or self.approvals or self.rejections or self.stream.notes()),
         }
 
     def document(self) -> Json:

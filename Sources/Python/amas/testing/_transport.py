@@ -115,13 +115,15 @@ class MemoryTransport(Transport):
         return {"stored": is_free, "cancelling": task.is_cancelling}
 
     def _checkpoints(self, task: MemoryTask, request: Json) -> Json:
-        start = int(request.get("cursor", 0))
-        end = start + PAGE_ENTRIES
+        names = sorted(name for name in task.checkpoints if name > request.get("cursor", ""))
+        parts = task.stream.notes()[request["parts_from"] :]
         return {
-            "checkpoints": [task.checkpoints[name] for name in sorted(task.checkpoints)[start:end]],
+            "checkpoints": [task.checkpoints[name] for name in names[:PAGE_ENTRIES]],
             "approvals": task.approvals,
             "rejections": task.rejections,
-            "next_cursor": str(end) if end < len(task.checkpoints) else None,
+            "next_cursor": names[PAGE_ENTRIES - 1] if len(names) > PAGE_ENTRIES else None,
+            "parts": parts[:PAGE_ENTRIES],
+            "more_parts": len(parts) > PAGE_ENTRIES,
         }
 
     def _poll(self, task: MemoryTask, lease: str, name: str) -> None:

@@ -1,0 +1,133 @@
+"""A replay of concurrent branches leaves the stream right, or fails."""
+
+import asyncio
+import contextlib
+import random
+import uuid
+from concurrent.futures import ThreadPoolExecutor
+
+import amas
+import pytest
+from amas.testing import Environment
+from support import TIMEOUT, fail_once
+
+ITEMS = range(4)
+EXPECTED = sorted(f"{event} {item}" for item in ITEMS for event in ("start", "done"))
+PROBLEM = "have emitted other items than in an earlier run"
+
+
+def work(ctx, items, token=""):
+    for item in items:
+        ctx.emit(f"start {item}")
+        ctx.step(f"work {item}", int, item)
+        ctx.emit(f"done {item}")
+
+
+def share_a_queue(ctx, choices):
+    """Each run divides the items in another way."""
+    owners = [choices.randrange(3) for _ in ITEMS]
+
+    async def consume(number):
+        work(ctx, [item for item in ITEMS if owners[item] == number])
+
+    async def main():
+        await asyncio.gather(*map(consume, range(3)))
+
+    asyncio.run(main())
+
+
+def use_random_arguments(ctx, _):
+    with ThreadPoolExecutor(2) as pool:
+        for item in ITEMS:
+            pool.submit(work, ctx, [item], uuid.uuid4().hex)
+
+
+@pytest.fixture(autouse=True)
+def short_matching(monkeypatch):
+    """Each checkpoint here has a name of its own, so no call needs to wait for the branch that has stored it."""
+    monkeypatch.setattr("amas._steps.MATCH_SECONDS", 0)
+
+
+@pytest.mark.parametrize("branches", [share_a_queue, use_random_arguments])
+def test_finished_branches_may_divide_their_work_anew(client, serve, branches):
+    def agent(ctx):
+        branches(ctx, random.Random(ctx.attempt))
+        ctx.step("after", int)
+        fail_once(ctx)
+
+    task = client.wait(client.submit(serve(agent)).id, timeout=TIMEOUT)
+    assert (task.error, sorted(client.stream(task.id).values())) == (None, EXPECTED)
+
+
+@pytest.mark.parametrize("is_nested", [False, True])
+@pytest.mark.parametrize("branches", [share_a_queue, use_random_arguments])
+def test_interrupted_branches_never_complete_with_a_wrong_stream(branches, is_nested):
+    def agent(ctx):
+        def run():
+            branches(ctx, random.Random(f"{ctx.parameters} {ctx.attempt}"))
+
+        return ctx.step("outer", run) if is_nested else run()
+
+    with Environment(agent, interrupt=True) as env:
+        for seed in range(5):
+            run = env.submit("agent", {"seed": seed})
+            assert PROBLEM in run.error if run.error else sorted(run.emitted) == EXPECTED
+
+
+def test_the_next_try_of_a_checkpoint_is_checked_too():
+    def flaky(ctx):
+        use_random_arguments(ctx, None)
+        tries.pop()()
+
+    tries = [int, lambda: 1 / 0]
+    with Environment() as env:
+        env.add(lambda ctx: ctx.step(amas.Checkpoint("flaky", amas.RetryPolicy(backoff_seconds=0)), flaky, ctx), "a")
+        assert PROBLEM in env.submit("a").error
+
+
+def test_a_parent_that_shares_work_with_its_child_is_checked():
+    async def agent(ctx):
+        async def child():
+            work(ctx, ITEMS[3 - ctx.attempt :])
+
+        task = asyncio.create_task(child())
+        work(ctx, ITEMS[: 3 - ctx.attempt])
+        await task
+        fail_once(ctx)
+
+    with Environment(agent) as env:
+        assert PROBLEM in env.submit("agent").error
+
+
+def test_branches_that_emit_the_same_again_survive_every_interruption(monkeypatch):
+    monkeypatch.setattr("amas.testing._transport.PAGE_ENTRIES", 2)
+
+    def agent(ctx):
+        share_a_queue(ctx, random.Random(1))
+        ctx.delay(1)
+
+    with Environment(agent, interrupt=True) as env:
+        run = env.submit("agent")
+        assert (run.result(), sorted(run.emitted)) == (None, EXPECTED)
+
+
+def test_sequential_code_and_finished_progress_tasks_may_vary():
+    async def tick(ctx):
+        for _ in range(ctx.attempt):
+            ctx.emit(".")
+        await asyncio.Event().wait()
+
+    async def main(ctx):
+        for turn in range(3):
+            ticker = asyncio.create_task(tick(ctx))
+            await ctx.astep("work", asyncio.sleep, 0)
+            ticker.cancel()
+            with contextlib.suppress(asyncio.CancelledError):
+                await ticker
+            ctx.emit(f"{turn} in {ctx.attempt}")
+            await ctx.adelay(1)
+
+    with Environment() as env:
+        env.add(lambda ctx: asyncio.run(main(ctx)), "agent")
+        run = env.submit("agent")
+        assert (run.result(), "".join(run.emitted)) == (None, ".0 in 1..1 in 2...2 in 3")
