@@ -6,6 +6,15 @@ import Testing
 
 @Suite("What models write")
 struct ModelMarkdownTests {
+    @Test("each draft extends the one before, also inside a code block")
+    func draftsOnlyGrow() {
+        let report = "See this:\n```py\nx = 1\nprint(x, x)\n```\nIf a < b, then `c` holds.\nDone"
+        let drafts = report.indices.map { ModelText.draft(String(report[...$0]), isJSON: false).visible }
+        for (earlier, later) in zip(drafts, drafts.dropFirst() + [ModelText.accepted(report).visible]) {
+            #expect(later.hasPrefix(earlier))
+        }
+    }
+
     @Test(
         "it keeps its words and loses what a viewer would run or fetch",
         arguments: [

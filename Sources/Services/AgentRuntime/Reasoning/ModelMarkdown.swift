@@ -13,11 +13,12 @@ struct ModelMarkdown {
     private var hasOpenMark = false
 
     /// - Parameter lines: without their ends and without control characters.
-    static func harmless(_ lines: [String]) -> String {
+    /// - Parameter isComplete: false if more lines may follow, so that a code block stays open.
+    static func harmless(_ lines: [String], isComplete: Bool) -> String {
         var reader = ModelMarkdown()
         var read = lines.map { String(decoding: reader.read(Array($0.utf8)), as: UTF8.self) }
         // What stands below is no code.
-        if let block = reader.block { read.append(block.end) }
+        if isComplete, let block = reader.block { read.append(block.end) }
         return read.joined(separator: "\n")
     }
 

@@ -21,7 +21,8 @@ public enum ModelText: Sendable {
         case .accepted(let report): return SecretScanner.masked(SafeMarkdown.sanitised(report))
         case .draft(let text, let isJSON):
             let report = isJSON ? Self.report(in: Array(text.utf8)) : text
-            return ModelText.accepted(Self.settled(Array(report.utf8)).trimmed).visible
+            return SecretScanner.masked(
+                SafeMarkdown.sanitised(Self.settled(Array(report.utf8)).trimmed, isComplete: false))
         }
     }
 
