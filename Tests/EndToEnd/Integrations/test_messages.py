@@ -88,4 +88,4 @@ def test_messages_that_a_completed_task_has_not_received_start_the_next_one(amas
         amas.api("POST", "/work/complete", {"lease": job["lease"], "result": "done"})
     assert conversations == [["first", "received"], ["late", "later"]]
     outcomes = sorted([firing["outcome"] for firing in event["firings"]] for event in amas.events(integration))
-    assert outcomes == [["sent"], ["submitted"], ["unread", "sent"], ["unread", "submitted"]]
+    assert outcomes == [["sent"], ["sent", "unread"], ["submitted"], ["submitted", "unread"]]

@@ -53,7 +53,12 @@ function shortlyBefore(time: string): string {
 /** Adds entries, or replaces them by ID. Among entries of the same millisecond, the server's order is kept. */
 function merged(journal: Journal, more: Journal): Journal {
   const added = new Set(more.entries.map((entry) => entry.id));
-  const entries = [...journal.entries.filter((entry) => !added.has(entry.id)), ...more.entries];
+  // A wait gets a new ID when it ends.
+  const waitKey = (entry: Entry): string => JSON.stringify([entry.step, entry.name]);
+  const waits = new Set(more.entries.filter((entry) => entry.kind === "wait").map(waitKey));
+  const isReplaced = (entry: Entry): boolean =>
+    added.has(entry.id) || (entry.kind === "wait" && entry.status === "waiting" && waits.has(waitKey(entry)));
+  const entries = [...journal.entries.filter((entry) => !isReplaced(entry)), ...more.entries];
   const places = new Map(journal.entries.map((entry, place) => [entry.id, place]));
   const place = (entry: Entry): number => places.get(entry.id) ?? places.size;
   entries.sort((a, b) => Date.parse(a.started_at) - Date.parse(b.started_at) || place(a) - place(b));

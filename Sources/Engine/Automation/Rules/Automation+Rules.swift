@@ -242,9 +242,10 @@ extension Automation {
             guard let document = state.document(.event, "\(id)/\(event)"), let entry = EventEntry(document) else {
                 return .null
             }
-            // Failures first, because lists show only the first few.
-            let firings =
-                entry.firings.filter { $0.outcome == .failed } + entry.firings.filter { $0.outcome != .failed }
+            // Failures first and superseded firings last, because lists show only the first few.
+            var firings = entry.firings.filter { $0.outcome == .failed }
+            firings += entry.firings.filter { $0.outcome != .failed && $0.outcome != .unread }
+            firings += entry.firings.filter { $0.outcome == .unread }
             return [
                 "event_id": .string(event), "type": .string(entry.type), "data": entry.data,
                 "received_at": entry.receivedWall.json, "processed": .bool(document.record.queue.isEmpty),

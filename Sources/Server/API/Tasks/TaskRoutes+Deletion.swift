@@ -35,7 +35,9 @@ extension TaskRoutes {
         }
         if case .rejected(.wrongState(let status)) = outcome {
             if status.isTerminal {
-                throw Problem(.wrongState, "the task has unfinished descendants; wait for them or cancel them")
+                throw Problem(
+                    .wrongState,
+                    "the task has unfinished descendants; wait for them, or cancel this task and its detached children")
             }
             throw Problem(
                 .wrongState, "only a finished task can be deleted, and this one is \(status.name); cancel it first")

@@ -66,7 +66,8 @@ export function MessageBox({ taskID, topics, onSend }: Props): ReactElement {
         <button type="submit" className="primary" aria-disabled={action.isBusy}>
           Send
         </button>
-        <select name="topic" aria-label="Topic">
+        <select name="topic" aria-label="Topic" required>
+          {topics.length > 1 && <option value="">Choose a topic</option>}
           {topics.map((topic) => (
             <option key={topic} value={topic}>
               Topic: {revealed(topic)}

@@ -163,6 +163,7 @@ function Actions({ task, progress }: { task: Task; progress?: Progress }): React
     return "The task will run.";
   }
   const mayExecute = mayFor("task:execute", task.created_by);
+  const isFailedParent = task.status === "failed" && task.execution_metadata.children > 0;
   return (
     <>
       {mayExecute && task.status === "failed" && <ResumeButton className="primary" taskID={task.task_id} />}
@@ -190,10 +191,10 @@ function Actions({ task, progress }: { task: Task; progress?: Progress }): React
           <p>Its results, findings, events and deliveries are deleted for good. Its audit records stay.</p>
         </DialogButton>
       )}
-      {mayFor("task:cancel", task.created_by) && !isFinished(task.status) && (
+      {mayFor("task:cancel", task.created_by) && (!isFinished(task.status) || isFailedParent) && (
         <DialogButton
-          label="Cancel task"
-          title="Cancel this task?"
+          label={isFailedParent ? "Cancel children" : "Cancel task"}
+          title={isFailedParent ? "Cancel the unfinished children of this task?" : "Cancel this task?"}
           isDestructive
           onConfirm={async (values, idempotencyKey) => {
             await api("POST /api/v1/tasks/{task_id}/cancel", {
@@ -240,7 +241,7 @@ function State({ task, progress }: { task: Task; progress?: Progress }): ReactEl
           <progress aria-label="Progress" max={100} value={progress.progress} />
           <p className="muted small">
             {progress.progress}%{current_step && ` · ${current_step}`}
-            {remaining !== null && ` · about ${duration(remaining)} left`}
+            {remaining !== null && progress.topics.length === 0 && ` · about ${duration(remaining)} left`}
           </p>
         </div>
       )}
