@@ -47,6 +47,8 @@ def test_a_chat_is_tried_without_a_client(page, cluster):
     box.press("Enter")
     expect(box).to_be_empty()
     assert receive("second")["value"] == {"stars": 5}
+    expect(page.locator(".entry.wait", has_text="woken")).to_have_count(2)
+    expect(page.locator(".entry.wait")).to_have_count(2)
     worker.complete(job, result=None)
     expect(box).to_have_count(0)
     expect(page.locator(".entry.message").first).to_contain_text("user from manager")
