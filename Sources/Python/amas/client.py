@@ -96,6 +96,8 @@ class Client:
 
     `url` is one endpoint, a comma-separated list or a sequence; the default is AMAS_URL. `token` defaults to
     AMAS_TOKEN. A call is repeated on other endpoints for `retry_seconds`, and then raises `Unavailable`.
+
+    With `minimal`, a task may lack `output` and the entry of `agent_results` that repeats `result`.
     """
 
     def __init__(
@@ -105,9 +107,11 @@ class Client:
         *,
         retry_seconds: float = 30,
         tls: ssl.SSLContext | None = None,
+        minimal: bool = False,
     ) -> None:
         self._transport: Transport = Transport(url, token, tls)
         self._retry_seconds: float = retry_seconds
+        self._preferences: list[str] = ["return=minimal"] if minimal else []
 
     def __enter__(self) -> "Client":
         return self
@@ -291,8 +295,8 @@ class Client:
         return self._call("POST", f"{_path(task_id)}/{action}", body, {"Idempotency-Key": uuid.uuid4().hex}, 0)
 
     def _call(self, method: str, path: str, body: bytes, headers: dict[str, str], wait: int) -> Task:
-        if wait:
-            headers["Prefer"] = f"wait={wait}"
+        if preferences := self._preferences + ([f"wait={wait}"] if wait else []):
+            headers["Prefer"] = ", ".join(preferences)
         retry = within(self._retry_seconds + wait)
         task = Task(self._transport.call(method, path, body, headers, timeout=REQUEST_SECONDS + wait, retry=retry))
         if task._has_file:

@@ -27,6 +27,13 @@ def test_endpoints_come_from_the_environment_and_a_dead_one_is_skipped(cluster, 
         assert client.get(task.id)["summary"] == task["summary"]
 
 
+def test_a_minimal_client_gets_the_result_once(cluster, client):
+    with amas.Client(cluster.url, cluster.key, minimal=True) as minimal:
+        task = minimal.run("code_analysis", CODE, timeout=TIMEOUT)
+    assert task["result"] == client.get(task.id)["result"]
+    assert "output" not in task and task["agent_results"] == {}
+
+
 def test_errors_name_their_cause(cluster, client):
     with pytest.raises(amas.APIError, match="priority") as invalid:
         client.submit("code_analysis", CODE, priority=99)
