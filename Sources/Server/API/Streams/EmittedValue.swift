@@ -6,7 +6,7 @@ struct EmittedValue: Sendable {
     struct Piece: Sendable {
         /// Equal for the pieces of one text: `mainPath`, or a hash of the string's path in the item.
         let path: UInt32
-        /// Of the string's literal in the request.
+        /// Where the string's literal is in the request.
         let range: Range<Int>
         var text: [UInt8]
     }
