@@ -61,10 +61,13 @@ class Attempt:
         self._timer: threading.Timer | None = None
 
     def branch(self) -> Branch:
-        """The caller's branch. A thread that outlives its checkpoint or serves several tasks has no known one."""
+        return self.known_branch() or self.top.unknown_branch()
+
+    def known_branch(self) -> Branch | None:
+        """The caller's branch. A thread that outlives its checkpoint or serves several tasks has none."""
         branch = current_branch()
         if not branch or branch.level.attempt is not self or (branch.is_shared and not branch.level.is_open):
-            return self.top.unknown_branch()
+            return None
         return branch
 
     def check(self) -> None:

@@ -44,6 +44,12 @@ class Level:
     def is_parallel(self) -> bool:
         return len(self.branches) > 1
 
+    @property
+    def sequential_branch(self) -> "Branch":
+        """The root, or the main task of the `asyncio.run` that the root is in."""
+        main_tasks = self.root.last_fork.main_tasks if self.root.last_fork else []
+        return main_tasks[-1] if main_tasks and not main_tasks[-1].is_finished else self.root
+
     def unknown_branch(self) -> "Branch":
         return self.branches.get(UNKNOWN) or self.branches.setdefault(
             UNKNOWN, Branch(self, self.root, UNKNOWN, UNKNOWN)
@@ -117,11 +123,11 @@ class Branch:
             child.counts = self.counts
         else:
             seed = repr((function, [value for value in arguments if type(value) in (str, int)]))
-            digest = _digest(seed)
-            parent = self.path if len(self.path) < PATH_CHARACTERS else f".{_digest(self.path)}"
-            path = f"{parent}.{digest}{self.count(digest)}"
-            child = Branch(self.level, self, path, _digest(self.shape + function))
-            child.position = _digest(f"{self.position} {function} {self.count(('started', function))}")
+            seed_digest = digest(seed)
+            parent = self.path if len(self.path) < PATH_CHARACTERS else f".{digest(self.path)}"
+            path = f"{parent}.{seed_digest}{self.count(seed_digest)}"
+            child = Branch(self.level, self, path, digest(self.shape + function))
+            child.position = digest(f"{self.position} {function} {self.count(('started', function))}")
             self.level.branches[path] = child
             self._add_to_fork(child)
         child.is_shared = self.is_shared
@@ -130,7 +136,7 @@ class Branch:
         return child
 
     def _add_to_fork(self, child: "Branch") -> None:
-        child.origin = self.origin if self.fork else _digest(repr((self.level.prefix, self.position, self.place)))
+        child.origin = self.origin if self.fork else digest(repr((self.level.prefix, self.position, self.place)))
         fork = self.fork
         if not fork:
             fork = self.last_fork
@@ -226,5 +232,5 @@ class Inside:
             _of_thread.branch = branch
 
 
-def _digest(text: str) -> str:
+def digest(text: str) -> str:
     return hashlib.blake2b(text.encode(errors="replace"), digest_size=5).hexdigest()

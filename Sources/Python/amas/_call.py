@@ -122,6 +122,8 @@ class Call:
         self.is_stored: bool = False
         # True for a call from an `except` or `finally` clause during an exception.
         self.is_unwinding: bool = False
+        # True if its function has raised, and the stream may lack or repeat some of its items.
+        self.has_doubtful_stream: bool = False
         # The concurrent branches that had finished when it began.
         self.finished_forks: list[Fork] = []
 

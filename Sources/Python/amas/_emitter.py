@@ -25,6 +25,10 @@ ITEM_CHARACTERS: int = 10_000
 BACKLOG_BYTES: int = 1 << 20
 # `emit` cannot wait on an event loop, so it fails at this size.
 LOOP_BACKLOG_BYTES: int = 64 << 20
+_UNKNOWN_THREAD: str = (
+    "ctx.emit was called in a thread that is not known to work for the agent or for one of its checkpoints, so a "
+    "replay could lose or repeat its items. Call ctx.emitter() where you register the callback, and emit with that."
+)
 
 
 @dataclass(eq=False, slots=True)
@@ -39,6 +43,8 @@ class _Segment:
     # True if readers have its items from an earlier run.
     is_kept: bool
     content: Content | None
+    # Those of its items that callbacks have emitted.
+    callbacks: Content | None = None
     last_emitted: int = 0
 
 
@@ -65,6 +71,9 @@ class Emitter:
         self._check()
         return True
 
+    def caller(self) -> Branch:
+        return self._attempt.known_branch() or self._attempt.suspend(NonRetryableError(_UNKNOWN_THREAD))
+
     def emit(self, value: object) -> None:
         """Does not block."""
         lease = self._attempt.lease
@@ -74,7 +83,10 @@ class Emitter:
         if len(encoded) > ITEM_BYTES:
             self._emit_in_pieces(value, len(encoded))
             return
-        branch = _known(self._attempt.branch())
+        caller = self.caller()
+        # A callback continues the text of the code that has registered it.
+        is_callback = caller.path == UNKNOWN
+        branch = caller.level.sequential_branch if is_callback else caller
         with lease.lock:
             self._check()
             outbox = self._outbox = self._outbox or Outbox(lease)
@@ -86,6 +98,8 @@ class Emitter:
             segment.last_emitted = tick()
             if segment.content:
                 segment.content.add(encoded)
+            if is_callback:
+                self._record_callback(segment, encoded)
             if not segment.is_kept:
                 outbox.add(segment.part, encoded)
 
@@ -123,11 +137,16 @@ class Emitter:
                 self._attempt.suspend(outbox.failure)
 
     def check_replay(self, call: Call, has_returned: bool) -> None:
-        """Call it when a checkpoint's function has ended. One that raises may not have replayed everything."""
+        """Call it when a checkpoint's function has ended.
+
+        One that raises may not have replayed everything. Its items matter only if the agent goes on from the error.
+        """
         with self._attempt.lease.lock:
-            problem = self.kept.problem(call) if has_returned else None
+            problem = self.kept.problem(call)
             self.kept.forget_run(call)
-        if problem:
+            if problem and not has_returned and self._attempt.suspension is None:
+                self.kept.distrust(call)
+        if problem and has_returned:
             self._attempt.suspend(problem)
 
     def restart(self, call: Call) -> None:
@@ -145,14 +164,14 @@ class Emitter:
 
     def finish(self) -> Exception | None:
         """Blocks until the cluster has all items. Returns the error if it has rejected one, or if a replay differs."""
-        if not (outbox := self._outbox):
-            return None
         with self._attempt.lease.lock:
             suspension = self._attempt.suspension
             is_paused = isinstance(suspension, dict)
             # Any other suspension can stop a branch in the middle of its replay.
             has_replayed = suspension is None or (isinstance(suspension, dict) and "wait" in suspension)
             problem = self.kept.problem(None) if has_replayed else None
+            if not (outbox := self._outbox):
+                return problem
             for segment in self._segments:
                 branch = segment.branch
                 if is_paused and branch.is_finished and not branch.has_failed and not branch.level.call:
@@ -173,6 +192,17 @@ class Emitter:
         text = self._attempt.lease.redact(value)
         for start in range(0, len(text), ITEM_CHARACTERS):
             self.emit(text[start : start + ITEM_CHARACTERS])
+
+    def _record_callback(self, segment: _Segment, encoded: bytes) -> None:
+        """Timing decides which part gets a callback's item, so a replay must be compared with the earlier runs."""
+        if not segment.callbacks:
+            name = self._callback_record(segment).name
+            segment.callbacks = self.kept.open_callbacks(name, segment.branch.level, segment.is_kept)
+        segment.callbacks.add(encoded)
+
+    def _callback_record(self, segment: _Segment) -> Part:
+        """The empty part whose note describes the items of callbacks."""
+        return Part(self._attempt.lease, UNKNOWN + segment.part.identity, 0)
 
     def _adopt(self, branch: Branch) -> _Segment | None:
         """Frameworks run a callback in a new task for each token. Inside a checkpoint, these continue one text."""
@@ -258,14 +288,14 @@ class Emitter:
         note = ""
         if is_replayed:
             note = segment.content.note if segment.content else SEQUENTIAL
+            if segment.callbacks:
+                record = self._callback_record(segment)
+                self.kept.add(record.name, segment.callbacks.note)
+                outbox.end(record, checkpoints, segment.callbacks.note)
         self.kept.add(segment.part.name, note)
         if self._current.get(segment.branch) is segment:
             del self._current[segment.branch]
         outbox.end(segment.part, checkpoints, note)
-
-
-def _known(branch: Branch) -> Branch:
-    return branch.level.root if branch.path == UNKNOWN else branch
 
 
 def _has_submitted_job(segment: _Segment) -> bool:

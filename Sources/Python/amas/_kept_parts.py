@@ -10,7 +10,7 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from ._branches import Branch, Fork, Level
+from ._branches import Branch, Fork, Level, digest
 from ._call import Call
 from .errors import NonRetryableError
 
@@ -88,6 +88,8 @@ class KeptParts:
         self._completions: set[str] = set()
         # By the enclosing checkpoint and the origin.
         self._replays: dict[Call | None, dict[str, _Replay]] = {}
+        # By the enclosing checkpoint: one that has raised an error, and whose items may be wrong.
+        self._distrusted: dict[Call | None, Call] = {}
 
     def add(self, name: str, note: str) -> None:
         kind, *fields = note.split(" ")
@@ -119,6 +121,21 @@ class KeptParts:
             return False, Content(BESIDE, branch.last_fork.origin, level)
         return False, None
 
+    def open_callbacks(self, name: str, level: Level, is_kept: bool) -> Content:
+        """The callbacks of a level count as one fork that never finishes."""
+        origin = digest(f"callbacks {level.prefix}")
+        replay = self._replay(level, origin)
+        replay.is_concurrent = True
+        if is_kept or name in self._origins:
+            return self._ignore(name, origin, level)
+        replay.has_new_parts = True
+        return Content(INSIDE, origin, level)
+
+    def distrust(self, call: Call) -> None:
+        """Fails the code around the checkpoint, unless that ends in an error too."""
+        call.has_doubtful_stream = True
+        self._distrusted.setdefault(call.branch.level.call, call)
+
     def note_progress(self, branch: Branch) -> None:
         """A fork that stores something, as it may after a resume, can also emit something new."""
         if branch.fork and branch.origin in self._notes:
@@ -134,16 +151,19 @@ class KeptParts:
 
     def forget_run(self, call: Call | None) -> None:
         self._replays.pop(call, None)
+        self._distrusted.pop(call, None)
 
     def problem(self, call: Call | None) -> NonRetryableError | None:
         """Checks the run of a checkpoint's function, or of the agent, once it has passed all that it replays."""
-        if all(replay.is_consistent() for replay in self._replays.get(call, {}).values()):
+        failed = self._distrusted.get(call)
+        if not failed and all(replay.is_consistent() for replay in self._replays.get(call, {}).values()):
             return None
-        place = f" in checkpoint {call.name!r}" if call else ""
+        checkpoint = failed or call
+        place = f" in checkpoint {checkpoint.name!r}" if checkpoint else ""
         return NonRetryableError(
-            f"concurrent branches{place} have emitted other items than in an earlier run, so the stream may lack or "
-            "repeat some. Branches that share a queue, start with random arguments or emit values that vary must emit "
-            "inside their checkpoints."
+            f"concurrent branches or callbacks{place} have emitted other items than in an earlier run, so the stream "
+            "may lack or repeat some. If they share a queue, start with random arguments, or emit at times or values "
+            "that vary, they must emit inside their checkpoints."
         )
 
     def _completion(self, origin: str) -> str:

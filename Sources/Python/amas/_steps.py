@@ -118,6 +118,9 @@ class Steps:
         call.branch.waiting = None
         if call.entry:
             call.identity = call.identity._replace(ticket=_ticket(call.entry))
+            if call.entry.error and call.entry.error.get("doubtful_stream"):
+                with self._attempt.lease.lock:
+                    self._attempt.stream.kept.distrust(call)
 
     def _execute(self, call: Call, function: Callable[[], object]) -> Outcome:
         self._admit(call)

@@ -183,6 +183,8 @@ class Store:
             description = json.loads(lease.redact(encode(_exceptions.describe(error)).decode()))
         except Exception:
             description = {"type": type(error).__name__, "message": "(the exception cannot be described)"}
+        if call.has_doubtful_stream:
+            description["doubtful_stream"] = True
         self._write(call, {"error": description})
         with lease.lock:
             self._attempt.caught.note_error(call, error, None)

@@ -16,7 +16,7 @@ from typing import Any, ParamSpec, TypeVar, cast
 
 from . import _approvals, _cancellation, _operations, _proxy, _uploads
 from ._attempt import POLL_SECONDS, Attempt
-from ._branches import Branch, current_branch, is_on_event_loop
+from ._branches import UNKNOWN, Branch, Inside, current_branch, is_on_event_loop
 from ._call import Call
 from ._conditions import When, seconds_of
 from ._fingerprint import Opaque
@@ -138,6 +138,17 @@ class Context(Opaque):
         while self._attempt.stream.is_backlogged:
             await asyncio.sleep(POLL_SECONDS)
         self._attempt.stream.emit(value)
+
+    def emitter(self) -> Callable[[object], None]:
+        """Returns an `emit` for a callback that a library's thread runs. Its items belong to the calling checkpoint."""
+        level = self._attempt.stream.caller().level
+        branch = Branch(level, level.root, UNKNOWN, UNKNOWN)
+
+        def emit(value: object) -> None:
+            with Inside(branch):
+                self.emit(value)
+
+        return emit
 
     def step(
         self,

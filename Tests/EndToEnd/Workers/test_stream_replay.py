@@ -5,6 +5,7 @@ import contextlib
 import random
 import uuid
 from concurrent.futures import ThreadPoolExecutor
+from multiprocessing.pool import ThreadPool
 
 import amas
 import pytest
@@ -131,3 +132,88 @@ def test_sequential_code_and_finished_progress_tasks_may_vary():
         env.add(lambda ctx: asyncio.run(main(ctx)), "agent")
         run = env.submit("agent")
         assert (run.result(), "".join(run.emitted)) == (None, ".0 in 1..1 in 2...2 in 3")
+
+
+@pytest.fixture
+def library():
+    """Runs a callback in a thread that was started before the agent."""
+    with ThreadPool(1) as pool:
+        yield lambda callback, value: pool.apply(suppress_interruption, (callback, value))
+
+
+def suppress_interruption(callback, value):
+    with contextlib.suppress(amas.Interrupted):
+        callback(value)
+
+
+def test_a_thread_that_works_for_no_known_checkpoint_cannot_emit(library):
+    def agent(ctx):
+        ctx.step("reply", lambda: library(ctx.emit, "text"))
+
+    with Environment(agent) as env:
+        assert "Call ctx.emitter()" in env.submit("agent").error
+
+
+@pytest.mark.parametrize("is_nested", [False, True])
+def test_an_emitter_survives_every_interruption(library, is_nested):
+    def talk(ctx):
+        for turn in range(2):
+            library(ctx.emitter(), f"<{turn}")
+            ctx.step("reply", lambda: library(ctx.emitter(), "same"))
+            ctx.emit(">")
+
+    def agent(ctx):
+        ctx.step("outer", talk, ctx) if is_nested else talk(ctx)
+        ctx.delay(1)
+
+    with Environment(agent, interrupt=True) as env:
+        run = env.submit("agent")
+        assert (run.result(), "".join(run.emitted)) == (None, "<0same><1same>")
+
+
+@pytest.mark.parametrize("places", [(0, 1), (1, 0), (0, 2), (2, 0)])
+def test_a_callback_that_runs_at_another_time_is_checked(client, serve, places):
+    async def main(ctx):
+        for place in range(3):
+            ctx.emit(place)
+            if place == places[ctx.attempt - 1]:
+                asyncio.get_running_loop().call_soon(ctx.emit, "callback")
+                await asyncio.sleep(0)
+            if place < 2:
+                await ctx.astep("work", asyncio.sleep, 0)
+        fail_once(ctx)
+
+    task = client.wait(client.submit(serve(lambda ctx: asyncio.run(main(ctx)))).id, timeout=TIMEOUT)
+    assert PROBLEM in task.error if task.error else client.stream(task.id).values().count("callback") == 1
+
+
+@pytest.mark.parametrize("is_nested", [False, True])
+@pytest.mark.parametrize("branches", [share_a_queue, use_random_arguments])
+def test_branches_are_checked_in_a_checkpoint_whose_error_is_caught(branches, is_nested):
+    def agent(ctx):
+        def fail():
+            branches(ctx, random.Random(f"{ctx.parameters} {ctx.attempt}"))
+            raise ValueError
+
+        with contextlib.suppress(ValueError):
+            ctx.step("outer", ctx.step, "failing", fail) if is_nested else ctx.step("failing", fail)
+        ctx.step("after", int)
+
+    with Environment(agent, interrupt=True) as env:
+        for seed in range(5):
+            run = env.submit("agent", {"seed": seed})
+            assert PROBLEM in run.error if run.error else sorted(run.emitted) == EXPECTED
+
+
+def test_an_error_that_cuts_a_replay_short_is_still_retried():
+    def flaky(ctx):
+        with ThreadPoolExecutor(1) as pool:
+            for item in ITEMS:
+                pool.submit(work, ctx, [item]).result()
+                if (ctx.attempt, item) in {(1, 1), (2, 2), (3, 0)}:
+                    raise ConnectionError
+
+    with Environment() as env:
+        env.add(lambda ctx: ctx.step("flaky", flaky, ctx), "agent")
+        run = env.submit("agent", max_attempts=4)
+        assert (run.result(), sorted(run.emitted)) == (None, EXPECTED)
