@@ -32,6 +32,10 @@ class Level:
         self.call: Call | None = call
         self.prefix: str = f"{call.name}/" if call else ""
         self.is_open: bool = True
+        # True once its checkpoint's next try has replaced it.
+        self.is_discarded: bool = False
+        # True once a callback's call has ended a part, so that timing decides which part gets an item.
+        self.has_callback_parts: bool = False
         self.root: Branch = Branch(self, call.branch if call else None, "", "")
         self.root.is_compensating = bool(call and call.is_compensation)
         self.branches: dict[str, Branch] = {"": self.root}
@@ -49,6 +53,12 @@ class Level:
         """The root, or the main task of the `asyncio.run` that the root is in."""
         main_tasks = self.root.last_fork.main_tasks if self.root.last_fork else []
         return main_tasks[-1] if main_tasks and not main_tasks[-1].is_finished else self.root
+
+    def muted_branch(self) -> "Branch":
+        """For code that repeats what a finished checkpoint has emitted. Its items are dropped."""
+        level = Level(self.attempt, self.call)
+        level.is_discarded = True
+        return level.root
 
     def unknown_branch(self) -> "Branch":
         return self.branches.get(UNKNOWN) or self.branches.setdefault(

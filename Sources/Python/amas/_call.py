@@ -6,7 +6,7 @@ import os
 from collections.abc import Callable, Mapping
 from typing import TYPE_CHECKING, NamedTuple
 
-from ._branches import Branch, Fork, tick
+from ._branches import Branch, Fork, Level, tick
 from ._cancellation import is_compensating
 from ._details import Details
 from ._fingerprint import MUTATED, Fingerprint, fingerprint
@@ -115,6 +115,8 @@ class Call:
         # True once its function was interrupted. Whatever the function then returns is not its real value.
         self.is_spoiled: bool = False
         self.started_seconds: float = 0
+        # The inside of its latest try, while it runs.
+        self.level: Level | None = None
         # Set while an async function runs.
         self.cancel: Callable[[], object] | None = None
         self.is_cancelled: bool = False

@@ -13,6 +13,7 @@ from ._call import Call
 from ._kept_parts import SEQUENTIAL, Content, KeptParts
 from ._lease import checked_json
 from ._sender import Outbox, Part
+from ._transport import log
 from .errors import NonRetryableError
 
 if TYPE_CHECKING:
@@ -27,7 +28,7 @@ BACKLOG_BYTES: int = 1 << 20
 LOOP_BACKLOG_BYTES: int = 64 << 20
 _UNKNOWN_THREAD: str = (
     "ctx.emit was called in a thread that is not known to work for the agent or for one of its checkpoints, so a "
-    "replay could lose or repeat its items. Call ctx.emitter() where you register the callback, and emit with that."
+    "replay could lose or repeat its items. Call ctx.emitter() inside the checkpoint, and give it to the callback."
 )
 
 
@@ -62,6 +63,7 @@ class Emitter:
         self._current: dict[Branch, _Segment] = {}
         # Only the next try of a checkpoint reaches a part twice in one attempt.
         self._versions: dict[str, int] = {}
+        self._has_warned: bool = False
         self.kept: KeptParts = KeptParts()
 
     @property
@@ -74,6 +76,19 @@ class Emitter:
     def caller(self) -> Branch:
         return self._attempt.known_branch() or self._attempt.suspend(NonRetryableError(_UNKNOWN_THREAD))
 
+    def check_emitter(self, owner: Branch) -> None:
+        """A replay skips a finished checkpoint, so what a callback emits for it must be inside it."""
+        with self._attempt.lease.lock:
+            running = [each for each in self._attempt.running if each.branch.level is owner.level]
+            call = next((each for each in running if owner in each.branch.lineage()), None)
+        if call:
+            self._attempt.suspend(
+                NonRetryableError(
+                    f"an emitter that was created outside checkpoint {call.name!r} was used while it ran, so a replay "
+                    "could lose or repeat its items. Call ctx.emitter() inside the checkpoint's function."
+                )
+            )
+
     def emit(self, value: object) -> None:
         """Does not block."""
         lease = self._attempt.lease
@@ -85,10 +100,12 @@ class Emitter:
             return
         caller = self.caller()
         # A callback continues the text of the code that has registered it.
-        is_callback = caller.path == UNKNOWN
-        branch = caller.level.sequential_branch if is_callback else caller
+        branch = caller.level.sequential_branch if caller.path == UNKNOWN else caller
+        is_callback = caller.path == UNKNOWN or (caller.level.has_callback_parts and not caller.fork)
         with lease.lock:
             self._check()
+            if branch not in self._current and any(each.level.is_discarded for each in branch.lineage()):
+                return
             outbox = self._outbox = self._outbox or Outbox(lease)
             if outbox.size > LOOP_BACKLOG_BYTES:
                 raise NonRetryableError("the agent emits faster than the cluster accepts; use await ctx.aemit(...)")
@@ -116,6 +133,8 @@ class Emitter:
         if branch.last_fork and not call.is_unwinding:
             call.finished_forks = branch.finished_forks()
         self._close(branch)
+        if branch.path == UNKNOWN:
+            self._close_callbacks(call)
         while branch.parent and branch.parent.level is branch.level:
             # What a parent has emitted before it started this branch comes before this branch's checkpoints.
             segment = self._current.get(branch.parent)
@@ -142,7 +161,7 @@ class Emitter:
         One that raises may not have replayed everything. Its items matter only if the agent goes on from the error.
         """
         with self._attempt.lease.lock:
-            problem = self.kept.problem(call)
+            problem = self.kept.problem(call, is_cut_short=not has_returned)
             self.kept.forget_run(call)
             if problem and not has_returned and self._attempt.suspension is None:
                 self.kept.distrust(call)
@@ -152,11 +171,14 @@ class Emitter:
     def restart(self, call: Call) -> None:
         """Discards the unfinished items of a checkpoint before its next try. The caller holds the lock."""
         self.kept.forget_run(call)
+        if call.level:
+            call.level.is_discarded = True
+        for branch in [each for each in self._current if call in each.enclosing_calls()]:
+            del self._current[branch]
         for segment in [each for each in self._segments if call in each.branch.enclosing_calls()]:
             identity = segment.part.identity
             version = self._versions[identity] = self._versions.get(identity, 0) + 1
             self._segments.remove(segment)
-            self._current.pop(segment.branch, None)
             empty = Part(self._attempt.lease, identity, version)
             empty.may_continue = False
             if self._outbox:
@@ -176,6 +198,8 @@ class Emitter:
                 branch = segment.branch
                 if is_paused and branch.is_finished and not branch.has_failed and not branch.level.call:
                     self._end(segment, outbox, _stored(segment.previous))
+                elif suspension is not None:
+                    self._end_if_late(segment, outbox)
                 outbox.release(segment.part)
             self._segments = []
         outbox.flush()
@@ -242,6 +266,13 @@ class Emitter:
         if (segment := self._current.pop(branch, None)) and self._outbox and not segment.is_kept:
             self._outbox.release(segment.part)
 
+    def _close_callbacks(self, call: Call) -> None:
+        """A call from a callback follows the items of callbacks."""
+        branch = call.branch.level.sequential_branch
+        if (segment := self._current.get(branch)) and segment.callbacks:
+            branch.level.has_callback_parts = True
+            self._close(branch)
+
     def _end_before(self, call: Call, outbox: Outbox, is_wait: bool) -> None:
         followers = {each.branch.level: each for each in (call, *call.branch.enclosing_calls())}
         remaining = []
@@ -259,11 +290,32 @@ class Emitter:
                     # The branch has outlived its checkpoint's function, so it shares the fate of that outcome.
                     own = [level.call.name]
                 self._end(segment, outbox, _stored(segment.previous) + own)
-            else:
+            elif not self._end_if_late(segment, outbox):
+                self._warn_of_relay(segment, call, is_wait)
                 remaining.append(segment)
         self._segments = remaining
         for fork in call.finished_forks:
             self._complete_fork(fork, call, outbox, is_wait)
+
+    def _end_if_late(self, segment: _Segment, outbox: Outbox) -> bool:
+        """Keeps what a branch or a callback has emitted after its checkpoint was stored."""
+        stored = next((each for each in segment.branch.enclosing_calls() if each.is_stored), None)
+        if stored:
+            self._end(segment, outbox, [stored.name], is_replayed=False)
+        return stored is not None
+
+    def _warn_of_relay(self, segment: _Segment, call: Call, is_wait: bool) -> None:
+        """A task that relays a checkpoint's output cannot be told from one that shows progress, so it is no error."""
+        branch = segment.branch
+        is_relay = branch.parent is call.branch and branch.level is call.branch.level and branch.place is None
+        if is_relay and not is_wait and segment.last_emitted > call.started and not self._has_warned:
+            self._has_warned = True
+            log.warning(
+                "a task or thread of %s has emitted outside checkpoint %r while it ran. If those items come from the "
+                "checkpoint, a replay loses them: start the task or thread inside it.",
+                self._attempt.lease.job["task_id"],
+                call.name,
+            )
 
     def _complete_fork(self, fork: Fork, call: Call, outbox: Outbox, is_wait: bool) -> None:
         """Records that the stream has all the items of the branches that have finished before this call."""
@@ -279,9 +331,11 @@ class Emitter:
         may_be_cut = call.is_unwinding and not segment.starts_in_handler and not is_wait
         if call.started < segment.last_emitted or may_be_cut:
             return False
-        if segment.branch.is_finished and call.branch in segment.branch.lineage():
+        lineage = segment.branch.lineage()
+        if segment.branch.is_finished and (call.branch in lineage or any(map(_is_finished_main_task, lineage))):
             return True
-        return self._current.get(segment.branch) is not segment and segment.branch in call.branch.lineage()
+        is_ancestor = segment.branch in call.branch.lineage() or bool(segment.callbacks and call.branch.path == UNKNOWN)
+        return is_ancestor and self._current.get(segment.branch) is not segment
 
     def _end(self, segment: _Segment, outbox: Outbox, checkpoints: list[str], is_replayed: bool = True) -> None:
         """A part inside a finished checkpoint needs no note, because no replay reaches it."""
@@ -296,6 +350,10 @@ class Emitter:
         if self._current.get(segment.branch) is segment:
             del self._current[segment.branch]
         outbox.end(segment.part, checkpoints, note)
+
+
+def _is_finished_main_task(branch: Branch) -> bool:
+    return branch.is_task and branch.is_finished and not branch.fork and branch.path != UNKNOWN
 
 
 def _has_submitted_job(segment: _Segment) -> bool:

@@ -64,7 +64,7 @@ class _Replay:
     ignored: dict[str, Content] = field(default_factory=dict)
     has_new_parts: bool = False
 
-    def is_consistent(self) -> bool:
+    def is_consistent(self, is_cut_short: bool = False) -> bool:
         if not self.is_concurrent or (self.is_complete and not self.has_new_parts):
             return True
         same = {
@@ -72,6 +72,8 @@ class _Replay:
         }
         missing = sum(note.items for name, note in self.kept.items() if name not in same)
         extra = sum(content.items for name, content in self.ignored.items() if name not in same)
+        if is_cut_short and not self.has_new_parts and not extra:
+            return True
         if self.has_new_parts or len({note.run for note in self.kept.values()}) > 1:
             return missing == extra == 0
         # Readers have the items of a single run, and the replay has not got any further than that.
@@ -153,10 +155,10 @@ class KeptParts:
         self._replays.pop(call, None)
         self._distrusted.pop(call, None)
 
-    def problem(self, call: Call | None) -> NonRetryableError | None:
+    def problem(self, call: Call | None, is_cut_short: bool = False) -> NonRetryableError | None:
         """Checks the run of a checkpoint's function, or of the agent, once it has passed all that it replays."""
         failed = self._distrusted.get(call)
-        if not failed and all(replay.is_consistent() for replay in self._replays.get(call, {}).values()):
+        if not failed and all(replay.is_consistent(is_cut_short) for replay in self._replays.get(call, {}).values()):
             return None
         checkpoint = failed or call
         place = f" in checkpoint {checkpoint.name!r}" if checkpoint else ""

@@ -236,7 +236,7 @@ class Steps:
 
     @contextlib.contextmanager
     def _level(self, call: Call) -> Iterator[None]:
-        level = Level(self._attempt, call)
+        level = call.level = Level(self._attempt, call)
         try:
             with Inside(level.root):
                 yield
@@ -288,6 +288,7 @@ class Steps:
         finally:
             with self._attempt.lease.lock:
                 self._attempt.running.discard(call)
+                call.level = None
                 self.store.discard_deferred(call)
 
     def _save_error(self, call: Call, error: BaseException) -> None:

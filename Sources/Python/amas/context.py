@@ -141,11 +141,15 @@ class Context(Opaque):
 
     def emitter(self) -> Callable[[object], None]:
         """Returns an `emit` for a callback that a library's thread runs. Its items belong to the calling checkpoint."""
-        level = self._attempt.stream.caller().level
-        branch = Branch(level, level.root, UNKNOWN, UNKNOWN)
+        owner = self._attempt.stream.caller()
+        branch = Branch(owner.level, owner, UNKNOWN, UNKNOWN)
 
         def emit(value: object) -> None:
-            with Inside(branch):
+            caller = self._attempt.known_branch()
+            if not caller or caller.is_shared:
+                self._attempt.stream.check_emitter(owner)
+                caller = branch
+            with Inside(caller):
                 self.emit(value)
 
         return emit

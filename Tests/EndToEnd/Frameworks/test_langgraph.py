@@ -9,9 +9,12 @@ from typing import Annotated, TypedDict
 import amas
 import pytest
 from amas.adapters.langgraph import gateway_model, install
+from amas.testing import Environment
 from harness import eventually
 from langchain.agents import create_agent
 from langchain.agents.middleware import HumanInTheLoopMiddleware
+from langchain_core.callbacks import BaseCallbackHandler
+from langchain_core.language_models import GenericFakeChatModel
 from langchain_core.messages import AIMessage, RemoveMessage
 from langchain_core.tools import tool
 from langgraph.checkpoint.base import BaseCheckpointSaver
@@ -275,3 +278,18 @@ def test_a_direct_stream_of_a_model_is_refused_unless_it_is_stored(start, method
     expected = start(lambda ctx: chat.invoke(script()).text).result()
     assert start(lambda ctx: ctx.step("read", lambda: read(ctx))).result() == expected
     assert start(in_node, replay_model_calls=True).result() == expected
+
+
+def test_a_token_callback_that_emits_does_not_repeat_a_replayed_response(stream):
+    class Tokens(BaseCallbackHandler):
+        def on_llm_new_token(self, token, **_):
+            amas.current().emit(token)
+
+    graph = create_agent(GenericFakeChatModel(messages=iter(["Hello world"])), [])
+
+    def agent(ctx):
+        stream(graph, {"messages": ["Hi"]}, {"callbacks": [Tokens()]}, mode="messages")
+
+    with Environment(agent, interrupt=True) as env:
+        run = env.submit("agent")
+        assert (run.result(), "".join(run.emitted)) == (None, "Hello world")

@@ -2,6 +2,7 @@
 
 import asyncio
 import contextlib
+import contextvars
 import random
 import uuid
 from concurrent.futures import ThreadPoolExecutor
@@ -217,3 +218,81 @@ def test_an_error_that_cuts_a_replay_short_is_still_retried():
         env.add(lambda ctx: ctx.step("flaky", flaky, ctx), "agent")
         run = env.submit("agent", max_attempts=4)
         assert (run.result(), sorted(run.emitted)) == (None, EXPECTED)
+
+
+def test_a_caught_error_whose_last_try_stops_early_does_not_fail_the_step(library):
+    def flaky(ctx, stops):
+        for item in range(next(stops)):
+            library(ctx.emitter(), item)
+            ctx.step(f"work {item}", int)
+        raise ConnectionError
+
+    def agent(ctx):
+        with contextlib.suppress(ConnectionError):
+            policy = amas.RetryPolicy(attempts=3, backoff_seconds=0)
+            ctx.step(amas.Checkpoint("flaky", policy), flaky, ctx, iter([1, 2, 1]))
+
+    with Environment(agent) as env:
+        run = env.submit("agent")
+        assert (run.result(), run.emitted) == (None, [0, 1])
+
+
+def test_an_emitter_from_outside_cannot_emit_for_a_checkpoint(library):
+    def agent(ctx):
+        emit = ctx.emitter()
+        ctx.step("direct", lambda: emit("text"))
+        ctx.step("reply", lambda: library(emit, "text"))
+
+    with Environment(agent) as env:
+        assert "created outside checkpoint 'reply'" in env.submit("agent").error
+
+
+def test_late_items_of_a_stored_checkpoint_are_kept_and_those_of_a_failed_try_are_not(library):
+    emitters = []
+
+    def reply(ctx):
+        emitters.append(ctx.emitter())
+        if len(emitters) == 1:
+            raise TimeoutError
+
+    def agent(ctx):
+        ctx.step(amas.Checkpoint("reply", amas.RetryPolicy(backoff_seconds=0)), reply, ctx)
+        ctx.step("later", lambda: [library(emit, number) for number, emit in enumerate(emitters)])
+
+    with Environment(agent, interrupt="end") as env:
+        run = env.submit("agent")
+        assert (run.result(), run.emitted) == (None, [1])
+
+
+def test_a_task_that_relays_the_output_of_a_checkpoint_is_reported(caplog):
+    async def agent(ctx):
+        tokens = asyncio.Queue()
+
+        async def relay():
+            ctx.emit(await tokens.get())
+
+        task = asyncio.create_task(relay())
+        await ctx.astep("reply", lambda: asyncio.gather(tokens.put("text"), task))
+
+    with Environment(agent) as env:
+        env.submit("agent").result()
+    assert "has emitted outside checkpoint 'reply'" in caplog.text
+
+
+def test_a_replay_keeps_the_order_of_main_tasks_and_of_threads_with_a_copied_context(library):
+    def turn(ctx, number):
+        ctx.emit(f"<{number}")
+        ctx.step(f"turn {number}", ctx.emit, "-")
+        ctx.emit(">")
+
+    async def main(ctx, number):
+        turn(ctx, number)
+
+    def agent(ctx):
+        for number in range(2):
+            asyncio.run(main(ctx, number))
+        library(contextvars.copy_context().run, lambda: [turn(ctx, number) for number in (2, 3)])
+
+    with Environment(agent, interrupt=True) as env:
+        run = env.submit("agent")
+        assert (run.result(), "".join(run.emitted)) == (None, "<0-><1-><2-><3->")

@@ -16,6 +16,7 @@ from langgraph.config import get_config
 from langgraph.errors import ParentCommand
 from langgraph.types import Command
 
+from .._branches import Inside
 from ..context import current
 from ._runs import Unit, digest, label, refuse
 from ._shared_state import unchanged
@@ -34,7 +35,8 @@ def generate(*args: Any, **kwargs: Any) -> Any:
     if callbacks := kwargs.get("run_manager"):
         chunk = _note_response(result, callbacks)
         if not unit.has_run:
-            callbacks.on_llm_new_token(chunk.text, chunk=chunk)
+            with _muted():
+                callbacks.on_llm_new_token(chunk.text, chunk=chunk)
     return result
 
 
@@ -44,7 +46,8 @@ async def generate_async(*args: Any, **kwargs: Any) -> Any:
     if callbacks := kwargs.get("run_manager"):
         chunk = _note_response(result, callbacks)
         if not unit.has_run:
-            await callbacks.on_llm_new_token(chunk.text, chunk=chunk)
+            with _muted():
+                await callbacks.on_llm_new_token(chunk.text, chunk=chunk)
     return result
 
 
@@ -92,7 +95,13 @@ def _chunk(fields: dict[str, Any]) -> Any:
 
 def stream_again(response: dict[str, Any]) -> None:
     """Passes a response of a replayed node to the callbacks, which feed all of a graph's streams."""
-    list(_StoredModel(message=response["message"], tags=response["tags"]).stream([]))
+    with _muted():
+        list(_StoredModel(message=response["message"], tags=response["tags"]).stream([]))
+
+
+def _muted() -> Inside:
+    """The stream already has what the token callbacks emitted inside the model's checkpoint."""
+    return Inside(current()._attempt.branch().level.muted_branch())
 
 
 class _StoredModel(BaseChatModel):
