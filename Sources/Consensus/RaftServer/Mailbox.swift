@@ -1,11 +1,22 @@
 import Glibc
 
 /// Decides which elements end the sleep of a mailbox's owner. It is called under the mailbox's lock, and only while the
-/// owner is inside `take`, so it needs no lock of its own.
+/// owner is inside `take` and no delegate runs, so it needs no lock of its own.
 protocol WakeFilter<Element>: AnyObject {
     associatedtype Element
 
     func isUrgent(_ element: Element) -> Bool
+}
+
+/// The work of a mailbox's owner that another thread can do while the owner sleeps. That saves two context switches.
+protocol MailboxDelegate<Element>: AnyObject {
+    associatedtype Element
+
+    func canDelegate(_ element: Element) -> Bool
+    /// Has exclusive use of the owner's state, and must not block. Returns the owner's next deadline.
+    func handleDelegated(_ elements: [Element]) -> MonotonicTime
+    /// Called once the owner can run again. Waking other threads belongs here, because they may preempt the caller.
+    func finishDelegated()
 }
 
 /// A queue into a thread that waits with a deadline. Many may post; one thread takes.
@@ -20,6 +31,12 @@ final class Mailbox<Element: Sendable>: @unchecked Sendable {  // Every access t
     private var isOwnerAsleep = false
     private var filter: (any WakeFilter<Element>)?
     private var hasUrgentElement = false
+    private var delegate: (any MailboxDelegate<Element>)?
+    private var isDelegateRunning = false
+    /// When `take` must return. A delegate can change it.
+    private var deadline: MonotonicTime?
+    /// When the owner's current sleep ends by itself.
+    private var alarm: MonotonicTime?
 
     init() {
         pthread_mutex_init(mutex, nil)
@@ -51,7 +68,7 @@ final class Mailbox<Element: Sendable>: @unchecked Sendable {  // Every access t
         pthread_mutex_lock(mutex)
         defer { pthread_mutex_unlock(mutex) }
         guard !isClosed else { return false }
-        if filter?.isUrgent(element) ?? true { hasUrgentElement = true }
+        if !isDelegateRunning, filter?.isUrgent(element) ?? true { hasUrgentElement = true }
         waiting.append(element)
         return true
     }
@@ -66,32 +83,83 @@ final class Mailbox<Element: Sendable>: @unchecked Sendable {  // Every access t
         if isNeeded { pthread_cond_signal(condition) }
     }
 
+    /// Adds one element and calls `handleOrWake`.
+    func postAndHandle(_ element: Element) {
+        postQuietly(element)
+        handleOrWake()
+    }
+
+    /// Like `wake`, but handles the elements on this thread if the owner's delegate allows it. The caller must hold no
+    /// lock that the delegate may take.
+    func handleOrWake() {
+        guard let (delegate, elements) = beginDelegation() else { return wake() }
+        endDelegation(until: delegate.handleDelegated(elements))
+        delegate.finishDelegated()
+    }
+
+    private func beginDelegation() -> (any MailboxDelegate<Element>, [Element])? {
+        pthread_mutex_lock(mutex)
+        defer { pthread_mutex_unlock(mutex) }
+        // An owner that misses its deadline may hang, and its delegate must not hide that.
+        guard isOwnerAsleep, hasUrgentElement, !isClosed, let delegate, let deadline, MonotonicTime.now < deadline,
+            waiting.allSatisfy(delegate.canDelegate)
+        else { return nil }
+        isDelegateRunning = true
+        hasUrgentElement = false
+        defer { waiting = [] }
+        return (delegate, waiting)
+    }
+
+    private func endDelegation(until deadline: MonotonicTime) {
+        pthread_mutex_lock(mutex)
+        isDelegateRunning = false
+        self.deadline = deadline
+        hasUrgentElement = waiting.contains { filter?.isUrgent($0) ?? true }
+        let isOwnerNeeded = hasUrgentElement || isClosed || alarm.map { deadline < $0 } ?? true
+        if isOwnerNeeded { isOwnerAsleep = false }
+        pthread_mutex_unlock(mutex)
+        if isOwnerNeeded { pthread_cond_signal(condition) }
+    }
+
     /// Everything that has been posted; waits until there is something, or until `deadline` on the monotonic clock.
     /// Nil once the mailbox is closed and empty.
     /// - Parameter filter: elements that it does not find urgent wait for an urgent one or the deadline.
-    func take(until deadline: MonotonicTime?, filter: (any WakeFilter<Element>)? = nil) -> [Element]? {
+    func take(
+        until deadline: MonotonicTime?, filter: (any WakeFilter<Element>)? = nil,
+        delegate: (any MailboxDelegate<Element>)? = nil
+    ) -> [Element]? {
         pthread_mutex_lock(mutex)
         defer { pthread_mutex_unlock(mutex) }
         self.filter = filter
+        self.delegate = delegate
+        self.deadline = deadline
         defer {
             self.filter = nil
+            self.delegate = nil
             isOwnerAsleep = false
             hasUrgentElement = false
         }
-        while waiting.isEmpty, !isClosed {
-            isOwnerAsleep = true
-            guard let deadline else {
-                pthread_cond_wait(condition, mutex)
-                continue
-            }
-            var moment = timespec(
-                tv_sec: Int(deadline.microseconds / 1_000_000), tv_nsec: Int(deadline.microseconds % 1_000_000) * 1000)
-            if pthread_cond_timedwait(condition, mutex, &moment) == ETIMEDOUT { break }
+        while isDelegateRunning || waiting.isEmpty && !isClosed {
+            guard sleep() else { break }
         }
         if waiting.isEmpty { return isClosed ? nil : [] }
         let taken = waiting
         waiting = []
         return taken
+    }
+
+    /// Returns false if the deadline has passed and no delegate runs.
+    private func sleep() -> Bool {
+        isOwnerAsleep = true
+        alarm = isDelegateRunning ? nil : deadline
+        guard let alarm else {
+            pthread_cond_wait(condition, mutex)
+            return true
+        }
+        var moment = timespec(
+            tv_sec: Int(alarm.microseconds / 1_000_000), tv_nsec: Int(alarm.microseconds % 1_000_000) * 1000)
+        let isLate = pthread_cond_timedwait(condition, mutex, &moment) == ETIMEDOUT
+        return !isLate || isDelegateRunning || deadline != alarm
     }
 
     func close() {
@@ -100,35 +168,4 @@ final class Mailbox<Element: Sendable>: @unchecked Sendable {  // Every access t
         pthread_mutex_unlock(mutex)
         pthread_cond_broadcast(condition)
     }
-}
-
-/// A moment on the machine's monotonic clock.
-struct MonotonicTime: Comparable, Sendable {
-    var microseconds: UInt64
-
-    static var now: MonotonicTime {
-        var moment = timespec()
-        clock_gettime(CLOCK_MONOTONIC, &moment)
-        return MonotonicTime(microseconds: UInt64(moment.tv_sec) * 1_000_000 + UInt64(moment.tv_nsec) / 1000)
-    }
-
-    static func < (left: MonotonicTime, right: MonotonicTime) -> Bool { left.microseconds < right.microseconds }
-    func adding(milliseconds: UInt64) -> MonotonicTime {
-        MonotonicTime(microseconds: microseconds + milliseconds * 1000)
-    }
-    /// The next multiple of the interval. Periodic timers that use it expire together and share a wake-up.
-    func nextMultiple(ofMilliseconds interval: UInt64) -> MonotonicTime {
-        let step = max(1, interval * 1000)
-        return MonotonicTime(microseconds: (microseconds / step + 1) * step)
-    }
-    func milliseconds(since earlier: MonotonicTime) -> UInt64 {
-        self > earlier ? (microseconds - earlier.microseconds) / 1000 : 0
-    }
-}
-
-/// Microseconds since 1970 by the wall clock, for display and for the leader's slewing only.
-func wallTimeMicroseconds() -> UInt64 {
-    var moment = timespec()
-    clock_gettime(CLOCK_REALTIME, &moment)
-    return UInt64(moment.tv_sec) * 1_000_000 + UInt64(moment.tv_nsec) / 1000
 }

@@ -63,7 +63,7 @@ struct LoopPorts: Sendable {
 
 /// Runs Raft: takes events, steps the value, executes its effects. It decides nothing itself.
 ///
-/// Owned by one thread; the mailbox is the only way in.
+/// The mailbox is the only way in, and lets one thread run it at a time: its own, or a poster while its own sleeps.
 final class RaftLoop {
     let mailbox: Mailbox<LoopEvent>
     let ports: LoopPorts
@@ -112,6 +112,8 @@ final class RaftLoop {
     private let haltAtStart: StateMachineHalt?
     let origin: MonotonicTime
     private var nextHousekeeping: MonotonicTime
+    /// While it has, it delegates nothing: it would wait for a thread of lower priority.
+    private var hasRealTimePriority = false
     var published = LastPublished()
 
     /// A read that this node, as the leader, answers for itself (nil) or for another.
@@ -174,8 +176,7 @@ final class RaftLoop {
         if let haltAtStart { halt(haltAtStart) }
         publish(at: MonotonicTime.now)
         while let events = nextEvents() {
-            handle(events)
-            if halted == nil { step(.tick) }
+            takeTurn(events)
             let now = MonotonicTime.now
             let isHousekeepingDue = now >= nextHousekeeping
             if isHousekeepingDue {
@@ -189,12 +190,17 @@ final class RaftLoop {
     }
 
     private func nextEvents() -> [LoopEvent]? {
+        mailbox.take(until: prepareToSleep(), filter: wakeFilter, delegate: hasRealTimePriority ? nil : self)
+    }
+
+    /// Returns when the sleep must end.
+    func prepareToSleep() -> MonotonicTime {
         let isApplyQueueFull = lastQueuedForApply < min(raft.commitIndex, raft.durableIndex)
         let isLeaderGathering = gatheringEnd != nil && raft.standing.role == .leader
         wakeFilter.reset(
             capacity: gatheringCapacity,
             awaitsApply: isApplyQueueFull || isLeaderGathering || hasApplyBacklog || raft.waitsForRecognition)
-        return mailbox.take(until: nextMoment, filter: wakeFilter)
+        return nextMoment
     }
 
     /// A node that takes no part any more has no timers but its housekeeping.
@@ -213,6 +219,11 @@ final class RaftLoop {
     }
 
     // MARK: Events
+
+    func takeTurn(_ events: [LoopEvent]) {
+        handle(events)
+        if halted == nil { step(.tick) }
+    }
 
     private func handle(_ events: [LoopEvent]) {
         var proposals: [[UInt8]] = []
@@ -347,6 +358,7 @@ final class RaftLoop {
 
     private func housekeeping(_ now: MonotonicTime) {
         ports.expire()
+        hasRealTimePriority = Timekeeper.isThisThreadRealTime
         guard halted == nil else { return }
         if let damage = store.payloads.damage {
             return halt(

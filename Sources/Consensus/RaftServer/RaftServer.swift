@@ -64,7 +64,7 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
         writer = LogWriter(
             opened: recovery.log, limits: limits, logger: logger,
             callbacks: .init(
-                persisted: { mailbox.post(.persisted($0)) }, synced: callbacks.logSynced,
+                persisted: { mailbox.postAndHandle(.persisted($0)) }, synced: callbacks.logSynced,
                 spaceChanged: { mailbox.post(.space($0)) }, failed: callbacks.failed))
         applier = Applier(
             machine: machine, restored: recovery.restored.snapshot, crashes: recovery.crashes, store: recovery.store,
@@ -78,7 +78,7 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
                 applied: { index, microseconds in
                     waiters.advance(to: index)
                     callbacks.applied(index, microseconds)
-                    mailbox.post(.applied(index))
+                    mailbox.postAndHandle(.applied(index))
                 },
                 snapshotSaved: {
                     callbacks.snapshot(.save, true)
@@ -156,7 +156,7 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
                     let bytes = Array(payload.readableBytesView)
                     return mailbox.postQuietly(.frame(from: peer, kind, bytes)) ? .held : .done
                 },
-                readComplete: { mailbox.wake() },
+                readComplete: { mailbox.handleOrWake() },
                 link: { peer, change in
                     callbacks.linkChanged(peer, change)
                     mailbox.post(.link(peer, change))
@@ -276,6 +276,8 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
         let answer = await withTaskCancellationHandler {
             await withCheckedContinuation { continuation in
                 submit(sequence, bytes) { continuation.resume(returning: $0) }
+                // Concurrent proposals form a batch while the Raft thread wakes up.
+                if proposals.count == 1 { mailbox.handleOrWake() } else { mailbox.wake() }
                 // A cancellation that came before the registration has found nothing to end.
                 if Task.isCancelled { proposals.cancel(sequence) }
             }
@@ -294,6 +296,7 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
         do throws(RequestError) {
             let (sequence, bytes) = try prepare(encode)
             submit(sequence, bytes, completion)
+            mailbox.wake()
         } catch {
             completion(.failure(error))
         }
@@ -330,7 +333,7 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
             answered(.proposal, MonotonicTime.now.microseconds - begun.microseconds, answer.error)
             completion(answer)
         }
-        mailbox.post(.proposals([bytes]))
+        mailbox.postQuietly(.proposals([bytes]))
     }
 
     /// Proposes an encoded envelope outside any session, once and without waiting. It may be lost; whoever needs it looks at

@@ -1,4 +1,5 @@
 import CPlatform
+import Glibc
 import Logging
 import Synchronization
 
@@ -32,6 +33,11 @@ final class Timekeeper: Sendable {
                 for place in watched.indices { watched[place].look(at: MonotonicTime.now) }
             }
         }
+    }
+
+    static var isThisThreadRealTime: Bool {
+        var parameters = sched_param()
+        return sched_getparam(0, &parameters) == 0 && parameters.sched_priority > 0
     }
 
     /// Coincides with the Raft thread's housekeeping. A late check still leaves the threads most of an interval to answer.
