@@ -8,6 +8,35 @@ public enum RawJSON {
         return place.map { text[$0] }
     }
 
+    /// The elements of an array, with any white space around them. The text must be a valid JSON array.
+    public static func elements(of array: ArraySlice<UInt8>) -> [ArraySlice<UInt8>] {
+        array.withUnsafeBufferPointer(rangesOfElements).map { array.dropFirst($0.lowerBound).prefix($0.count) }
+    }
+
+    private static func rangesOfElements(in text: UnsafeBufferPointer<UInt8>) -> [Range<Int>] {
+        var ranges: [Range<Int>] = []
+        var position = 0
+        var depth = 0
+        var start = 0
+        while position < text.count {
+            let byte = text[position]
+            if depth == 1, byte == UInt8(ascii: ",") || byte == UInt8(ascii: "]") {
+                if text[start..<position].contains(where: { $0 > 0x20 }) { ranges.append(start..<position) }
+                start = position + 1
+            }
+            switch byte {
+            case UInt8(ascii: "\""): position = endOfString(from: position + 1, in: text)
+            case UInt8(ascii: "{"), UInt8(ascii: "["):
+                depth += 1
+                if depth == 1 { start = position + 1 }
+            case UInt8(ascii: "}"), UInt8(ascii: "]"): depth -= 1
+            default: break
+            }
+            position += 1
+        }
+        return ranges
+    }
+
     /// The same text, except for the strings that `change` changes. The names of members stay. Nothing is checked.
     public static func replacingStrings(in text: [UInt8], with change: (String) -> String) -> [UInt8] {
         var result: [UInt8] = []

@@ -15,6 +15,7 @@ from pathlib import Path
 from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
+from ._batches import LARGEST_BODY_BYTES, MEMBERS, Batcher
 from ._responses import FIRST_READ_BYTES, begin_response, plain_content
 from .errors import AccessDenied, APIError, Unavailable
 
@@ -196,6 +197,7 @@ class Transport:
         self.token: str = token
         self._endpoints: list[Endpoint] = [Endpoint(url, token, tls) for url in urls]
         self._current: int = 0
+        self._batcher: Batcher = Batcher()
 
     @property
     def url(self) -> str:
@@ -221,8 +223,16 @@ class Transport:
     ) -> Any:
         """Returns the decoded response. Tries each endpoint once, and then for as long as `retry` returns true."""
         lines = _header_lines({"Content-Type": "application/json", **headers}) if headers else _JSON_HEADER
-        content = self.fail_over(lambda endpoint: endpoint.exchange(method, path, lines, body, timeout), retry)
-        return json.loads(content) if content else None
+
+        def send(path: str, body: Body, retry: Callable[[], bool]) -> Any:
+            content = self.fail_over(lambda endpoint: endpoint.exchange(method, path, lines, body, timeout), retry)
+            return json.loads(content) if content else None
+
+        if path not in MEMBERS or not isinstance(body, bytes) or len(body) > LARGEST_BODY_BYTES:
+            return send(path, body, retry)
+        return self._batcher.call(
+            path, body, lambda: send(path, body, retry), lambda batch: send("/work/batch", batch, lambda: False)
+        )
 
     def stream(
         self, path: str, headers: Mapping[str, str], body: bytes = b"", *, timeout: float, retry: Callable[[], bool]

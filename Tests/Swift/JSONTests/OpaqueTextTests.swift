@@ -23,6 +23,17 @@ struct OpaqueTextTests {
     }
 
     @Test(
+        "an array is split at its own commas only",
+        arguments: [
+            ("[]", []), ("[ \n]", []), ("[1]", ["1"]),
+            (#"[{"a":[1,2]}, "\"],[",[[]] ]"#, [#"{"a":[1,2]}"#, #" "\"],[""#, "[[]] "]),
+        ] as [(String, [String])])
+    func elements(text: String, expected: [String]) {
+        let elements = RawJSON.elements(of: Array("xx\(text)".utf8).dropFirst(2))
+        #expect(elements.map { String(decoding: $0, as: UTF8.self) } == expected)
+    }
+
+    @Test(
         "only the strings that change are rewritten",
         arguments: [
             (#"{"a" : [1.50, "b\/", "a"], "c": "\u0061"}"#, #"{"a" : [1.50, "b\/", "\"x\""], "c": "\"x\""}"#),

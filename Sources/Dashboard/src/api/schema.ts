@@ -154,6 +154,16 @@ export interface Schemas {
     "pending_events": number;
     "uncertain_deliveries": number;
   };
+  "BatchedResponses": {
+    "checkpoints": Array<{
+      "body": unknown;
+      "status": number;
+    }>;
+    "completions": Array<{
+      "body": unknown;
+      "status": number;
+    }>;
+  };
   "CallbackKeys": {
     "keys": Array<string>;
   };
@@ -1947,6 +1957,10 @@ export interface Schemas {
     "task_ids": Array<string>;
     "until": string | null;
   };
+  "WorkBatch": {
+    "checkpoints"?: Array<unknown>;
+    "completions"?: Array<unknown>;
+  };
   "WorkCancellation": {
     "key_id"?: string;
   };
@@ -3492,6 +3506,12 @@ export interface Operations {
       "body": Schemas["WorkReassignment"];
     };
     "response": Schemas["DecidedWork"];
+  };
+  "POST /api/v1/work/batch": {
+    "options": {
+      "body": Schemas["WorkBatch"];
+    };
+    "response": Schemas["BatchedResponses"];
   };
   "POST /api/v1/work/checkpoint": {
     "options": {

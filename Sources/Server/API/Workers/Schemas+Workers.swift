@@ -11,6 +11,8 @@ extension Schemas {
             "Checkpoint",
             record(["name": string, "value": anything], optional: ["stored": boolean, "cancelling": boolean])
         ),
+        ("WorkBatch", workBatch),
+        ("BatchedResponses", record(["checkpoints": batchedResponses, "completions": batchedResponses])),
         ("WorkLease", underLease([:])),
         (
             "WorkCursor",
@@ -21,6 +23,14 @@ extension Schemas {
         ("WorkUpload", underLease(["upload_id": text(1...Limits.version1.identifierBytes)])),
         ("Job", job), ("Jobs", record(["jobs": list(of: reference("Job"))])),
     ]
+
+    /// An invalid body fails only its own call, so the elements can be anything.
+    private static let batchedBodies: JSONValue = [
+        "type": "array", "items": anything, "maxItems": .integer(Int64(WorkRoutes.callsPerBatch)),
+    ]
+    private static let workBatch = object(
+        ["checkpoints": batchedBodies, "completions": batchedBodies], required: [], isClosed: true)
+    private static let batchedResponses = list(of: record(["status": integer, "body": anything]))
 
     static let queues: [NamedSchema] = [
         (

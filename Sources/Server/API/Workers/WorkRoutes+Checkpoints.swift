@@ -19,7 +19,9 @@ extension WorkRoutes {
     // MARK: Storing
 
     /// `POST /api/v1/work/checkpoint`
-    func checkpoint(_ call: Call) async throws(Problem) -> Answer {
+    func checkpoint(_ call: Call) async throws(Problem) -> Answer { try await checkpoint(call, isBatched: false) }
+
+    func checkpoint(_ call: Call, isBatched: Bool) async throws(Problem) -> Answer {
         let known = ["lease", "name", "value", "error", "pending", "call", "started", "ended"]
         let body = try JSONNode.object(call.body, fields: known, limits, opaque: ["value", "error"])
         var fields = BodyFields(body)
@@ -30,6 +32,8 @@ extension WorkRoutes {
         let times = (started: fields.secondsOfLease("started"), ended: fields.secondsOfLease("ended"))
         try fields.check()
         let (token, job) = try await lease(text, call)
+        // Protocol 1 returns the stored value, so a small batch could have a huge response.
+        if isBatched { try job.requireProtocolTwo(for: "a checkpoint in a batch") }
         command.holder = token.holder
         let content = (body["value"] ?? body["error"]).map { call.body[$0.range] } ?? []
         try Self.checkSize(of: content, "one checkpoint")

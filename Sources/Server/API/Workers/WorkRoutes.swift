@@ -100,6 +100,10 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
                 "End a lease with a result, an error, an approval request, waits or a release. Safe to repeat.",
                 body: "WorkCompletion", isLarge: true, [.init(204, "Committed."), stale], complete),
             route(
+                "batch", "batch_work", "Store the checkpoints and completions of several leases in one request.",
+                body: "WorkBatch", [.init(200, "The response to each call, in order.", schema: "BatchedResponses")],
+                batch),
+            route(
                 "wait", "wait_work", "Wait for a message, children or a time, and store the outcome as a checkpoint.",
                 headers: ["Prefer"], body: "WorkWait",
                 [.init(200, "Whether the wait has ended, and how.", schema: "WaitStatus"), stale], wait),
