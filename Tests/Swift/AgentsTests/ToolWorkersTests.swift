@@ -85,6 +85,19 @@ struct ToolWorkersTests {
         #expect(try process(outcomes[0]) != process(outcomes[2]))
     }
 
+    @Test("the first tool of a run fails if it crashes a used process, but not if that was killed while idle")
+    func firstTool() async throws {
+        let workers = ToolWorkers(try Self.program())
+        defer { workers.shutDown() }
+        let child = try #require(pid_t(try await process(run(["none"], on: workers)[0])))
+        kill(child, SIGKILL)
+        #expect(try await run(["none"], on: workers).map(\.run.ok) == [true])
+        let places = Mutex<[Int]>([])
+        let outcomes = try await run(["crash"], on: workers, in: ToolSession { place in places.withLock { $0.append(place) } })
+        #expect(outcomes[0].run.error?.contains("signal 11") == true)
+        #expect(places.withLock { $0 } == [0])
+    }
+
     @Test("a tool that takes too long is ended")
     func slow() async throws {
         var limits = WorkerLimits()
@@ -108,7 +121,9 @@ struct ToolWorkersTests {
         let before = try await process(run(["none"], on: workers)[0])
         let (begun, continuation) = AsyncStream<Void>.makeStream()
         let running = Task {
-            try await run([ToolName(rawValue: tool)], on: workers, in: ToolSession { _ in continuation.yield() })
+            // Only the start of a later tool is reported by the process itself.
+            let session = ToolSession { place in if place == 1 { continuation.yield() } }
+            return try await run(["none", ToolName(rawValue: tool)], on: workers, in: session)
         }
         for await _ in begun { break }
         running.cancel()

@@ -30,6 +30,8 @@ final class Hub: Sendable {
     private let isAwake = Atomic<Bool>(false)
     private let isRestored = Atomic<Bool>(false)
     private let sockets = Atomic<Int>(0)
+    /// The last entry that was applied while no socket was open.
+    private let skippedIndex = Atomic<UInt64>(0)
     private let queuedBytes = Atomic<Int>(0)
     /// Everything up to here has been handed over, or nobody was there to get it.
     private let position: NIOLoopBoundBox<EventOffset>
@@ -62,8 +64,7 @@ final class Hub: Sendable {
     func start() {
         for shard in shards { shard.start(self) }
         let token = cluster.observe { [weak self] batch in
-            if batch.isRestored { self?.isRestored.store(true, ordering: .sequentiallyConsistent) }
-            self?.wake()
+            self?.observe(batch)
         }
         cluster.subscribe(.taskProgress) { [weak self] _, bytes in self?.receiveProgress(bytes) }
         let standings = Task { [weak self, cluster] in
@@ -113,6 +114,18 @@ final class Hub: Sendable {
 
     // MARK: Durable events
 
+    /// Wakes the hub only if it has something to deliver.
+    private func observe(_ batch: AppliedBatch) {
+        if batch.isRestored {
+            isRestored.store(true, ordering: .sequentiallyConsistent)
+            wake()
+        } else if sockets.load(ordering: .sequentiallyConsistent) == 0 {
+            skippedIndex.store(batch.state.index.rawValue, ordering: .sequentiallyConsistent)
+        } else if batch.applied.contains(where: { !$0.events.isEmpty }) {
+            wake()
+        }
+    }
+
     /// From any thread; cheap.
     func wake() {
         guard !isAwake.exchange(true, ordering: .sequentiallyConsistent) else { return }
@@ -122,6 +135,7 @@ final class Hub: Sendable {
     private func pass() {
         isAwake.store(false, ordering: .sequentiallyConsistent)
         let wasRestored = isRestored.exchange(false, ordering: .sequentiallyConsistent)
+        let skipped = skippedIndex.load(ordering: .sequentiallyConsistent)
         // The state before the count: a socket that opens after the count is read subscribes to a state at least this
         // new.
         let state = cluster.state
@@ -132,7 +146,7 @@ final class Hub: Sendable {
         if wasRestored { return reset(state) }
         // The shard that is behind wakes the hub again.
         guard shards.allSatisfy({ $0.passesAhead < limits.passesAhead }) else { return }
-        let from = position.value
+        let from = max(position.value, .end(of: LogIndex(skipped)))
         switch state.events(after: from, limit: limits.eventsPerPass) {
         case .gone: reset(state)
         case .page(let events, let next):

@@ -58,7 +58,8 @@ public struct ToolWorker: Sendable {
     ) async -> WorkerReport {
         var session = ToolSession(deadline: deadline, effects: line) { place in
             allowProcessorTime(limits)
-            line.send(.begins(place: place))
+            // The node assumes that a process that has run before begins at once, so it need not be woken for that.
+            if place > 0 || !line.hasSent { line.send(.begins(place: place)) }
         }
         session.fetched = fetched
         do throws(AgentError) {
@@ -107,7 +108,11 @@ public struct ToolWorker: Sendable {
         /// Tools run one after the other, and each waits for its answer.
         private let question = Mutex<CheckedContinuation<Result<EffectNotice, AgentError>, Never>?>(nil)
 
+        private let sent = Atomic(false)
+
         init(descriptor: Int32) { self.descriptor = descriptor }
+
+        var hasSent: Bool { sent.load(ordering: .acquiring) }
 
         /// For what is followed by another report at once.
         func hold(_ report: WorkerReport) {
@@ -118,6 +123,7 @@ public struct ToolWorker: Sendable {
         /// On its way when this returns: a tool that ends the process at once is known by name.
         func send(_ report: WorkerReport) {
             let frame = FrameReader.frame(report)
+            sent.store(true, ordering: .releasing)
             held.withLock { held in
                 held += frame
                 if !FrameReader.write(held, to: descriptor) { _exit(0) }

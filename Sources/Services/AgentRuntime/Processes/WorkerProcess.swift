@@ -26,6 +26,8 @@ final class WorkerProcess: Sendable {
         var outcomes: [ToolOutcome] = []
         /// The tool that is running.
         var began: ContinuousClock.Instant?
+        /// True until a process that has run before reports something. It does not report the start of its first tool.
+        var isBeginningAssumed = false
         /// Nobody waits for the run any more; the process was told.
         var givenUp: (error: AgentError, at: ContinuousClock.Instant)?
     }
@@ -68,6 +70,11 @@ final class WorkerProcess: Sendable {
                 return .crashed([], hasBegun: false, reason: end(&state))
             }
             var course = Course()
+            if state.runs > 1, !tools.isEmpty {
+                course.began = .now
+                course.isBeginningAssumed = true
+                session.begins(0)
+            }
             while true {
                 if let ending = listen(&state, &course, session, interrupt) ?? supervise(&state, &course, interrupt) {
                     return ending
@@ -90,6 +97,7 @@ final class WorkerProcess: Sendable {
             }
             report = known
         }
+        course.isBeginningAssumed = false
         switch report {
         case .begins(let place):
             course.began = .now
@@ -159,7 +167,9 @@ final class WorkerProcess: Sendable {
     private func crash(_ state: inout State, _ course: Course, because reason: String? = nil) -> Ending {
         let status = end(&state)
         if let givenUp = course.givenUp { return .failed(givenUp.error) }
-        return .crashed(course.outcomes, hasBegun: course.began != nil, reason: reason ?? status)
+        // Another program may have killed the process just before it got the order.
+        let mayHaveBeenIdle = course.isBeginningAssumed && reason == nil && state.status.map { $0 & 0x7f } == SIGKILL
+        return .crashed(course.outcomes, hasBegun: course.began != nil && !mayHaveBeenIdle, reason: reason ?? status)
     }
 
     /// Ends it if it still runs. Returns why it is gone.
