@@ -160,7 +160,7 @@ struct SubmissionTests {
         let (gate, start) = (SubmissionGate(limit: 100), ContinuousClock.now)
         func isAccepted(at milliseconds: Int, late: Bool, hasRoom: Bool = true) -> Bool {
             let now = start + .milliseconds(milliseconds)
-            guard gate.enter(at: now, after: .milliseconds(late ? 50 : 0), hasRoom: { _ in hasRoom }) == nil else {
+            guard gate.enter(at: now, after: .milliseconds(late ? 5 : 0), hasRoom: { _ in hasRoom }) == nil else {
                 return false
             }
             gate.leave(at: now)
@@ -169,8 +169,13 @@ struct SubmissionTests {
         #expect(gate.enter(at: start) { _ in true } == nil)
         #expect((0..<1_000).allSatisfy { isAccepted(at: $0, late: true) })
         for _ in 0..<1_000 { #expect(!isAccepted(at: 1_000, late: false, hasRoom: false)) }
-        for time in 1_000..<5_000 { #expect(isAccepted(at: time, late: time % 2 == 0) == (time % 2 != 0)) }
-        for time in 5_000..<8_000 { _ = isAccepted(at: time, late: time % 5 == 0) }
+        for time in stride(from: 1_000, to: 5_000, by: 10) {
+            #expect(!isAccepted(at: time, late: true))
+            #expect(isAccepted(at: time + 5, late: false))
+        }
+        #expect(!isAccepted(at: 5_000, late: true))
+        #expect(!isAccepted(at: 5_004, late: false), "the loop counts as late for as long as the last delay")
+        for time in stride(from: 5_005, to: 8_000, by: 5) { _ = isAccepted(at: time, late: time % 25 == 0) }
         #expect(isAccepted(at: 8_000, late: true))
     }
 

@@ -15,6 +15,8 @@ final class SubmissionGate: Sendable {
         /// Since when `pending` has not been below half the limit, after it had reached it.
         var crowdedSince: ContinuousClock.Instant?
         var overloadedUntil: ContinuousClock.Instant?
+        /// The first requests of a loop's next turn have waited in their sockets, which their delay does not show.
+        var lateUntil: ContinuousClock.Instant?
         var congestion: (since: ContinuousClock.Instant, last: ContinuousClock.Instant)?
         var lastEnd: ContinuousClock.Instant?
         /// Rises while more than a third of the submissions are rejected, and falls otherwise.
@@ -57,7 +59,8 @@ final class SubmissionGate: Sendable {
             }
             if let until = state.overloadedUntil, now < until {
                 // Under lasting overload a long queue only adds delay, and takes the log from tasks that could finish.
-                let isLate: Bool = state.pending > 0 && delay >= Self.loopDelay
+                if delay >= Self.loopDelay { state.lateUntil = max(state.lateUntil ?? now, now + delay) }
+                let isLate: Bool = state.pending > 0 && now < (state.lateUntil ?? now)
                 if isLate || state.pending >= max(1, limit / 16) { return reject(.backlog, &state, at: now) }
             } else if isBacklogged(&state, at: now) {
                 state.overloadedUntil = now + Self.recovery
