@@ -4,7 +4,7 @@ import COpenSSL
 public enum Digest {
     public static func sha256(_ bytes: [UInt8]) -> [UInt8] {
         [UInt8](unsafeUninitializedCapacity: Int(SHA256_DIGEST_LENGTH)) { output, count in
-            SHA256(bytes, bytes.count, output.baseAddress)
+            amas_sha256(bytes, bytes.count, output.baseAddress)
             count = Int(SHA256_DIGEST_LENGTH)
         }
     }

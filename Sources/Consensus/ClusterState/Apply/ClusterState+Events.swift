@@ -3,13 +3,17 @@ import Raft
 
 /// Events come from apply, so every node has the same ones at the same offsets (`design/state.md` 23).
 extension ClusterState {
+    private static let usualEventsPerEntry = 3
+
     /// An event about a task; what every kind has in common.
     private func event(_ kind: EventKind, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> EventRecord {
         var event = EventRecord()
         event.kind = kind
         event.occurredWall = entry.wallTime
         event.tenant = key.tenant
-        event.taskID = key.id
+        // The events of an entry are mostly about one task, and can share its ID.
+        let previous = entry.events.last?.record.taskID ?? ""
+        event.taskID = Bytes.equal(previous.utf8, key.idBytes) ? previous : key.id
         event.revision = currentRevision.rawValue
         event.createdBy = spec.createdBy
         event.team = spec.team
@@ -22,6 +26,7 @@ extension ClusterState {
     private mutating func append(_ record: EventRecord, result: Payload? = nil) {
         let offset = EventOffset(index: position.index, ordinal: UInt32(entry.events.count))
         indexes.eventAdded(byteCount: tables.events.append(record, at: offset, &entry.changes))
+        if entry.events.isEmpty { entry.events.reserveCapacity(Self.usualEventsPerEntry) }
         entry.events.append(Event(offset: offset, record: record, result: result))
         queueTaskEvent(record, at: offset)
     }

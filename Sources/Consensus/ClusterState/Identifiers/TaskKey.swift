@@ -42,10 +42,11 @@ public struct TaskKey: Comparable, Hashable, Sendable, CustomStringConvertible {
     }
 
     public var tenant: String { String(decoding: tenantBytes, as: UTF8.self) }
-    public var id: String { String(decoding: bytes[(1 + tenantLength)...], as: UTF8.self) }
+    public var id: String { String(decoding: idBytes, as: UTF8.self) }
     public var description: String { "\(tenant)/\(id)" }
 
     var tenantLength: Int { Int(bytes[0]) }
+    var idBytes: ArraySlice<UInt8> { bytes[(1 + tenantLength)...] }
     var tenantBytes: ArraySlice<UInt8> { bytes[1..<(1 + tenantLength)] }
 
     func hasSameTenant(as other: TaskKey) -> Bool {

@@ -22,11 +22,7 @@ enum SHA256 {
     }
 
     static func hash(_ bytes: UnsafeRawBufferPointer) -> StateHash {
-        StateHash { output in
-            let success = EVP_Digest(
-                bytes.baseAddress, bytes.count, output.baseAddress, nil, algorithm.handle, nil)
-            precondition(success == 1, "a digest of bytes in memory cannot fail")
-        }
+        StateHash { amas_sha256(bytes.baseAddress, bytes.count, $0.baseAddress) }
     }
 
     /// Hashes what comes in pieces. A value: a copy goes its own way.

@@ -140,6 +140,7 @@ struct Indexes: Sendable {
             if let before { permitWaits.remove(before) }
             if let after { permitWaits.insert(after) }
         }
+        guard !(old?.permits ?? []).elementsEqual(new?.permits ?? [], by: { Bytes.equal($0, $1) }) else { return }
         // The new ones come first: what both have is never given back.
         for name in new?.permits ?? [] { hold(Self.permit(name, key), by: 1) }
         for name in old?.permits ?? [] { hold(Self.permit(name, key), by: -1) }

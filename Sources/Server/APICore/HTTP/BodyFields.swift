@@ -114,10 +114,10 @@ extension JSONNode {
     /// Reads a request body that may have only these fields.
     package static func object(_ text: [UInt8], fields: [String], _ limits: APILimits, opaque: [String] = []) throws(Problem) -> JSONNode {
         let (node, members) = try JSONNode.body(text, limits, opaque: opaque)
-        let known =
-            fields.isEmpty ? "this request accepts no fields" : "valid fields: \(fields.joined(separator: ", "))"
         let unknown = members.filter { !fields.contains($0.name) }
         guard unknown.isEmpty else {
+            let known =
+                fields.isEmpty ? "this request accepts no fields" : "valid fields: \(fields.joined(separator: ", "))"
             throw Problem(.invalid, fields: unknown.map { FieldProblem($0.name, "unknown; \(known)") })
         }
         return node

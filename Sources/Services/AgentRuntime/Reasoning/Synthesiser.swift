@@ -121,18 +121,19 @@ enum Recommendations {
             var isRelevant: Bool
             var places: [Location] = []
         }
-        var order: [String] = []
-        var remedies: [String: Remedy] = [:]
+        var remedies: [Remedy] = []
+        var positions: [String: Int] = [:]
         for finding in findings where !finding.remediation.isEmpty {
-            if remedies[finding.remediation] == nil {
-                order.append(finding.remediation)
-                remedies[finding.remediation] = Remedy(
-                    text: finding.remediation, worst: finding.severity, isRelevant: finding.isRelevant)
+            let position = positions[finding.remediation] ?? remedies.count
+            if position == remedies.count {
+                positions[finding.remediation] = position
+                remedies.append(
+                    Remedy(text: finding.remediation, worst: finding.severity, isRelevant: finding.isRelevant))
             }
-            remedies[finding.remediation]?.places.append(finding.location)
+            remedies[position].places.append(finding.location)
         }
         // Findings come worst first, so a stable sort by severity and number keeps ties in that order.
-        let sorted = order.compactMap { remedies[$0] }.enumerated().sorted { left, right in
+        let sorted = remedies.enumerated().sorted { left, right in
             if left.element.isRelevant != right.element.isRelevant { return left.element.isRelevant }
             if left.element.worst != right.element.worst { return left.element.worst < right.element.worst }
             if left.element.places.count != right.element.places.count {

@@ -13,13 +13,16 @@ extension StoredTask {
         _ view: TaskView, in state: ClusterState, within reach: PayloadReach = .disk
     ) throws(PayloadError) {
         let (spec, record) = (view.spec, view.record)
+        let resultPayload = state.result(of: view.key)
         var executions: [StoredExecution] = []
+        var result: [UInt8]?
         for step in state.executions(of: view.key) {
-            if let execution = try StoredExecution(step, in: state, within: reach) { executions.append(execution) }
+            guard let execution = try StoredExecution(step, in: state, within: reach) else { continue }
+            executions.append(execution)
+            // A task of one step has that step's result, so the bytes are read once.
+            if step.record?.result == resultPayload { result = execution.result }
         }
-        let result = try state.result(of: view.key).flatMap { (payload) throws(PayloadError) in
-            try Self.content(payload, of: state, within: reach)
-        }
+        if result == nil, let resultPayload { result = try Self.content(resultPayload, of: state, within: reach) }
         self.init(
             key: view.key, revision: view.revision, title: spec.title, description: spec.description_p,
             taskType: spec.taskType, target: spec.target.nonEmpty,
