@@ -31,6 +31,7 @@ struct RegisteredFoldersTests {
                 data = try encoded(
                     .nodeAvailable(.with { ($0.nodeID, $0.incarnation) = (node.rawValue, folder.rawValue) }), nil)
             case .replaced: data = try replacement()
+            case .replacedAgain(let old, let folder): data = try replacement(of: old, by: folder)
             }
             entries.append(Entry(index: index, term: Term(1), kind: kind, data: data[...]))
         }
@@ -42,6 +43,7 @@ struct RegisteredFoldersTests {
         case joint([UInt64], outgoing: [UInt64], joining: [UInt64])
         case comes(Incarnation)
         case replaced
+        case replacedAgain(Incarnation, by: Incarnation)
     }
 
     private func encoded(_ body: Command.OneOf_Body, _ session: Envelope.Session?) throws -> [UInt8] {
@@ -52,12 +54,14 @@ struct RegisteredFoldersTests {
     }
 
     /// The command by which the node comes back with its new folder.
-    private func replacement() throws -> [UInt8] {
+    private func replacement() throws -> [UInt8] { try replacement(of: lost, by: new) }
+
+    private func replacement(of old: Incarnation, by new: Incarnation) throws -> [UInt8] {
         try encoded(
             .memberReincarnated(
                 .with {
                     $0.nodeID = node.rawValue
-                    ($0.oldIncarnation, $0.newIncarnation) = (lost.rawValue, new.rawValue)
+                    ($0.oldIncarnation, $0.newIncarnation) = (old.rawValue, new.rawValue)
                 }), Envelope.Session(node: NodeID(1), boot: BootID(1)))
     }
 
@@ -89,6 +93,19 @@ struct RegisteredFoldersTests {
         ]
         for count in 3...6 { #expect(try folder(Array(rejoins.prefix(count))) == lost, "nothing is proved yet") }
         #expect(try folder(rejoins + [.joint([1, 2, 3], outgoing: [1, 2], joining: [])]) == new)
+    }
+
+    @Test("a second replacement names the folder that apply has at that entry")
+    func replacedTwice() throws {
+        let third = Incarnation(73)
+        let learner: [Content] = [.members([1, 2], joining: [3]), .comes(lost), .replaced]
+        let promotion: [Content] = [.joint([1, 2, 3], outgoing: [1, 2], joining: [])]
+        #expect(try folder(learner + [.replacedAgain(new, by: third)] + promotion) == third)
+        #expect(try folder(learner + [.replacedAgain(lost, by: third)] + promotion) == new)
+        let voter: [Content] = [.members([1, 2, 3], joining: []), .comes(lost), .replaced]
+        let rejoin: [Content] = [.joint([1, 2], outgoing: [1, 2, 3], joining: [3]), .members([1, 2], joining: [3])]
+        #expect(try folder(voter + [.replacedAgain(new, by: third)] + rejoin + promotion) == new)
+        #expect(try folder(voter + [.replacedAgain(lost, by: third)] + rejoin + promotion) == third)
     }
 
     @Test("a node that lags believes one that the cluster has recognized further on than it has applied")

@@ -148,7 +148,9 @@ public struct RegisteredFolders: Sendable {
         case .memberReincarnated(let member):
             // One that names another is refused when it is applied.
             let id = NodeID(member.nodeID)
-            guard folders[id]?.folder.rawValue == member.oldIncarnation else { return }
+            // Apply has given a member without a vote its next folder already, so a second replacement names that one.
+            let current = configuration.membership.isVoter(id) ? folders[id] : next[id] ?? folders[id]
+            guard current?.folder.rawValue == member.oldIncarnation else { return }
             next[id] = Registration(index: index, folder: Incarnation(member.newIncarnation))
         default: break
         }
