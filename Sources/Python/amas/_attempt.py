@@ -17,6 +17,7 @@ from ._lease import Lease
 from ._logs import LogBuffer
 from ._model_calls import ModelCalls
 from ._prefixes import PrefixCache
+from ._relays import Relays
 from ._slots import Slots
 from .errors import Interrupted
 
@@ -36,12 +37,15 @@ class Attempt:
         self.lease: Lease = lease
         self.slots: Slots = slots
         self.context: Context | None = None
+        # The top-level package of the agent's function.
+        self.package: str = ""
         self.history: History = History()
         self.caught: CaughtErrors = CaughtErrors()
         self.prefixes: PrefixCache = PrefixCache()
         self.failures: SpreadingFailures = SpreadingFailures()
         self.lines: LogBuffer = LogBuffer(lease)
         self.stream: Emitter = Emitter(self)
+        self.relays: Relays = Relays()
         self.top: Level = Level(self, None)
         self.activity: Activity = Activity(self.top)
         self.running: set[Call] = set()

@@ -100,6 +100,10 @@ class Branch:
         self.started: int = tick()
         # True in a plain thread, which may belong to a pool and do the work of other checkpoints or tasks.
         self.is_shared: bool = False
+        # True if that thread runs a library's code.
+        self.is_library: bool = False
+        # A checkpoint that it is not inside, and whose data it has got from a queue since its last call.
+        self.fed_by: Call | None = None
         self.is_task: bool = False
         self.is_finished: bool = False
         self.has_failed: bool = False
@@ -141,6 +145,7 @@ class Branch:
             self.level.branches[path] = child
             self._add_to_fork(child)
         child.is_shared = self.is_shared
+        child.fed_by = self.fed_by
         self.last_child = child
         child.is_compensating = is_compensating(self)
         return child

@@ -78,10 +78,7 @@ class Emitter:
 
     def check_emitter(self, owner: Branch) -> None:
         """A replay skips a finished checkpoint, so what a callback emits for it must be inside it."""
-        with self._attempt.lease.lock:
-            running = [each for each in self._attempt.running if each.branch.level is owner.level]
-            call = next((each for each in running if owner in each.branch.lineage()), None)
-        if call:
+        if call := self._running_call_of(owner):
             self._attempt.suspend(
                 NonRetryableError(
                     f"an emitter that was created outside checkpoint {call.name!r} was used while it ran, so a replay "
@@ -99,6 +96,8 @@ class Emitter:
             self._emit_in_pieces(value, len(encoded))
             return
         caller = self.caller()
+        if caller.fed_by or caller.is_library:
+            self._check_relay(caller)
         # A callback continues the text of the code that has registered it.
         branch = caller.level.sequential_branch if caller.path == UNKNOWN else caller
         is_callback = caller.path == UNKNOWN or (caller.level.has_callback_parts and not caller.fork)
@@ -124,6 +123,7 @@ class Emitter:
         """Starts a new part after a checkpoint, a wait or an approval request. The caller holds the lock."""
         call.is_unwinding = sys.exc_info()[1] is not None
         branch = call.branch
+        branch.fed_by = None
         kind = "approval" if is_approval else "checkpoint"
         branch.place = kind, call.options.name, branch.count(("stream", kind, call.options.name))
         if not is_approval:
@@ -209,6 +209,22 @@ class Emitter:
         self._attempt.check()
         if self._outbox and self._outbox.failure:
             self._attempt.suspend(self._outbox.failure)
+
+    def _running_call_of(self, owner: Branch) -> Call | None:
+        with self._attempt.lease.lock:
+            running = [each for each in self._attempt.running if each.branch.level is owner.level]
+            return next((each for each in running if owner in each.branch.lineage()), None)
+
+    def _check_relay(self, caller: Branch) -> None:
+        if caller.fed_by:
+            self._attempt.suspend(
+                NonRetryableError(
+                    f"code outside checkpoint {caller.fed_by.name!r} emits after it has got data from that checkpoint "
+                    "through a queue, so a replay would lose those items. Read the queue inside the checkpoint."
+                )
+            )
+        if caller.parent and self._running_call_of(caller.parent):
+            self._attempt.suspend(NonRetryableError(_UNKNOWN_THREAD))
 
     def _emit_in_pieces(self, value: object, size: int) -> None:
         if not isinstance(value, str):
@@ -305,7 +321,7 @@ class Emitter:
         return stored is not None
 
     def _warn_of_relay(self, segment: _Segment, call: Call, is_wait: bool) -> None:
-        """A task that relays a checkpoint's output cannot be told from one that shows progress, so it is no error."""
+        """A task that polls a variable cannot be told from one that shows progress, so it is no error."""
         branch = segment.branch
         is_relay = branch.parent is call.branch and branch.level is call.branch.level and branch.place is None
         if is_relay and not is_wait and segment.last_emitted > call.started and not self._has_warned:

@@ -32,4 +32,8 @@ def without_run_data(value: object, fields: Mapping[Any, object]) -> Mapping[Any
 
 
 def is_framework_object(value: object) -> bool:
-    return type(value).__module__.partition(".")[0] in _PACKAGES
+    return is_framework_module(type(value).__module__)
+
+
+def is_framework_module(name: str) -> bool:
+    return name.partition(".")[0] in _PACKAGES

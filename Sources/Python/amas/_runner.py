@@ -78,6 +78,7 @@ class Runner:
         value, failure = None, None
         try:
             function = self._load(attempt)
+            attempt.package = str(getattr(function, "__module__", "")).partition(".")[0]
             join_trace(lease.job["traceparent"])
             context = attempt.context = Context(lease, attempt, self._executor)
             with Inside(attempt.top.root), attempt.activity.in_this_thread():

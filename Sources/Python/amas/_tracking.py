@@ -1,11 +1,13 @@
-"""Observes the tasks, executor jobs and threads that agents start, and makes each a branch.
+"""Observes the tasks, executor jobs and threads that agents start, and makes each a branch. Also observes queues.
 
-Python has no hook for this, so the three methods are wrapped. Outside of agents the wrappers only call the originals.
+Python has no hook for this, so their methods are wrapped. Outside of agents the wrappers only call the originals.
 """
 
 import asyncio
 import functools
 import inspect
+import queue
+import sys
 import threading
 from collections.abc import Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
@@ -21,6 +23,10 @@ def track_branches() -> None:
     _wrap(asyncio.BaseEventLoop, "create_task", _create_task)
     _wrap(ThreadPoolExecutor, "submit", _submit)
     _wrap(threading.Thread, "start", _start)
+    for owner, put, get in (asyncio.Queue, "put_nowait", "get_nowait"), (queue.Queue, "put", "get"):
+        _wrap(owner, "__init__", _create_queue)
+        _wrap(owner, put, _put)
+        _wrap(owner, get, _get)
 
 
 def _wrap(owner: type, name: str, replacement: Callable[..., object]) -> None:
@@ -99,6 +105,7 @@ def _start(original: Callable[..., Any], parent: Branch, thread: Any, /) -> Any:
     target = getattr(thread, "_target", None) or thread
     branch = parent.spawn(_name_of(target), tuple(getattr(thread, "_args", ())))
     branch.is_shared = True
+    branch.is_library = _is_library(getattr(thread, "function", target), parent.level.attempt.package)
     work = ThreadWork()
     parent.level.attempt.activity.add_thread(work)
     thread.run = functools.partial(_call_as, branch, work, thread.run)
@@ -117,6 +124,29 @@ def _call_as(branch: Branch, work: ThreadWork, job: Callable[[], object]) -> obj
         branch.is_finished = True
         if not work.pool:
             branch.level.attempt.activity.remove_thread(work)
+
+
+def _create_queue(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> None:
+    original(channel, *args, **kwargs)
+    branch.level.attempt.relays.watch(channel)
+
+
+def _put(original: Callable[..., Any], branch: Branch, channel: object, /, item: object, *args: Any, **kw: Any) -> Any:
+    branch.level.attempt.relays.note_put(channel, item, branch)
+    return original(channel, item, *args, **kw)
+
+
+def _get(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> Any:
+    item = original(channel, *args, **kwargs)
+    branch.level.attempt.relays.note_get(channel, item, branch)
+    return item
+
+
+def _is_library(function: object, own_package: str) -> bool:
+    module = str(getattr(getattr(function, "func", function), "__module__", ""))
+    package = module.partition(".")[0]
+    is_installed = "-packages" in str(getattr(sys.modules.get(module), "__file__", ""))
+    return package not in (own_package, "amas") and (is_installed or package in sys.stdlib_module_names)
 
 
 def _name_of(function: object) -> str:
