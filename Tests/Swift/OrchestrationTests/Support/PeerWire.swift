@@ -1,3 +1,4 @@
+import Glibc
 import LoopbackServer
 import NIOCore
 import NIOPosix
@@ -62,8 +63,19 @@ final class PeerWire: Sendable {
         case .silent:
             break
         case .cut:
-            try? await server?.close()
+            if let server { try? await Self.stopListening(server).get() }
             for channel in channels { try? await channel.close() }
+        }
+    }
+
+    /// A process that another test starts at that moment inherits the descriptor. With `close` alone the socket would go
+    /// on listening there, and the port could not be bound again.
+    private static func stopListening(_ server: any Channel) -> EventLoopFuture<Void> {
+        server.eventLoop.flatSubmit {
+            _ = try? server.pipeline.syncOperations.withUnsafeTransportIfAvailable(of: NIOBSDSocket.Handle.self) {
+                shutdown($0, Int32(SHUT_RDWR))
+            }
+            return server.close()
         }
     }
 
