@@ -1,7 +1,9 @@
-"""Sends the stream items of all of a worker's leases, in one request every few milliseconds."""
+"""Sends the stream items of all of a worker's leases, in shared requests every few milliseconds."""
 
 import functools
 import hashlib
+import itertools
+import math
 import threading
 import time
 import weakref
@@ -16,6 +18,8 @@ from .errors import APIError, Error, NonRetryableError
 INTERVAL_SECONDS: float = 0.025
 IDLE_SECONDS: float = 5
 REQUEST_BYTES: int = 256 << 10
+# A node handles a request as a whole. With more streams, each item would wait for those of all the others.
+REQUEST_STREAMS: int = 50
 REQUEST_WRITES: int = 1_000
 WRITE_BYTES: int = 16 << 10
 
@@ -186,7 +190,8 @@ class _Sender:
                     self._is_running = False
                     return
                 self.hurry.clear()
-                next_request = time.monotonic() + INTERVAL_SECONDS
+                requests = math.ceil(len(self._scheduled) / REQUEST_STREAMS)
+                next_request = time.monotonic() + INTERVAL_SECONDS / requests
                 shares = self._take()
             if shares:
                 self._send(shares)
@@ -195,7 +200,7 @@ class _Sender:
     def _take(self) -> list[_Share]:
         shares: list[_Share] = []
         size = count = 0
-        for outbox in list(self._scheduled):
+        for outbox in list(itertools.islice(self._scheduled, REQUEST_STREAMS)):
             del self._scheduled[outbox]
             if outbox.failure or outbox.lease.ended.is_set() or not outbox.writes:
                 continue
