@@ -7,7 +7,7 @@ import threading
 import weakref
 from collections.abc import Hashable, Mapping
 from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ._cancellation import is_compensating
 
@@ -22,6 +22,13 @@ UNKNOWN: str = "?"
 PATH_CHARACTERS: int = 160
 # A logical clock that orders the events of this process.
 tick = itertools.count(1).__next__
+
+
+class Source(NamedTuple):
+    """The checkpoint that has put an item into a queue."""
+
+    name: str
+    started: int
 
 
 class Level:
@@ -102,8 +109,8 @@ class Branch:
         self.is_shared: bool = False
         # True if that thread runs a library's code.
         self.is_library: bool = False
-        # A checkpoint that it is not inside, and whose data it has got from a queue since its last call.
-        self.fed_by: Call | None = None
+        # A checkpoint that it is not inside, and whose data it has got from a queue.
+        self.fed_by: Source | None = None
         self.is_task: bool = False
         self.is_finished: bool = False
         self.has_failed: bool = False

@@ -78,7 +78,10 @@ class Emitter:
 
     def check_emitter(self, owner: Branch) -> None:
         """A replay skips a finished checkpoint, so what a callback emits for it must be inside it."""
-        if call := self._running_call_of(owner):
+        with self._attempt.lease.lock:
+            running = [each for each in self._attempt.running if each.branch.level is owner.level]
+            call = next((each for each in running if owner in each.branch.lineage()), None)
+        if call:
             self._attempt.suspend(
                 NonRetryableError(
                     f"an emitter that was created outside checkpoint {call.name!r} was used while it ran, so a replay "
@@ -123,7 +126,6 @@ class Emitter:
         """Starts a new part after a checkpoint, a wait or an approval request. The caller holds the lock."""
         call.is_unwinding = sys.exc_info()[1] is not None
         branch = call.branch
-        branch.fed_by = None
         kind = "approval" if is_approval else "checkpoint"
         branch.place = kind, call.options.name, branch.count(("stream", kind, call.options.name))
         if not is_approval:
@@ -210,20 +212,24 @@ class Emitter:
         if self._outbox and self._outbox.failure:
             self._attempt.suspend(self._outbox.failure)
 
-    def _running_call_of(self, owner: Branch) -> Call | None:
-        with self._attempt.lease.lock:
-            running = [each for each in self._attempt.running if each.branch.level is owner.level]
-            return next((each for each in running if owner in each.branch.lineage()), None)
-
     def _check_relay(self, caller: Branch) -> None:
-        if caller.fed_by:
+        source = caller.fed_by
+        with self._attempt.lease.lock:
+            if source:
+                calls = [each for each in self._attempt.running if each.started == source.started]
+            else:
+                calls = [each for each in self._attempt.running if each.branch is caller.parent]
+            # If the checkpoint were stored, a replay or a resume would skip it and complete without the items.
+            for call in calls:
+                call.is_spoiled = True
+        if source:
             self._attempt.suspend(
                 NonRetryableError(
-                    f"code outside checkpoint {caller.fed_by.name!r} emits after it has got data from that checkpoint "
+                    f"code outside checkpoint {source.name!r} emits after it has got data from that checkpoint "
                     "through a queue, so a replay would lose those items. Read the queue inside the checkpoint."
                 )
             )
-        if caller.parent and self._running_call_of(caller.parent):
+        if calls:
             self._attempt.suspend(NonRetryableError(_UNKNOWN_THREAD))
 
     def _emit_in_pieces(self, value: object, size: int) -> None:
@@ -323,7 +329,8 @@ class Emitter:
     def _warn_of_relay(self, segment: _Segment, call: Call, is_wait: bool) -> None:
         """A task that polls a variable cannot be told from one that shows progress, so it is no error."""
         branch = segment.branch
-        is_relay = branch.parent is call.branch and branch.level is call.branch.level and branch.place is None
+        is_child = branch.parent is call.branch and branch.place is None
+        is_relay = branch.level is call.branch.level and (is_child or call.branch.parent is branch)
         if is_relay and not is_wait and segment.last_emitted > call.started and not self._has_warned:
             self._has_warned = True
             log.warning(

@@ -3,58 +3,71 @@
 A replay skips the checkpoint, so such code would not emit the same items again.
 """
 
-import dataclasses
 import sys
 import weakref
+from dataclasses import dataclass, field
 from types import FrameType
-from typing import TYPE_CHECKING
 
-from ._branches import Branch
+from ._branches import Branch, Source
 from ._frameworks import is_framework_module
 
-if TYPE_CHECKING:
-    from ._call import Call
-
-_DATA_TYPES: tuple[type, ...] = (str, bytes, int, float, dict, list, tuple)
 # The modules of the frames between a caller and a queue's method.
 _PLUMBING: frozenset[str] = frozenset({"asyncio", "concurrent", "queue", "threading", "typing"})
 # Two of this module, and two of `_tracking`.
 _WRAPPER_FRAMES: int = 4
 
 
+@dataclass
+class _Watched:
+    """Both dictionaries are keyed by the ID of an item."""
+
+    queue: "weakref.ref[object]"
+    sources: dict[int, Source] = field(default_factory=dict)
+    # The start of the checkpoint that has taken each item. If it puts the item back, the queue is a pool.
+    borrowers: dict[int, int] = field(default_factory=dict)
+
+
 class Relays:
-    """Watches the queues that one attempt creates."""
+    """Watches the queues that one attempt creates. It keeps neither them nor their items alive."""
 
     def __init__(self) -> None:
-        # For each queue, the checkpoint that has put each of its items, by the item's ID.
-        self._sources: weakref.WeakKeyDictionary[object, dict[int, Call]] = weakref.WeakKeyDictionary()
+        self._watched: dict[int, _Watched] = {}
 
     def watch(self, queue: object) -> None:
         """The adapters repeat a replayed checkpoint's events in their frameworks' queues."""
         module = _calling_module()
-        if type(queue).__hash__ and not is_framework_module(module) and not module.startswith("amas.adapters."):
-            self._sources[queue] = {}
+        if not is_framework_module(module) and not module.startswith("amas.adapters."):
+            key = id(queue)
+            self._watched[key] = _Watched(weakref.ref(queue, lambda _: self._watched.pop(key, None)))
 
     def note_put(self, queue: object, item: object, branch: Branch) -> None:
-        if branch.level.call and _is_data(item) and (sources := self._sources_of(queue)) is not None:
-            sources[id(item)] = branch.level.call
+        call = branch.level.call
+        watched = self._watched.get(id(queue))
+        if not call or not watched or watched.borrowers.pop(id(item), None) == call.started:
+            return
+        # Libraries keep their connections in queues.
+        is_data = item is not None and not hasattr(type(item), "close")
+        # An adapter repeats a model's callbacks in a discarded level.
+        is_repeated = getattr(getattr(call.function, "__self__", None), "repeats_callbacks", False)
+        if is_data and not is_repeated and not branch.level.is_discarded:
+            watched.sources[id(item)] = Source(call.name, call.started)
+
+    def undo_put(self, queue: object, item: object) -> None:
+        if watched := self._watched.get(id(queue)):
+            watched.sources.pop(id(item), None)
 
     def note_get(self, queue: object, item: object, branch: Branch) -> None:
-        sources = self._sources_of(queue)
-        call = sources.pop(id(item), None) if sources else None
-        if call and call not in branch.enclosing_calls():
-            branch.fed_by = call
+        if not (watched := self._watched.get(id(queue))):
+            return
+        source = watched.sources.pop(id(item), None)
+        if not source:
+            if branch.level.call:
+                watched.borrowers[id(item)] = branch.level.call.started
+        elif all(call.started != source.started for call in branch.enclosing_calls()):
+            branch.fed_by = source
             if branch.parent and _calling_module() == "amas._tracking":
                 # The branch is only this call, as in `asyncio.wait_for(queue.get())`.
-                branch.parent.fed_by = call
-
-    def _sources_of(self, queue: object) -> "dict[int, Call] | None":
-        return self._sources.get(queue) if type(queue).__hash__ else None
-
-
-def _is_data(item: object) -> bool:
-    """Pools keep their connections in queues too."""
-    return isinstance(item, _DATA_TYPES) or dataclasses.is_dataclass(item) or hasattr(item, "model_dump")
+                branch.parent.fed_by = source
 
 
 def _calling_module() -> str:

@@ -132,8 +132,14 @@ def _create_queue(original: Callable[..., Any], branch: Branch, channel: object,
 
 
 def _put(original: Callable[..., Any], branch: Branch, channel: object, /, item: object, *args: Any, **kw: Any) -> Any:
-    branch.level.attempt.relays.note_put(channel, item, branch)
-    return original(channel, item, *args, **kw)
+    relays = branch.level.attempt.relays
+    # Before the put, because another thread may get the item at once.
+    relays.note_put(channel, item, branch)
+    try:
+        return original(channel, item, *args, **kw)
+    except (queue.Full, asyncio.QueueFull):
+        relays.undo_put(channel, item)
+        raise
 
 
 def _get(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> Any:

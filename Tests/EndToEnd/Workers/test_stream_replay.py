@@ -3,12 +3,14 @@
 import asyncio
 import contextlib
 import contextvars
+import io
 import queue
 import random
 import threading
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from multiprocessing.pool import ThreadPool
+from types import SimpleNamespace
 
 import amas
 import pytest
@@ -305,8 +307,10 @@ async def relay_in_a_thread(ctx):
 
 async def relay_through_a_job(ctx):
     tokens = queue.Queue()
-    ctx.step("reply", tokens.put_nowait, "text")
-    ctx.emit(await asyncio.to_thread(tokens.get))
+    ctx.step("reply", lambda: tokens.put_nowait(SimpleNamespace(text="text")))
+    token = await asyncio.to_thread(tokens.get)
+    ctx.step("between", int)
+    ctx.emit(token.text)
 
 
 RELAYS = [relay_in_a_task, relay_in_the_parent, relay_from_a_thread, relay_in_a_thread, relay_through_a_job]
@@ -319,6 +323,24 @@ def test_relaying_the_queue_of_a_checkpoint_fails_on_the_first_run(relay):
         run = env.submit("agent")
         assert "code outside checkpoint 'reply' emits" in run.error
         assert run.emitted == []
+
+
+def test_a_checkpoint_whose_relay_has_failed_is_not_stored():
+    async def agent(ctx):
+        tokens = asyncio.Queue()
+
+        async def relay():
+            ctx.emit(await tokens.get())
+
+        async def reply():
+            await tokens.put("text")
+            await asyncio.sleep(0.05)
+
+        await asyncio.gather(relay(), ctx.astep("reply", reply))
+
+    with Environment(agent, interrupt=True) as env:
+        run = env.submit("agent")
+        assert ("code outside checkpoint 'reply' emits" in run.error, run.checkpoints) == (True, {})
 
 
 def test_a_relay_inside_its_checkpoint_survives_every_interruption():
@@ -340,13 +362,23 @@ def test_a_relay_inside_its_checkpoint_survives_every_interruption():
 def test_a_pool_that_a_checkpoint_has_used_is_no_relay():
     def agent(ctx):
         connections = queue.LifoQueue()
-        ctx.step("request", lambda: connections.put(object()))
+        keys = queue.Queue()
+        keys.put("key")
+
+        def request():
+            key = keys.get()
+            ctx.emit(key)
+            keys.put(key)
+            connections.put(io.BytesIO())
+
+        for _ in range(2):
+            ctx.step("request", request)
         connections.get()
-        ctx.emit("done")
+        ctx.emit(keys.get())
 
     with Environment(agent) as env:
         run = env.submit("agent")
-        assert (run.result(), run.emitted) == (None, ["done"])
+        assert (run.result(), run.emitted) == (None, ["key"] * 3)
 
 
 def test_a_library_thread_that_the_agent_has_started_cannot_emit_for_a_checkpoint():

@@ -78,7 +78,9 @@ def _check_direct_stream(model: object) -> None:
 
 def _model_call(original: Original, model: object, messages: list[Any], /, *args: object, **kwargs: object) -> Unit:
     contents = [message.content for message in messages]
-    return Unit(MODEL_CALL, lambda: original(model, messages, *args, **kwargs), digest(contents))
+    unit = Unit(MODEL_CALL, lambda: original(model, messages, *args, **kwargs), digest(contents))
+    unit.repeats_callbacks = True
+    return unit
 
 
 def _note_response(result: Any, callbacks: Any) -> Any:

@@ -56,6 +56,8 @@ class Unit(Opaque):
         self, name: str, function: Callable[[], Any], *identity: object, retry: RetryPolicy | None = None
     ) -> None:
         self.has_run: bool = False
+        # True if a replay calls the user's callbacks with the stored output.
+        self.repeats_callbacks: bool = False
         self._options: Checkpoint = Checkpoint(name, retry)
         self._function: Callable[[], Any] = function
         self._identity: tuple[object, ...] = identity
