@@ -17,11 +17,14 @@ struct Database: Sendable {
     }
 
     /// Runs each statement in a transaction of its own.
+    /// - Parameter argument: what the statements read as `current_setting('drill.argument')`; a word without spaces.
     /// - Returns: the rows, one a line.
     /// - Throws: `Script.Failure`.
     @discardableResult
-    func run(_ statements: String...) async throws -> [Substring] {
-        try await Script.run(
+    func run(_ statements: String..., argument: String? = nil) async throws -> [Substring] {
+        var environment = environment
+        environment["PGOPTIONS"] = argument.map { "-c drill.argument=\($0)" }
+        return try await Script.run(
             ["psql", "--no-psqlrc", "-At", "-v", "ON_ERROR_STOP=1"] + statements.flatMap { ["-c", $0] },
             environment: environment, timeout: Limits.script
         ).split(separator: "\n")
@@ -40,8 +43,8 @@ struct Database: Sendable {
                     max(x.duration_milliseconds / 1000.0 - extract(epoch FROM x.completed_at - x.started_at)) AS head_start
                 FROM task_executions x WHERE (x.tenant, x.task_id) = (t.tenant, t.task_id) AND x.status = 'completed'
             ) steps
-            WHERE starts_with(title, '\(prefix)')
-            """
+            WHERE starts_with(title, current_setting('drill.argument'))
+            """, argument: prefix
         ).map { try JSON.decode(StoredTask.self, from: Data($0.utf8)) }
     }
 }
