@@ -1,4 +1,4 @@
-"""A durable agent. Run it with AMAS_URL and AMAS_TOKEN set; see docs/workers.md."""
+"""A durable agent. Run it beside `amas dev`; see docs/workers.md."""
 
 import amas
 

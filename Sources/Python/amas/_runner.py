@@ -101,6 +101,8 @@ class Runner:
             lease.ended.wait(UNKNOWN_AGENT_SECONDS)
             attempt.suspend(RELEASE)
         has_checkpoints = lease.job["has_checkpoints"]
+        verb = "continues from its checkpoints" if has_checkpoints else "starts"
+        lease.transport.announce(f"{lease.job['agent']} {verb}:", lease.job["task_id"])
         if lease.job["deferred"]:
             lease.job = lease.post("job", {}, "the request for the job", timeout=DOWNLOAD_SECONDS)
         if has_checkpoints:
@@ -122,7 +124,7 @@ class Runner:
                 # Another thread is sending the completion.
                 lease.ended.wait()
         except (Interrupted, Error) as problem:
-            log.warning("gave up the step of %s: %s", lease.job["task_id"], problem)
+            lease.transport.report_lost_step(lease.job["task_id"], problem)
         except BaseException:
             log.exception("cannot report the outcome of %s; its lease will expire", lease.job["task_id"])
         # This stops what the agent has left running in other threads or tasks.

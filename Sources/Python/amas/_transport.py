@@ -6,8 +6,10 @@ import json
 import logging
 import os
 import random
+import re
 import socket
 import ssl
+import sys
 import time
 from collections import deque
 from collections.abc import Callable, Mapping, Sequence
@@ -16,6 +18,7 @@ from typing import Any, TypeVar
 from urllib.parse import urlsplit
 
 from ._batches import LARGEST_BODY_BYTES, MEMBERS, Batcher
+from ._dev_node import running_node
 from ._responses import FIRST_READ_BYTES, begin_response, plain_content
 from .errors import AccessDenied, APIError, Unavailable
 
@@ -190,8 +193,13 @@ class Transport:
         url = url or os.environ.get("AMAS_URL", "")
         urls = [part.strip() for part in (url.split(",") if isinstance(url, str) else url) if part.strip()]
         token = (token or os.environ.get("AMAS_TOKEN", "")).strip()
+        # A link to a page of the dashboard names its cluster too.
+        urls = [re.sub(r"^(\w+://.+?)/ui(/.*)?$", r"\1", each) for each in urls]
+        if not (urls and token) and (dev := running_node()) and [each.rstrip("/") for each in urls] in ([], [dev.url]):
+            urls = [dev.url]
+            token = token or dev.key
         if not urls:
-            raise ValueError("no endpoint: set AMAS_URL or pass url")
+            raise ValueError("no endpoint: start amas dev, set AMAS_URL or pass url")
         if not token:
             raise ValueError("no API key: set AMAS_TOKEN or pass token")
         self.token: str = token
@@ -202,6 +210,19 @@ class Transport:
     @property
     def url(self) -> str:
         return self._endpoints[self._current].url
+
+    def announce(self, message: str, task_id: str = "") -> None:
+        """Logs a worker's progress at INFO, or writes it to the standard error if logging is not configured."""
+        if task_id:
+            message += f" {self.url}/ui/tasks/{task_id}"
+        if log.level or log.disabled or log.hasHandlers():
+            log.info("%s", message)
+        elif sys.stderr:
+            with contextlib.suppress(OSError, ValueError):
+                sys.stderr.write(f"{time.strftime('%H:%M:%S')} {message}\n")
+
+    def report_lost_step(self, task_id: str, problem: BaseException) -> None:
+        log.warning("gave up the step of %s: %s", task_id, problem)
 
     @property
     def has_alternatives(self) -> bool:

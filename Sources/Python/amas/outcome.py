@@ -19,6 +19,13 @@ MOST_CAUSES: int = 8
 LONGEST_DELAY_SECONDS: int = 86_400
 # How long the completion waits for log lines that do not fit in it.
 LOG_SECONDS: float = 5
+# By the field of the completion.
+_OUTCOMES: dict[str, str] = {
+    "error": "has failed",
+    "approval": "waits for an approval",
+    "wait": "waits",
+    "release": "is handed over to another worker",
+}
 
 
 @dataclass(frozen=True)
@@ -64,7 +71,10 @@ def _complete(
 ) -> None:
     if not attempt.lines.is_empty and (lines := attempt.lines.send(LOG_SECONDS, keeps_last=True)):
         fields = {**fields, "lines": lines}
-    attempt.lease.post("complete", fields, subject, encoded)
+    lease = attempt.lease
+    lease.post("complete", fields, subject, encoded)
+    outcome = next((text for field, text in _OUTCOMES.items() if field in fields), "has completed")
+    lease.transport.announce(f"{lease.job['agent']} {outcome}:", lease.job["task_id"])
 
 
 def _succeed(attempt: Attempt, value: object) -> None:

@@ -145,7 +145,7 @@ class Worker:
             try:
                 self._await_stop(lambda: True, math.inf)
                 self._stopping.set()
-                self._drain(claims)
+                self._drain(transport, claims)
             finally:
                 self._close()
 
@@ -179,7 +179,8 @@ class Worker:
                     for definition in self._definitions:
                         _definitions.create(transport, definition)
                     has_agents = True
-                    log.info("worker %s serves the queue %s", self.name, self.queue)
+                    agents = ", ".join(self._agents)
+                    transport.announce(f"worker {self.name} runs {agents} from the queue {self.queue}")
                 jobs = self._claim(transport, min(free, JOBS_PER_CLAIM))
                 last_problem = ""
             except (Unavailable, APIError) as error:
@@ -280,10 +281,10 @@ class Worker:
                 interval = HEARTBEAT_RETRY_SECONDS
             delay = max(0, start + interval - time.monotonic())
 
-    def _drain(self, claims: threading.Thread) -> None:
+    def _drain(self, transport: Transport, claims: threading.Thread) -> None:
         self._slots.idle_seconds = 0
         self._wake_claims()
-        log.info("worker %s is stopping with %d running steps", self.name, len(self._held()))
+        transport.announce(f"worker {self.name} is stopping with {len(self._held())} running steps")
         is_hurried = self._await_stop(lambda: bool(self._leases), self._grace_seconds)
         # The last claim would take the steps that are released here, and keep them until their leases expire.
         is_hurried |= self._await_stop(claims.is_alive, CLAIM_TIMEOUT_SECONDS)

@@ -113,7 +113,10 @@ def test_checkpoints_are_spans_and_logging_is_unchanged(cluster, client, spawn):
     assert (inner[3], outer[3]) == (outer[2], data["traceparent"].split("-")[2])
     assert len(await_entries(client, task_id, "log", 2)) == 2
     process.kill()
-    assert process.communicate()[1].splitlines() == ["through lastResort", "configured: through basicConfig"]
+    started, claimed, *rest = process.communicate()[1].splitlines()
+    assert started.endswith(f"runs {name} from the queue {name}")
+    assert claimed.endswith(f"{name} starts: {cluster.url}/ui/tasks/{task_id}")
+    assert rest == ["through lastResort", "configured: through basicConfig"]
 
 
 @pytest.mark.parametrize("is_archived", [False, True], ids=["in the state", "from PostgreSQL"])

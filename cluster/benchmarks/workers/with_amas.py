@@ -1,5 +1,6 @@
 """The AMAS side. usage: with_amas.py worker | with_amas.py load AGENT CLIENTS SECONDS"""
 
+import logging
 import sys
 
 import amas
@@ -18,6 +19,8 @@ def many_steps(ctx: amas.Context) -> int:
 
 
 if sys.argv[1] == "worker":
+    # The peers log nothing for each task either.
+    logging.getLogger("amas").setLevel(logging.WARNING)
     worker = amas.Worker(QUEUE, slots=SLOTS)
     worker.agent(three_steps)
     worker.agent(many_steps)

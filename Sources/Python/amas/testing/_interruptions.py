@@ -21,6 +21,9 @@ class InterruptingTransport(MemoryTransport):
         self._attempts: Callable[[], list[Attempt]] = attempts
         self._results: dict[MemoryTask, object] = {}
 
+    def report_lost_step(self, task_id: str, problem: BaseException) -> None:
+        """It takes the leases away itself."""
+
     def store(self, task: MemoryTask, request: Json, content: Json) -> None:
         super().store(task, request, content)
         if "pending" not in content and not self._only_at_end:

@@ -40,6 +40,9 @@ class MemoryTransport(Transport):
         with self.cluster.changed:
             return json.loads(json.dumps(self._serve(path, json.loads(body), "Prefer" in (headers or {}))))
 
+    def announce(self, message: str, task_id: str = "") -> None:
+        """A test has no dashboard to link to."""
+
     def stream(self, path: str, *_: object, **__: object) -> NoReturn:
         raise _refusal(f"amas.testing does not serve {path}")
 
