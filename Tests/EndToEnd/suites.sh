@@ -72,7 +72,10 @@ prepare_suite() {
     Providers)
       export AWS_EC2_METADATA_DISABLED=true
       add_test_packages openai anthropic botocore ;;
-    QuickStart) require_packages iproute2 jq ;;
+    QuickStart)
+      require_packages iproute2 jq
+      add_test_packages openai
+      install_amas_package ;;
     RealModel) prepare_real_model ;;
     Teams) add_test_packages websockets ;;
     Workers)

@@ -11,41 +11,82 @@ struct Amas: AsyncParsableCommand {
         abstract: "A highly available cluster that runs AI agents.",
         discussion: """
             Client commands find the cluster through --url or AMAS_URL (a comma-separated list, tried in order). They \
-            authenticate with AMAS_TOKEN, --token-file or a saved login (amas login).
+            authenticate with AMAS_TOKEN, --token-file or a saved login (amas login). Without any of these, they use a \
+            running amas dev.
+
+            Singular and plural names both work, and so do get and show, and delete and remove. A duration is a \
+            number of seconds, or has units, as in 90s, 5m, 1h30m or 7d.
 
             Exit codes: 0 ok, 1 failed, 2 usage, 3 degraded, 4 no quorum, 5 timeout, 6 access.
             """,
         version: VersionCommand.text,
-        subcommands: needed(of: [
-            RunCommand.self, DevCommand.self, DashboardCommand.self, InitCommand.self, ServeCommand.self,
-            TaskCommand.self,
-            UploadsCommand.self, SecretsCommand.self, IntegrationsCommand.self, DeliveriesCommand.self,
-            RulesCommand.self, RecipesCommand.self, SchedulesCommand.self, AutomationCommand.self,
-            DeadLettersCommand.self, AgentsCommand.self, QueuesCommand.self, WorkersCommand.self, MCPCommand.self,
-            PredictCommand.self, ModelsCommand.self, GraphCommand.self,
-            ClusterCommand.self, ProvidersCommand.self,
-            BreakersCommand.self, LoginCommand.self, LogoutCommand.self, UsersCommand.self, TeamsCommand.self,
-            UsageCommand.self, KeysCommand.self,
-            TopCommand.self, EventsCommand.self, TraceCommand.self, SupportCommand.self, DoctorCommand.self,
-            CertsCommand.self, BackupCommand.self,
-            ConfigCommand.self, PIICommand.self, RecoverQuorumCommand.self, RescueCommand.self,
-            VersionCommand.self, AuditCommand.self, WorkerCommand.self,
-        ]))
+        subcommands: namedCommand.map { [$0] } ?? [], groupedSubcommands: namedCommand == nil ? groups : [])
+
+    private static var groups: [CommandGroup] {
+        [
+            CommandGroup(
+                name: "Getting started",
+                subcommands: [DevCommand.self, NewCommand.self, RunCommand.self, DashboardCommand.self]),
+            CommandGroup(
+                name: "Task and agent",
+                subcommands: [
+                    TaskCommand.self, AgentsCommand.self, WorkersCommand.self, QueuesCommand.self,
+                    DeadLettersCommand.self, UploadsCommand.self, SecretsCommand.self, MCPCommand.self,
+                ]),
+            CommandGroup(
+                name: "Provider", subcommands: [ProvidersCommand.self, BreakersCommand.self, UsageCommand.self]),
+            CommandGroup(
+                name: "Automation",
+                subcommands: [
+                    SchedulesCommand.self, RulesCommand.self, RecipesCommand.self, IntegrationsCommand.self,
+                    DeliveriesCommand.self, AutomationCommand.self,
+                ]),
+            CommandGroup(
+                name: "Analysis",
+                subcommands: [PredictCommand.self, ModelsCommand.self, GraphCommand.self, PIICommand.self]),
+            CommandGroup(
+                name: "Access",
+                subcommands: [
+                    LoginCommand.self, LogoutCommand.self, UsersCommand.self, TeamsCommand.self, KeysCommand.self,
+                    AuditCommand.self,
+                ]),
+            CommandGroup(
+                name: "Cluster",
+                subcommands: [
+                    InitCommand.self, ServeCommand.self, ClusterCommand.self, ConfigCommand.self, CertsCommand.self,
+                    BackupCommand.self, RecoverQuorumCommand.self, RescueCommand.self,
+                ]),
+            CommandGroup(
+                name: "Diagnostic",
+                subcommands: [
+                    DoctorCommand.self, TopCommand.self, EventsCommand.self, TraceCommand.self, SupportCommand.self,
+                    VersionCommand.self,
+                ]),
+        ]
+    }
+
+    private static var commands: [any ParsableCommand.Type] { groups.flatMap(\.subcommands) }
+
+    /// A node starts its tool processes with options. Without them, `amas worker` means `amas workers`.
+    private static var isToolProcess: Bool {
+        let arguments = CommandLine.arguments
+        return arguments.count > 2 && arguments[1] == "worker" && arguments[2].hasPrefix("--cpu-seconds")
+    }
 
     /// The parser reflects on every command that it is given, which would double the start time of a tool process.
-    private static func needed(of commands: [any ParsableCommand.Type]) -> [any ParsableCommand.Type] {
-        guard !CommandLine.arguments.contains(where: { $0.hasPrefix("--generate-completion-script") }),
-            let name = CommandLine.arguments.dropFirst().first,
-            let named = commands.first(where: { $0.configuration.commandName == name })
-        else { return commands }
-        return [named]
+    private static var namedCommand: (any ParsableCommand.Type)? {
+        guard !isToolProcess else { return WorkerCommand.self }
+        guard !CommandLine.arguments.contains(where: { $0.hasPrefix("--generate-completion-script") }) else { return nil }
+        return commands.first { $0.configuration.commandName == CommandLine.arguments.dropFirst().first }
     }
 
     static func main() async {
         // A reader that went away is an error of that write, not the end of the process.
         signal(SIGPIPE, SIG_IGN)
         do {
-            var command = try parseAsRoot()
+            var arguments = Array(CommandLine.arguments.dropFirst())
+            if !isToolProcess { arguments = try CommandSpelling.normalized(arguments, commands: commands) }
+            var command = try parseAsRoot(arguments)
             if var asynchronous = command as? any AsyncParsableCommand {
                 try await asynchronous.run()
             } else {
@@ -69,7 +110,12 @@ struct Amas: AsyncParsableCommand {
     }
 
     /// Not `exit`: threads that still run, such as the one that applies the log, use what its handlers take down (OpenSSL).
-    private static func end(_ code: Int32) -> Never { _exit(code) }
+    private static func end(_ code: Int32) -> Never {
+        Terminal.endWaitingNote()
+        guard let problem = Terminal.outputProblem else { _exit(code) }
+        Terminal.error("error: cannot write the output: \(problem)")
+        _exit(code == 0 ? FailureCode.failed.rawValue : code)
+    }
 }
 
 struct VersionCommand: ParsableCommand {

@@ -1,21 +1,54 @@
 import Glibc
 import Node
+import Synchronization
 
 /// Results go to the standard output, everything said about them to the standard error.
 enum Terminal {
-    static func output(_ text: String) { write(printable(text) + "\n", to: STDOUT_FILENO) }
+    private struct State {
+        var hasWritten = false
+        var showsWaitingNote = false
+        var outputErrno: Int32?
+    }
+
+    private static let state = Mutex(State())
+    private static let clearLine = "\r\u{1B}[K"
+    private static let silence = Duration.seconds(2)
+
+    /// A failed write fails the command when it ends. A reader that stops early, such as `head`, is not a failure.
+    static func output(_ text: String) {
+        guard !write(Array((printable(text) + "\n").utf8), to: STDOUT_FILENO), errno != EPIPE else { return }
+        let code = errno
+        state.withLock { $0.outputErrno = code }
+    }
+
     static func error(_ text: String) { write(printable(text) + "\n", to: STDERR_FILENO) }
 
-    /// Like `output`, but reports a failed write. A reader that stops early, such as `head`, is not a failure.
-    static func checkedOutput(_ text: String) throws(CommandFailure) {
-        guard !write(Array((printable(text) + "\n").utf8), to: STDOUT_FILENO), errno != EPIPE else { return }
-        throw CommandFailure(code: .failed, message: "cannot write the output: \(String(cString: strerror(errno)))")
+    static var outputProblem: String? { state.withLock { $0.outputErrno }.map { String(cString: strerror($0)) } }
+
+    /// Shows the note on a terminal if the command stays silent for a while. The next write removes it.
+    static func noteIfSilent(_ note: String) {
+        guard isatty(STDERR_FILENO) == 1 else { return }
+        Task {
+            try await Task.sleep(for: silence)
+            state.withLock { state in
+                guard !state.hasWritten else { return }
+                state.showsWaitingNote = writeAll(Array((clearLine + printable(note)).utf8), to: STDERR_FILENO)
+            }
+        }
+    }
+
+    static func endWaitingNote() {
+        state.withLock { state in
+            if state.showsWaitingNote { _ = writeAll(Array(clearLine.utf8), to: STDERR_FILENO) }
+            state.showsWaitingNote = false
+            state.hasWritten = true
+        }
     }
 
     /// Replaces the last line of the standard error where a person watches it.
     static func progress(_ text: String) {
         guard isatty(STDERR_FILENO) == 1 else { return }
-        write("\r\u{1B}[K" + printable(text), to: STDERR_FILENO)
+        write(clearLine + printable(text), to: STDERR_FILENO)
     }
 
     /// What others have written, such as a task's title, must not move the cursor or pass itself off as our own words.
@@ -53,6 +86,11 @@ enum Terminal {
     /// As they are.
     /// - Returns: whether all of them were taken.
     static func write(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
+        endWaitingNote()
+        return writeAll(bytes, to: descriptor)
+    }
+
+    private static func writeAll(_ bytes: [UInt8], to descriptor: Int32) -> Bool {
         var bytes = bytes[...]
         while !bytes.isEmpty {
             let count = bytes.withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }

@@ -50,7 +50,7 @@ struct DeliveriesCommand: ParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print a delivery as JSON, with its requests and responses.")
+            abstract: "Show a delivery, with its requests and responses.", discussion: Resource.showNote)
         @Argument(help: "The delivery's ID.") var id: String
         @OptionGroup var options: ClientOptions
 

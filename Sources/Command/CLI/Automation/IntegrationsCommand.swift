@@ -90,7 +90,7 @@ struct IntegrationsCommand: ParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print an integration as JSON, without its credentials.")
+            abstract: "Show an integration, without its credentials.", discussion: Resource.showNote)
         @Argument(help: "The integration's name or ID.") var name: String
         @OptionGroup var options: ClientOptions
 

@@ -1,11 +1,14 @@
 import ArgumentParser
 import Egress
 import FoundationEssentials
+import Glibc
 import JSON
 import Node
 
 /// A collection of the API that the commands list, show and change.
 struct Resource: Sendable {
+    static let showNote = "Without -o, it prints text on a terminal, and JSON to a pipe or a file."
+
     /// As in the path, and in a page of the list.
     let name: String
     /// The columns of the table: heading, and the path of the value.
@@ -29,7 +32,12 @@ struct Resource: Sendable {
     }
 
     func show(_ reference: String, _ options: ClientOptions) async throws {
-        TaskPrinting.printJSON(try await options.client().request(.get, path(reference)).body)
+        let item = try await options.client().request(.get, path(reference)).body
+        // Scripts for earlier releases read JSON without asking for it.
+        switch options.format ?? (isatty(STDOUT_FILENO) == 1 ? .table : .json) {
+        case .table: Terminal.output(Outline.text(item))
+        case .json: TaskPrinting.printJSON(item)
+        }
     }
 
     func change(_ reference: String, _ body: JSONValue, _ options: ClientOptions) async throws {
@@ -46,7 +54,8 @@ struct Resource: Sendable {
                 let value = column.path.split(separator: ".").reduce(Optional(item)) { value, name in
                     Int(name).flatMap { value?[$0] } ?? value?[String(name)]
                 }
-                return String(TaskPrinting.plain(value).prefix(100))
+                let seconds = column.path.hasSuffix("_seconds") ? value?.numberValue : nil
+                return seconds.map(Outline.duration) ?? String(TaskPrinting.plain(value).prefix(100))
             }
         }
         Terminal.output(Terminal.table([columns.map(\.title)] + rows))

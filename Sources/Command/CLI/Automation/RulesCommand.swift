@@ -36,7 +36,7 @@ struct RulesCommand: ParsableCommand {
     }
 
     struct Show: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "Print a rule as JSON.")
+        static let configuration = CommandConfiguration(abstract: "Show a rule.", discussion: Resource.showNote)
         @Argument(help: "The rule's name or ID.") var name: String
         @OptionGroup var options: ClientOptions
 
@@ -49,7 +49,8 @@ struct RulesCommand: ParsableCommand {
         @Argument(help: "The rule's name or ID.") var name: String
         @Option(
             help: ArgumentHelp(
-                "The fields as JSON, such as the edited output of show; - for the standard input.", valueName: "json"))
+                "The fields as JSON, such as the edited output of show -o json; - for the standard input.",
+                valueName: "json"))
         var file: String
         @OptionGroup var options: ClientOptions
 

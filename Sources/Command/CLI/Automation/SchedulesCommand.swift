@@ -18,7 +18,7 @@ struct SchedulesCommand: ParsableCommand {
     struct Definition: ParsableArguments {
         @Option(help: "A cron expression, such as \"0 3 * * mon-fri\".") var cron: String?
         @Option(help: "The IANA time zone of --cron (default: UTC).") var timezone: String?
-        @Option(help: ArgumentHelp("An interval such as 30s, 15m, 6h or 1d.", valueName: "interval")) var every: String?
+        @Option(help: .duration("An interval such as 30s, 15m, 6h or 1d.")) var every: TimeSpan?
         @Option(help: "While the previous task is unfinished: skip (default), buffer_one, cancel_other or allow.")
         var overlap: String?
         @Option(help: "After an outage: latest (default), none or all.") var catchUp: String?
@@ -27,17 +27,12 @@ struct SchedulesCommand: ParsableCommand {
             String?
 
         /// - Parameter old: the task whose fields the options replace.
-        func members(onto old: [String: JSONValue] = [:]) throws -> [String: JSONValue] {
+        func members(onto old: [String: JSONValue] = [:], on client: ClusterClient) async throws -> [String: JSONValue]
+        {
             var members = ["cron": cron, "timezone": timezone, "overlap": overlap, "catch_up": catchUp].compactMapValues
             { $0.map(JSONValue.string) }
-            if let every {
-                let unit: Int64? = ["s": 1, "m": 60, "h": 3_600, "d": 86_400][every.last ?? " "]
-                guard let count = Int32(unit == nil ? every[...] : every.dropLast()) else {
-                    throw ValidationError("--every must be a whole number with the unit s, m, h or d")
-                }
-                members["every_seconds"] = .integer(Int64(count) * (unit ?? 1))
-            }
-            var options = try task.members()
+            members["every_seconds"] = every.map { .integer(Int64($0.wholeSeconds)) }
+            var options = try await task.members(on: client, currentType: old["task_type"]?.stringValue)
             members["team"] = options.removeValue(forKey: "team")
             guard file == nil || options.isEmpty else {
                 throw ValidationError("--file describes the whole task; leave out the task options")
@@ -66,10 +61,11 @@ struct SchedulesCommand: ParsableCommand {
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
-            var members = try definition.members()
+            let client = try options.client()
+            var members = try await definition.members(on: client)
             guard members["task"] != nil else { throw ValidationError("describe the task with --type, or with --file") }
             members["name"] = .string(name)
-            let created = try await options.client().postOnce(resource.path(), JSONValue(members: members))
+            let created = try await client.postOnce(resource.path(), JSONValue(members: members))
             resource.print(created, options)
             guard options.output == .table else { return }
             Terminal.output(
@@ -80,7 +76,7 @@ struct SchedulesCommand: ParsableCommand {
 
     struct Show: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Print a schedule as JSON, with its next five times and recent runs.")
+            abstract: "Show a schedule, with its next five times and recent runs.", discussion: Resource.showNote)
         @Argument(help: "The schedule's name or ID.") var name: String
         @OptionGroup var options: ClientOptions
 
@@ -94,8 +90,10 @@ struct SchedulesCommand: ParsableCommand {
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
-            let old = try await options.client().request(.get, resource.path(name)).body["task"]?.objectValue ?? [:]
-            try await resource.change(name, JSONValue(members: try definition.members(onto: old)), options)
+            let client = try options.client()
+            let old = try await client.request(.get, resource.path(name)).body["task"]?.objectValue ?? [:]
+            let members = try await definition.members(onto: old, on: client)
+            try await resource.change(name, JSONValue(members: members), options)
         }
     }
 

@@ -19,11 +19,16 @@ struct ClientOptions: ParsableArguments {
         name: .long, help: "File that contains the API key (default: $AMAS_TOKEN, then the login saved by amas login).")
     var tokenFile: String?
 
-    @Option(name: .long, help: "Timeout in seconds.")
-    var timeout: Int = 30
+    @Option(name: .customLong("timeout"), help: .duration("How long to wait for the cluster."))
+    var timeLimit = TimeSpan(seconds: 30)
 
-    @Option(name: [.customShort("o"), .long], help: "Output format: table or json.")
-    var output: OutputFormat = .table
+    @Option(
+        name: [.customShort("o"), .customLong("output")],
+        help: ArgumentHelp("Output format (default: table).", valueName: "output"))
+    var format: OutputFormat?
+
+    var timeout: Int { timeLimit.wholeSeconds }
+    var output: OutputFormat { format ?? .table }
 
     static let timeouts: ClosedRange<Int> = 1...3600
 
@@ -53,6 +58,7 @@ struct ClientOptions: ParsableArguments {
     func namesCluster(otherThan dev: DevNode?) -> Bool { !urlsOrLogin.isEmpty && urlsOrLogin != [dev?.url] }
 
     private func client(of urls: [String]) throws(CommandFailure) -> ClusterClient {
+        Terminal.noteIfSilent("waiting for the cluster; press Ctrl-C to stop")
         let login = LoginFile.standard?.read()
         if let key = try key() {
             return try ClusterClient(urls: urls, credential: .key(key), timeout: .seconds(timeout))
@@ -78,7 +84,15 @@ struct ClientOptions: ParsableArguments {
         return [url, environment["AMAS_URL"], environment["AMAS_NODES"]].map(Self.list)
     }
 
-    private static func list(_ text: String?) -> [String] { (text ?? "").split(separator: ",").map { String($0) } }
+    private static func list(_ text: String?) -> [String] { (text ?? "").split(separator: ",").map(withoutDashboard) }
+
+    /// A link to a page of the dashboard names its cluster too.
+    private static func withoutDashboard(_ url: Substring) -> String {
+        let parts = url.split(separator: "/", omittingEmptySubsequences: false)
+        // The first three are the scheme, an empty part and the host.
+        let end = parts.dropFirst(3).firstIndex(of: "ui") ?? parts.endIndex
+        return parts[..<end].joined(separator: "/")
+    }
 
     private func key() throws(CommandFailure) -> Secret? {
         let token = try tokenFile.map(Self.key(in:)) ?? ProcessInfo.processInfo.environment["AMAS_TOKEN"]
@@ -97,7 +111,10 @@ extension ClientOptions {
     /// For a command that has other options than these.
     static func with(url: String?, tokenFile: String? = nil, timeout: Int = 30) -> ClientOptions {
         var options = ClientOptions()
-        (options.url, options.tokenFile, options.timeout, options.output) = (url, tokenFile, timeout, .table)
+        options.url = url
+        options.tokenFile = tokenFile
+        options.timeLimit = TimeSpan(seconds: timeout)
+        options.format = .table
         return options
     }
 }
@@ -105,4 +122,10 @@ extension ClientOptions {
 extension String {
     /// As one segment of a path or one value of a query: everything but RFC 3986's unreserved characters escaped.
     var percentEncoded: String { PercentEncoding.encode(self) }
+
+    /// As one word of a shell command.
+    var shellQuoted: String {
+        let isPlain = allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
+        return isPlain ? self : "'\(replacing("'", with: #"'\''"#))'"
+    }
 }

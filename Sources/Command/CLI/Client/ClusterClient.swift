@@ -19,6 +19,17 @@ struct ClusterClient: Sendable {
         /// Whether its node had applied less of the log than the other's.
         func isOlder(than other: Answer) -> Bool { position.lexicographicallyPrecedes(other.position) }
 
+        /// Another server, or a proxy's login page, may respond with a success, a redirect or a 404 of its own.
+        fileprivate func isFromAPI(at path: String) -> Bool {
+            let type = headers["content-type"] ?? ""
+            switch status {
+            case 200..<300: return !path.hasPrefix("/api/") || !(type.hasPrefix("text/html") || type.hasPrefix("text/plain"))
+            case 300..<400: return status == 304
+            case 404, 405: return body["title"]?.stringValue != nil
+            default: return true
+            }
+        }
+
         /// Generation and index.
         private var position: [UInt64] {
             (headers["x-amas-index"] ?? "").split(separator: ".").compactMap { UInt64($0) }
@@ -119,13 +130,17 @@ struct ClusterClient: Sendable {
                     code: error.isTimeout ? .timeout : .failed, message: "\(endpoint): \(error.sentence)")
                 continue
             }
+            guard answer.isFromAPI(at: path) else {
+                if !isRefused { last = Self.notTheAPI(endpoint, answer) }
+                continue
+            }
             if answer.status < 400 {
                 order.answered(place)
                 if suffices(answer) { return answer }
                 insufficient = answer
                 continue
             }
-            last = lacksLogin(path, answer) ? Self.nobody : Self.failure(answer)
+            last = lacksLogin(path, answer) ? Self.nobody : Self.failure(answer, path)
             isRefused = true
             // What one node refuses for good, another will refuse as well.
             if answer.status < 500 { throw last }
@@ -150,7 +165,7 @@ struct ClusterClient: Sendable {
                         headers: headers, deadlines: deadlines, maximumResponseBytes: .max))
                 guard response.status == 200 else {
                     let answer = try await Self.problem(in: response)
-                    refusal = lacksLogin(path, answer) ? Self.nobody : Self.failure(answer)
+                    refusal = lacksLogin(path, answer) ? Self.nobody : Self.failure(answer, path)
                     if answer.status < 500 { break }
                     continue
                 }
@@ -229,8 +244,20 @@ struct ClusterClient: Sendable {
     private static let nobody = CommandFailure(
         code: .access, message: "not logged in: run amas login NAME --url URL, or set AMAS_TOKEN")
 
+    private static func notTheAPI(_ endpoint: EgressURL, _ answer: Answer) -> CommandFailure {
+        let type = answer.headers["content-type"].map { ", \($0)" } ?? ""
+        return CommandFailure(
+            code: .failed,
+            message: "\(endpoint) is not the API of AMAS (HTTP status \(answer.status)\(type)); check --url or AMAS_URL")
+    }
+
     /// A problem document in a person's words, with the exit code of its kind.
-    private static func failure(_ answer: Answer) -> CommandFailure {
+    private static func failure(_ answer: Answer, _ path: String) -> CommandFailure {
+        if answer.status == 404,
+            let message = MissingResource.message(detail: TaskPrinting.plain(answer.body["detail"]), path: path)
+        {
+            return CommandFailure(code: .failed, message: message)
+        }
         let title = answer.body["title"]?.stringValue ?? "HTTP status \(answer.status)"
         let fields = (answer.body["errors"]?.arrayValue ?? []).map { error in
             "  \(error["field"]?.stringValue ?? "?"): \(error["message"]?.stringValue ?? "")"

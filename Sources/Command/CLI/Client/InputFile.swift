@@ -76,6 +76,7 @@ final class InputParts {
         unreadable = CommandFailure(
             code: .usage, message: "cannot read \(path == "-" ? "the standard input" : path)")
         descriptor = path == "-" ? STDIN_FILENO : open(path, O_RDONLY | O_CLOEXEC)
+        if path == "-", isatty(STDIN_FILENO) == 1 { Terminal.error("reading from the terminal; end with Ctrl-D") }
     }
 
     deinit {

@@ -1,3 +1,4 @@
+import FoundationEssentials
 import Glibc
 import JSON
 import Node
@@ -15,6 +16,10 @@ struct TaskArtifacts {
     /// File systems take 255 bytes.
     private static let nameBytes = 200
     private static let mode: mode_t = 0o644
+
+    init(documents: [Document]) {
+        self.documents = documents
+    }
 
     init(_ task: JSONValue) {
         // In the order of the steps' names, so that equal names get the same numbers each time.
@@ -39,7 +44,8 @@ struct TaskArtifacts {
         }
         let paths = documents.map { "\(folder)/\($0.name)" }
         do throws(FileError) {
-            try DurableFile.makeDirectory(folder)
+            try UserDirectory.create(
+                folder.hasPrefix("/") ? folder : "\(FileManager.default.currentDirectoryPath)/\(folder)")
             // All or none; `write` checks again without a gap.
             for path in paths where access(path, F_OK) == 0 { throw FileError.exists(path) }
             for (path, document) in zip(paths, documents) {

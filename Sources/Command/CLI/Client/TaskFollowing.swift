@@ -57,7 +57,7 @@ struct TaskFollowing {
         }
     }
 
-    private static func hasEnded(_ task: JSONValue) -> Bool {
+    static func hasEnded(_ task: JSONValue) -> Bool {
         ["completed", "failed", "cancelled"].contains(task["status"]?.stringValue ?? "")
     }
 

@@ -14,14 +14,13 @@ enum TaskPrinting {
     }
 
     /// The report alone; the whole task where there is no report, or as JSON.
-    /// - Throws: if it cannot be written, so that a CI step does not pass without its report.
-    static func printReport(_ task: JSONValue, _ format: OutputFormat) throws(CommandFailure) {
+    static func printReport(_ task: JSONValue, _ format: OutputFormat) {
         let report = plain(task["output"])
         switch format {
-        case .json: try Terminal.checkedOutput(json(task))
+        case .json: Terminal.output(json(task))
         case .table:
             let hasReport = task["status"] == "completed" && !report.isEmpty
-            try Terminal.checkedOutput(hasReport ? PlainReport.text(report) : text(task))
+            Terminal.output(hasReport ? PlainReport.text(report) : text(task))
         }
     }
 
@@ -107,7 +106,10 @@ enum TaskPrinting {
             ("agents", "assigned_agents"), ("created", "created_at"), ("duration", "duration_seconds"),
             ("quality", "quality_score"), ("summary", "summary"),
         ]
-        var rows = names.map { [$0.0, plain(task[$0.1])] }.filter { !$0[1].isEmpty }
+        var rows = names.map { label, field in
+            let seconds = field.hasSuffix("_seconds") ? task[field]?.numberValue : nil
+            return [label, seconds.map(Outline.duration) ?? plain(task[field])]
+        }.filter { !$0[1].isEmpty }
         let failure = words(ofFailure: task["error_details"])
         if !failure.isEmpty { rows.append(["error", failure]) }
         let artifacts = TaskArtifacts(task).documents.map(\.name).joined(separator: ", ")

@@ -7,7 +7,7 @@ import TextEncoding
 struct AgentsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "agents", abstract: "List built-in agents and manage custom agents.",
-        subcommands: [List.self, Show.self, Create.self, Delete.self])
+        subcommands: [List.self, Show.self, Create.self, Change.self, Delete.self])
     static let path = "/api/v1/agents"
 
     struct List: AsyncParsableCommand {
@@ -18,7 +18,8 @@ struct AgentsCommand: ParsableCommand {
         func run() async throws {
             let body = try await options.client().list(AgentsCommand.path, "agents")
             guard options.output == .table else { return TaskPrinting.printJSON(body) }
-            let rows = (body["agents"]?.arrayValue ?? []).map { agent in
+            let agents = body["agents"]?.arrayValue ?? []
+            let rows = (agents.filter { $0["built_in"] != true } + agents.filter { $0["built_in"] == true }).map { agent in
                 [
                     TaskPrinting.plain(agent["agent_id"]), agent["built_in"] == .bool(true) ? "AMAS" : "yours",
                     TaskPrinting.plain(agent["task_types"]), TaskPrinting.plain(agent["description"]),
@@ -41,17 +42,69 @@ struct AgentsCommand: ParsableCommand {
                     ["  " + TaskPrinting.plain($0["name"]), TaskPrinting.plain($0["description"])]
                 }
             }
-            let head = [
+            let fields = [
                 "agent_id", "name", "description", "task_types", "target", "needs_one_of", "needs_any_of", "queue",
-                "max_turns", "model", "child_task_types", "cancel_grace_seconds", "replay_model_calls",
-                "prompt",
-            ].map { [$0, TaskPrinting.plain(agent[$0])] }.filter { !$0[1].isEmpty }
-            Terminal.output(
-                [
-                    Terminal.table(head), "tools:", Terminal.table(rows("tools")), "parameters:",
-                    Terminal.table(rows("parameters")),
-                ]
-                .joined(separator: "\n"))
+                "max_turns", "model", "child_task_types", "cancel_grace_seconds", "replay_model_calls", "prompt",
+            ].map { JSONObject.Member(name: $0, value: agent[$0] ?? .null) }
+            Terminal.output(Outline.text(.object(JSONObject(fields))))
+            for name in ["tools", "parameters"] where !rows(name).isEmpty {
+                Terminal.output("\(name):\n\(Terminal.table(rows(name)))")
+            }
+        }
+    }
+
+    /// The fields that `create` and `change` share.
+    struct Definition: ParsableArguments {
+        @Option(help: "Description of the agent.") var description: String?
+        @Option(help: "Tool to use. Repeat for several; they run in the given order.") var tool: [String] = []
+        @Option(help: "Task type that the agent handles. Can be repeated.") var type: [String] = []
+        @Option(help: "File with the instructions for the model; - for standard input.") var promptFile: String?
+        @Option(help: "Preferred model.") var model: String?
+        @Option(help: "Queue of the workers that run the agent.") var queue: String?
+        @Option(help: "Model turns of an agent with MCP tools (default: 25).") var maxTurns: Int64?
+        @Option(help: "Task type outside its queue that the agent may start as a child. Can be repeated.")
+        var childType: [String] = []
+        @Option(help: .duration("How long a worker may compensate after a cancellation."))
+        var cancelGraceSeconds: TimeSpan?
+        @Flag(inversion: .prefixedNo, help: "Store a worker's model calls as checkpoints.") var replayModelCalls: Bool?
+        @OptionGroup var team: TeamOption
+        @Flag(inversion: .prefixedNo, help: "Let all teams give it tasks. Needs the role admin.") var shared: Bool?
+
+        func members() throws -> [String: JSONValue] {
+            var body: [String: JSONValue] = [:]
+            body["description"] = description.map(JSONValue.string)
+            body["prompt"] = try promptFile.map { .string(try InputFile.text($0).trimmed) }
+            if !tool.isEmpty { body["tools"] = .array(tool.map(JSONValue.string)) }
+            if !type.isEmpty { body["task_types"] = .array(type.map(JSONValue.string)) }
+            body["queue"] = queue.map(JSONValue.string)
+            body["max_turns"] = maxTurns.map(JSONValue.integer)
+            if !childType.isEmpty { body["child_task_types"] = .array(childType.map(JSONValue.string)) }
+            body["cancel_grace_seconds"] = cancelGraceSeconds.map { .integer(Int64($0.wholeSeconds)) }
+            body["replay_model_calls"] = replayModelCalls.map(JSONValue.bool)
+            body["shared"] = shared.map(JSONValue.bool)
+            body["model"] = model.map(JSONValue.string)
+            team.add(to: &body)
+            return body
+        }
+    }
+
+    struct Change: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Change the given fields of a custom agent.",
+            discussion: "A repeatable option replaces the whole list. Steps that start afterwards use the new definition.")
+        @OptionGroup var options: ClientOptions
+        @Argument(help: "Agent ID.") var id: String
+        @Option(help: "A new name. The ID stays.") var name: String?
+        @OptionGroup var definition: Definition
+
+        func run() async throws {
+            var body = try definition.members()
+            body["name"] = name.map(JSONValue.string)
+            guard !body.isEmpty else { throw ValidationError("give the fields to change, such as --prompt-file") }
+            let path = "\(AgentsCommand.path)/\(id.percentEncoded)"
+            let agent = try await options.client().request(.patch, path, body: JSONValue(members: body)).body
+            guard options.output == .table else { return TaskPrinting.printJSON(agent) }
+            Terminal.output("changed \(TaskPrinting.plain(agent["agent_id"]))")
         }
     }
 
@@ -64,41 +117,18 @@ struct AgentsCommand: ParsableCommand {
                 """)
         @OptionGroup var options: ClientOptions
         @Option(name: .long, help: "Agent name. The ID is derived from it.") var name: String
-        @Option(name: .long, help: "Description of the agent.") var description: String = ""
-        @Option(name: .long, help: "Tool to use. Repeat for several; they run in the given order.") var tool: [String] =
-            []
-        @Option(name: .long, help: "Task type that the agent handles. Can be repeated.") var type: [String] = []
-        @Option(name: .long, help: "File with the instructions for the model; - for standard input.") var promptFile:
-            String?
-        @Option(name: .long, help: "Preferred model.") var model: String?
-        @Option(name: .long, help: "Queue of the workers that run the agent.") var queue: String?
-        @Option(name: .long, help: "Model turns of an agent with MCP tools (default: 25).") var maxTurns: Int64?
-        @Option(name: .long, help: "Task type outside its queue that the agent may start as a child. Can be repeated.")
-        var childType: [String] = []
-        @Option(name: .long, help: "Seconds for which a worker may compensate after a cancellation.")
-        var cancelGraceSeconds: Int64?
-        @Flag(name: .long, help: "Store a worker's model calls as checkpoints.") var replayModelCalls = false
-        @OptionGroup var team: TeamOption
-        @Flag(name: .long, help: "Let all teams give it tasks. Needs the role admin.") var shared = false
+        @OptionGroup var definition: Definition
 
         func validate() throws {
-            guard queue != nil || !tool.isEmpty && !type.isEmpty && promptFile != nil else {
+            let hasTools = !definition.tool.isEmpty && !definition.type.isEmpty && definition.promptFile != nil
+            guard definition.queue != nil || hasTools else {
                 throw ValidationError("give --tool, --type and --prompt-file, or --queue")
             }
         }
 
         func run() async throws {
-            var body: [String: JSONValue] = ["name": .string(name), "description": .string(description)]
-            body["prompt"] = try promptFile.map { .string(try InputFile.text($0).trimmed) }
-            if !tool.isEmpty { body["tools"] = .array(tool.map(JSONValue.string)) }
-            if !type.isEmpty { body["task_types"] = .array(type.map(JSONValue.string)) }
-            (body["queue"], body["max_turns"]) = (queue.map(JSONValue.string), maxTurns.map(JSONValue.integer))
-            if !childType.isEmpty { body["child_task_types"] = .array(childType.map(JSONValue.string)) }
-            body["cancel_grace_seconds"] = cancelGraceSeconds.map(JSONValue.integer)
-            if replayModelCalls { body["replay_model_calls"] = true }
-            team.add(to: &body)
-            if shared { body["shared"] = true }
-            if let model { body["model"] = .string(model) }
+            var body = try definition.members()
+            body["name"] = .string(name)
             let agent = try await options.client().request(.post, AgentsCommand.path, body: JSONValue(members: body))
                 .body
             guard options.output == .table else { return TaskPrinting.printJSON(agent) }

@@ -1,5 +1,6 @@
 import ArgumentParser
 import FoundationEssentials
+import JSON
 import Node
 import Providers
 import TextEncoding
@@ -58,8 +59,17 @@ extension ConfigCommand {
         static let configuration = CommandConfiguration(
             commandName: "providers",
             abstract: "Print the built-in provider catalogue.")
+        @Argument(
+            help: ArgumentHelp(
+                "Print the setting providers for these values of amas dev --provider instead.",
+                valueName: "id[:model][@url]"), transform: ProviderArgument.init)
+        var providers: [ProviderArgument] = []
 
         func run() {
+            guard providers.isEmpty else {
+                let entries = JSONValue.array(providers.map(\.entry)).written()
+                return Terminal.output("providers: \(String(decoding: entries, as: UTF8.self))")
+            }
             Terminal.output(String(decoding: ProviderCatalogue.shippedFile, as: UTF8.self).trimmed)
         }
     }

@@ -33,11 +33,8 @@ struct FailureOptions: ParsableArguments {
     }
 
     static func time(_ text: String, now: WallTime) -> WallTime? {
-        if let time = WallTime(rfc3339: text) { return time }
-        let unitSeconds: [Character: Int64] = ["s": 1, "m": 60, "h": 3_600, "d": 86_400]
-        guard let unit = text.last, let seconds = unitSeconds[unit], let count = UInt16(String(text.dropLast())) else {
-            return nil
-        }
-        return WallTime(microsecondsSince1970: now.microsecondsSince1970 - Int64(count) * seconds * 1_000_000)
+        if let time = WallTime(rfc3339: text) ?? WallTime(rfc3339: text + "T00:00:00Z") { return time }
+        guard let age = TimeSpan(argument: text), age.hasUnit else { return nil }
+        return WallTime(microsecondsSince1970: now.microsecondsSince1970 - Int64(age.seconds * 1e6))
     }
 }

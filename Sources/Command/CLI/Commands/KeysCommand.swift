@@ -24,7 +24,7 @@ struct KeysCommand: ParsableCommand {
             guard options.output == .table else { return TaskPrinting.printJSON(body) }
             let names = ["key_id", "title", "scopes", "created_at", "expires_at", "last_used_at", "queues"]
             let rows = (body["api_keys"]?.arrayValue ?? []).map { key in names.map { TaskPrinting.plain(key[$0]) } }
-            Terminal.output(Terminal.table([["KEY", "TITLE", "MAY", "MADE", "UNTIL", "USED", "QUEUES"]] + rows))
+            Terminal.output(Terminal.table([["KEY", "TITLE", "SCOPES", "CREATED", "EXPIRES", "LAST USED", "QUEUES"]] + rows))
         }
     }
 
@@ -40,18 +40,25 @@ struct KeysCommand: ParsableCommand {
         var scope: [String] = []
         @Option(name: .long, help: "Create a worker key for this queue, or * for all. Can be repeated.")
         var queue: [String] = []
-        @Option(name: .long, help: "Days until the key expires (default: never).") var days: Int?
+        @Option(
+            name: [.long, .customLong("days")],
+            help: .duration("Time until the key expires (default: never). A plain number counts days."))
+        var expiresIn: TimeSpan?
         @OptionGroup var options: ClientOptions
 
+        private var lifetimeSeconds: Double? { expiresIn?.seconds(withDefaultUnit: TimeSpan.day).rounded(.up) }
+
         func validate() throws {
-            if let days, !(1...3650).contains(days) { throw ValidationError("--days must be from 1 to 3650") }
+            if let lifetimeSeconds, !(TimeSpan.minute...3650 * TimeSpan.day).contains(lifetimeSeconds) {
+                throw ValidationError("--expires-in must be from 1m to 3650d")
+            }
         }
 
         func run() async throws {
             var body: [String: JSONValue] = ["title": .string(title)]
             if !scope.isEmpty { body["scopes"] = .array(scope.map { .string($0) }) }
             if !queue.isEmpty { body["queues"] = .array(queue.map { .string($0) }) }
-            if let days { body["lifetime_seconds"] = .integer(Int64(days) * 86_400) }
+            body["lifetime_seconds"] = lifetimeSeconds.map { .integer(Int64($0)) }
             let key = try await options.client().request(.post, KeysCommand.path, body: JSONValue(members: body)).body
             guard options.output == .table else { return TaskPrinting.printJSON(key) }
             Terminal.output(TaskPrinting.plain(key["key"]))

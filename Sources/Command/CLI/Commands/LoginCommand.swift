@@ -36,13 +36,13 @@ struct LogoutCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "logout", abstract: "Revoke the saved login on all nodes.")
     @Flag(name: .long, help: "Also revoke all your other logins.") var everywhere = false
-    @Option(name: .long, help: "Timeout in seconds.") var timeout: Int = 30
+    @Option(name: .long, help: .duration("How long to wait for the cluster.")) var timeout = TimeSpan(seconds: 30)
 
     func run() async throws {
         guard let file = LoginFile.standard, let login = file.read() else {
             throw CommandFailure(code: .usage, message: "not logged in")
         }
-        let client = try ClusterClient(urls: login.urls, credential: .login(file), timeout: .seconds(timeout))
+        let client = try ClusterClient(urls: login.urls, credential: .login(file), timeout: .seconds(timeout.seconds))
         do throws(CommandFailure) {
             _ = try await client.request(.post, "/api/v1/auth/logout", body: ["everywhere": .bool(everywhere)])
         } catch {

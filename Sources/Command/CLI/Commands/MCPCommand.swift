@@ -64,7 +64,7 @@ struct MCPCommand: ParsableCommand {
         @Argument(help: "The server's MCP URL.") var address: String
         @Option(help: "File with a bearer token for the server; - for standard input.") var bearerFile: String?
         @Option(help: "File with headers for the server, one NAME: VALUE per line.") var headersFile: String?
-        @Option(help: "Timeout of one tool call, in seconds (default: 60).") var callTimeout: Int64?
+        @Option(help: .duration("Timeout of one tool call (default: 1m).")) var callTimeout: TimeSpan?
 
         func run() async throws {
             var headers: [String: JSONValue] = [:]
@@ -78,7 +78,7 @@ struct MCPCommand: ParsableCommand {
                 "name": .string(server.name), "url": .string(address), "headers": JSONValue(members: headers),
             ]
             team.add(to: &body)
-            body["timeout_seconds"] = callTimeout.map(JSONValue.integer)
+            body["timeout_seconds"] = callTimeout.map { .integer(Int64($0.wholeSeconds)) }
             server.print(
                 try await server.options.client().request(.post, MCPCommand.path, body: JSONValue(members: body)).body)
         }

@@ -4,7 +4,7 @@ import JSON
 
 struct ModelsCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "models", abstract: "Show or retrain the models that predict tasks and select agents.",
+        commandName: "models", abstract: "Show or retrain the predictors. For AI models, see amas providers.",
         subcommands: [Show.self, Retrain.self], defaultSubcommand: Show.self)
 
     struct Show: AsyncParsableCommand {

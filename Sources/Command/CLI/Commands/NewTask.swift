@@ -13,7 +13,7 @@ struct NewTask: ParsableArguments {
     @Option(name: .long, help: "A path in the cluster's workspace, upload:ID, a git+https:// URL or another URL.")
     var target: String?
     @OptionGroup var inputs: InputOptions
-    @Option(name: .long, help: "Parameter as name=value. Can be repeated. JSON values need no extra quoting.")
+    @Option(name: .long, help: ArgumentHelp(ParameterArguments.help))
     var parameter: [String] = []
     @Option(name: .customLong("parameters"), help: "Parameters as one JSON object; --parameter adds to them.")
     var parameterObject: String?
@@ -34,8 +34,8 @@ struct NewTask: ParsableArguments {
     var dependencies: [String] = []
     @Option(name: .long, help: "Priority, from 1 (most urgent) to 10.")
     var priority: Int?
-    @Option(name: .long, help: "Deadline in seconds; the task fails if it has not finished by then.")
-    var deadline: Double?
+    @Option(name: .long, help: .duration("The task fails if it has not finished within this time."))
+    var deadline: TimeSpan?
     @Option(name: .long, help: "Maximum number of attempts.")
     var maxAttempts: Int?
     @Option(name: .customLong("budget-usd"), help: "Budget for model calls, in US dollars.")
@@ -50,7 +50,16 @@ struct NewTask: ParsableArguments {
     var callbackSecret: String?
 
     /// What was given, as members of the body of `POST /api/v1/tasks`; a title always goes with a type.
-    func members() throws -> [String: JSONValue] {
+    /// - Parameter currentType: the type of the task that these options change.
+    func members(on client: ClusterClient, currentType: String? = nil) async throws -> [String: JSONValue] {
+        let values = try await ParameterArguments(parameter).values(type: type ?? currentType, agents: agent, on: client)
+        return try members(with: values)
+    }
+
+    /// The names of those members.
+    func memberNames() throws -> [String] { try members(with: ParameterArguments(parameter).values()).keys.sorted() }
+
+    private func members(with values: [String: JSONValue]) throws -> [String: JSONValue] {
         var members = inputs.members
         let heading = title ?? type.map { "\($0) \(target ?? "")".trimmed }
         members["task_type"] = type.map(JSONValue.string)
@@ -60,7 +69,7 @@ struct NewTask: ParsableArguments {
         guard let object = JSONValue.read(Array((parameterObject ?? "{}").utf8))?.objectValue else {
             throw ValidationError("--parameters must be a JSON object")
         }
-        let parameters = object.merging(try Self.parameters(parameter)) { $1 }
+        let parameters = object.merging(values) { $1 }
         if !parameters.isEmpty { members["parameters"] = JSONValue(members: parameters) }
         team.add(to: &members)
         members["concurrency_key"] = concurrencyKey.map(JSONValue.string)
@@ -70,7 +79,7 @@ struct NewTask: ParsableArguments {
         if sequential { members["strategy"] = "sequential" }
         if !dependencies.isEmpty { members["depends_on"] = .array(dependencies.map(JSONValue.string)) }
         members["priority"] = priority.map { JSONValue.integer(Int64($0)) }
-        members["deadline_seconds"] = deadline.map(JSONValue.number)
+        members["deadline_seconds"] = deadline.map { .number($0.seconds) }
         members["max_attempts"] = maxAttempts.map { JSONValue.integer(Int64($0)) }
         members["budget_usd"] = budget.map(JSONValue.number)
         members["run_at"] = runAt.map(JSONValue.string)
@@ -78,28 +87,5 @@ struct NewTask: ParsableArguments {
         members["callback_secret"] = callbackSecret.map(JSONValue.string)
         if hold { members["auto_execute"] = false }
         return members
-    }
-
-    static func parameters(_ pairs: [String]) throws -> [String: JSONValue] {
-        var result: [String: JSONValue] = [:]
-        for pair in pairs {
-            guard let equals = pair.firstIndex(of: "=") else {
-                throw ValidationError("--parameter must be name=value, not \(pair)")
-            }
-            result[String(pair[..<equals])] = Self.value(String(pair[pair.index(after: equals)...]))
-        }
-        return result
-    }
-
-    /// Agents take texts, whole numbers and flags. Where one wants a text the API makes it of the others, so nothing is lost here
-    /// as long as a number is written as it would be written back.
-    private static func value(_ text: String) -> JSONValue {
-        switch text {
-        case "true": return .bool(true)
-        case "false": return .bool(false)
-        default:
-            guard let number = Int64(text), "\(number)" == text else { return .string(text) }
-            return .integer(number)
-        }
     }
 }

@@ -20,8 +20,9 @@ struct PredictCommand: ParsableCommand {
         }
 
         func run() async throws {
-            let body = JSONValue(members: try task.members())
-            let prediction = try await options.client().request(.post, "/api/v1/predict/task", body: body).body
+            let client = try options.client()
+            let body = JSONValue(members: try await task.members(on: client))
+            let prediction = try await client.request(.post, "/api/v1/predict/task", body: body).body
             guard options.output == .table else { return TaskPrinting.printJSON(prediction) }
             let plain = TaskPrinting.plain
             func range(_ name: String, _ unit: String) -> String {
@@ -44,10 +45,14 @@ struct PredictCommand: ParsableCommand {
 
     struct Resources: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Forecast arrivals, slots, nodes, tokens and cost.")
-        @Option(help: "Minutes to forecast, up to 10080 (a week).") var minutes: Int = 15
+        @Option(
+            name: [.long, .customLong("minutes")],
+            help: .duration("How far to forecast, up to a week. A plain number counts minutes."))
+        var horizon = TimeSpan(seconds: 15 * 60)
         @OptionGroup var options: ClientOptions
 
         func run() async throws {
+            let minutes = Int((horizon.seconds(withDefaultUnit: TimeSpan.minute) / TimeSpan.minute).rounded(.up))
             let forecast = try await options.client().request(.get, "/api/v1/predict/resources?time_horizon=\(minutes)")
                 .body
             guard options.output == .table else { return TaskPrinting.printJSON(forecast) }

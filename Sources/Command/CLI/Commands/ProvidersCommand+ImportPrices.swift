@@ -39,7 +39,7 @@ extension ProvidersCommand {
             if let to {
                 try write(imported.prices, to: to)
             } else {
-                try Terminal.checkedOutput(imported.prices.text)
+                Terminal.output(imported.prices.text)
             }
             Terminal.error("imported \(imported.prices.count); to use them, set providers_prices and send SIGHUP")
         }

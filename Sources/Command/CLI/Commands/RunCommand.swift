@@ -28,7 +28,7 @@ struct RunCommand: AsyncParsableCommand {
             "A file, a directory, upload:ID, a git+https:// URL or another URL. Omit it if a parameter holds the input."
     )
     var target: String?
-    @Option(help: "A task parameter as name=value. Repeatable.")
+    @Option(help: ArgumentHelp(ParameterArguments.help))
     var parameter: [String] = []
     @Option(help: ArgumentHelp("Exit with 1 on a finding of this severity or higher.", valueName: "severity"))
     var failOn: SeverityThreshold?
@@ -38,7 +38,7 @@ struct RunCommand: AsyncParsableCommand {
     var apply: Bool = false
     @Flag(
         help:
-            "Use an embedded node even if a cluster is configured. Implied by --providers-from-env, --linters and --set."
+            "Use an embedded node even if a cluster is configured. Implied by the options that configure that node."
     )
     var local: Bool = false
     @Flag(help: "Upload nothing: the target is a path in the cluster's workspace.")
@@ -49,11 +49,12 @@ struct RunCommand: AsyncParsableCommand {
     var url: String?
     @Option(help: "A file with the API key (default: $AMAS_TOKEN, then the login).")
     var tokenFile: String?
-    @Option(help: "Seconds to wait for the result.")
-    var timeout: Int = 600
+    @Option(name: .customLong("timeout"), help: .duration("How long to wait for the result."))
+    var timeLimit = TimeSpan(seconds: 600)
     @Option(name: [.customShort("o"), .long], help: "The output format.")
     var output: ReportFormat = .table
 
+    private var timeout: Int { timeLimit.wholeSeconds }
     private var isEmbedded: Bool { local || embedded.isUsed }
 
     func validate() throws {
@@ -61,7 +62,7 @@ struct RunCommand: AsyncParsableCommand {
             throw ValidationError("--timeout must be from 1 to \(ClientOptions.timeouts.upperBound) seconds")
         }
         guard url == nil || !isEmbedded else {
-            throw ValidationError("--url cannot be combined with --local, --providers-from-env, --linters or --set")
+            throw ValidationError("--url cannot be combined with --local or the options of an embedded node")
         }
         guard !isEmbedded || (!remote && inputs.members.isEmpty) else {
             throw ValidationError("--remote, --secret and --baseline need a cluster, not an embedded node")
@@ -71,14 +72,14 @@ struct RunCommand: AsyncParsableCommand {
         guard !apply || isLocal else {
             throw ValidationError("--apply needs a file or directory on this machine, not an archive")
         }
-        _ = try NewTask.parameters(parameter)
+        _ = try ParameterArguments(parameter)
     }
 
     func run() async throws {
         let task = try await finishedTask()
         switch output {
-        case .table: try TaskPrinting.printReport(task, .table)
-        case .json: try TaskPrinting.printReport(task, .json)
+        case .table: TaskPrinting.printReport(task, .table)
+        case .json: TaskPrinting.printReport(task, .json)
         case .sarif: Terminal.error(TaskPrinting.plain(task["summary"]))
         }
         try TaskPrinting.checkSuccess(task)
@@ -148,7 +149,8 @@ struct RunCommand: AsyncParsableCommand {
         var members: [String: JSONValue] = ["task_type": .string(type), "title": .string(title)]
         members.merge(inputs.members) { $1 }
         members["target"] = target.map(JSONValue.string)
-        members["parameters"] = JSONValue(members: try NewTask.parameters(parameter))
+        let parameters = try await ParameterArguments(parameter).values(type: type, agents: [], on: client)
+        members["parameters"] = JSONValue(members: parameters)
         let body = JSONValue(members: members)
         let created = try await client.submit(task: body.written(), idempotencyKey: UUID().uuidString)
         let id = TaskPrinting.plain(created["task_id"])

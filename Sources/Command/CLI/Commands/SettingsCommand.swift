@@ -36,7 +36,7 @@ extension ClusterCommand {
                     continue
                 }
                 guard parts.count == 2,
-                    let value = parts[1] == "default" ? .null : Int64(parts[1]).map(JSONValue.integer)
+                    let value = parts[1] == "default" ? .null : number(parts[1], for: parts[0]).map(JSONValue.integer)
                 else {
                     throw CommandFailure(code: .usage, message: "\(change) is not NAME=NUMBER or NAME=default")
                 }
@@ -48,6 +48,15 @@ extension ClusterCommand {
             }
             if !types.isEmpty { settings["type_limits"] = JSONValue(members: types) }
             return JSONValue(members: settings)
+        }
+
+        /// A setting that is named after a unit of time also takes a duration.
+        private static func number(_ text: String, for name: String) -> Int64? {
+            let unitsPerSecond: [Substring: Double] = ["milliseconds": 1_000, "ms": 1_000, "seconds": 1]
+            guard let span = TimeSpan(argument: text), span.hasUnit else { return Int64(text) }
+            return name.split(separator: "_").last.flatMap { unitsPerSecond[$0] }.map {
+                Int64((span.seconds * $0).rounded())
+            }
         }
 
         private static func rows(_ settings: JSONValue) -> [[String]] {

@@ -23,10 +23,12 @@ extension TaskCommand {
         var idempotencyKey: String?
         @Flag(name: .long, help: "Wait until the task finishes, then print the report.")
         var wait = false
+        @Flag(name: .shortAndLong, help: "Print only the task's ID.")
+        var quiet = false
         @OptionGroup var options: ClientOptions
 
         func validate() throws {
-            let members = try task.members().keys.sorted()
+            let members = try task.memberNames()
             if file != nil, !members.isEmpty {
                 throw ValidationError(
                     "--file describes the whole task: set \(members.joined(separator: ", ")) in the file")
@@ -39,16 +41,20 @@ extension TaskCommand {
                 throw ValidationError(
                     "--upload creates a new upload each time; with --idempotency-key, use amas uploads create and --target")
             }
+            if wait, quiet { throw ValidationError("--quiet and --wait cannot be combined; use amas task watch") }
             if wait, task.hold {
                 throw ValidationError("--hold and --wait cannot be combined: a held task does not finish")
             }
         }
 
         func run() async throws {
-            // A file's own bytes: what the API finds wrong is there, and numbers and the order of members stay.
-            var body = try file.map { try Array(InputFile.text($0).utf8) } ?? AgentJSON.encode(task.members())
-            let key = idempotencyKey ?? UUID().uuidString
             let client = try options.client()
+            // A file's own bytes: what the API finds wrong is there, and numbers and the order of members stay.
+            var body =
+                if let file { try Array(InputFile.text(file).utf8) } else {
+                    try AgentJSON.encode(await task.members(on: client))
+                }
+            let key = idempotencyKey ?? UUID().uuidString
             var retryOptions = "--idempotency-key \(key)"
             if let upload {
                 guard var members = JSONValue.read(body)?.objectValue, members["target"] == nil else {
@@ -66,6 +72,7 @@ extension TaskCommand {
                 throw CommandFailure(
                     code: error.code, message: "\(error.message); to retry safely, pass \(retryOptions)")
             }
+            guard !quiet else { return Terminal.output(TaskPrinting.plain(created["task_id"])) }
             guard wait, let id = created["task_id"]?.stringValue else {
                 return TaskPrinting.print(created, options.output)
             }

@@ -2,6 +2,7 @@ import ArgumentParser
 import Egress
 import FoundationEssentials
 import JSON
+import Node
 
 struct TaskCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -94,9 +95,25 @@ struct TaskCommand: ParsableCommand {
         @Option(help: "Step ID. Optional if only one step is awaiting approval.") var step: String?
         @Option(help: "Reason, visible to other users.") var reason: String?
         @Option(help: "Decide only if the step awaits this request.") var request: String?
+        @Flag(help: "If no step awaits approval yet, wait for one, up to --timeout.") var wait = false
         @OptionGroup var options: ClientOptions
 
+        private func awaitRequest() async throws {
+            let client = try options.client()
+            let deadline = ContinuousClock.now + client.timeout
+            while ContinuousClock.now < deadline {
+                let progress = try await client.request(.get, "/api/v1/tasks/\(id.percentEncoded)/progress").body
+                let isAwaited = (progress["steps"]?.arrayValue ?? []).contains {
+                    $0["approval"]?["state"] == "awaited" && (step == nil || $0["id"]?.stringValue == step)
+                }
+                if isAwaited || TaskFollowing.hasEnded(progress) { return }
+                try await Task.sleep(for: .milliseconds(200))
+            }
+            throw CommandFailure(code: .timeout, message: "no step has requested approval within \(options.timeout) s")
+        }
+
         func send(_ word: String) async throws {
+            if wait { try await awaitRequest() }
             var body: [String: JSONValue] = [:]
             if let step { body["step"] = .string(step) }
             if let request { body["request"] = .string(request) }
@@ -104,31 +121,6 @@ struct TaskCommand: ParsableCommand {
             let answer = try await options.client().request(
                 .post, "/api/v1/tasks/\(id.percentEncoded)/\(word)", body: JSONValue(members: body))
             TaskPrinting.print(answer.body, options.output)
-        }
-    }
-
-    struct List: AsyncParsableCommand {
-        static let configuration = CommandConfiguration(abstract: "List tasks, newest first.")
-        @OptionGroup var options: ClientOptions
-        @Option(name: .long, help: "Only tasks with this status.") var status: String?
-        @Option(name: .long, help: "Only tasks of this type.") var type: String?
-        @Option(name: .long, help: "Only tasks of this team.") var team: String?
-        @OptionGroup var failures: FailureOptions
-        @Option(name: .long, help: "Maximum number of tasks (1 to 1000).") var limit: Int = 20
-        @Option(name: .long, help: "Continue from the next_cursor of an earlier page.") var cursor: String?
-
-        func validate() throws {
-            guard (1...1000).contains(limit) else { throw ValidationError("--limit must be from 1 to 1000") }
-        }
-
-        func run() async throws {
-            var query = "?limit=\(limit)\(failures.query)"
-            if let status { query += "&status=\(status.percentEncoded)" }
-            if let type { query += "&task_type=\(type.percentEncoded)" }
-            if let team { query += "&team=\(team.percentEncoded)" }
-            if let cursor { query += "&cursor=\(cursor.percentEncoded)" }
-            let answer = try await options.client().request(.get, "/api/v1/tasks" + query)
-            TaskPrinting.printList(answer.body, options.output, showsErrors: status == "failed" || !failures.isEmpty)
         }
     }
 

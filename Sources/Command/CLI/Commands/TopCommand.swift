@@ -10,12 +10,12 @@ struct TopCommand: AsyncParsableCommand {
             one, only the operator key (http.api_key_file) is accepted. Rates and latencies cover the last interval. \
             Press Ctrl-C to quit. If the output is not a terminal, it prints once.
             """)
-    @Option(help: "Refresh interval in seconds.") var interval = 2
+    @Option(help: .duration("Refresh interval.")) var interval = TimeSpan(seconds: 2)
     @Flag(help: "Print once and exit.") var once = false
     @OptionGroup var options: ClientOptions
 
     func validate() throws {
-        guard (1...3600).contains(interval) else { throw ValidationError("--interval must be from 1 to 3600 seconds") }
+        guard (1...3600).contains(interval.seconds) else { throw ValidationError("--interval must be from 1 to 3600 seconds") }
         guard options.output == .table else {
             throw ValidationError("top has no JSON output; use /metrics or amas cluster status -o json")
         }
@@ -28,7 +28,7 @@ struct TopCommand: AsyncParsableCommand {
         var before = await Self.read(nodes)
         if isLive { Self.draw(ClusterOverview(now: before, before: [])) }
         while true {
-            try await Task.sleep(for: .seconds(interval))
+            try await Task.sleep(for: .seconds(interval.seconds))
             let overview = ClusterOverview(now: await Self.read(nodes), before: before)
             guard isLive else { return Terminal.output(overview.text) }
             Self.draw(overview)

@@ -33,7 +33,7 @@ struct UsageCommand: ParsableCommand {
 
         private static func time(_ text: String) -> String? {
             let now = WallTime.system()
-            return (FailureOptions.time(text, now: now) ?? FailureOptions.time(text + "T00:00:00Z", now: now))?.rfc3339
+            return FailureOptions.time(text, now: now)?.rfc3339
         }
 
         func query(adding others: [(String, String?)]) -> String {

@@ -19,13 +19,15 @@ struct DevBanner {
             ["API key", node.keyFile], ["Login", "admin; the password is in \(node.passwordFile)"],
             ["PostgreSQL", postgres], ["Providers", providerNote],
         ]
-        let options = isDefaultCluster ? "" : " --url \(url) --token-file \(Self.quoted(node.keyFile))"
+        let options = isDefaultCluster ? "" : " --url \(url) --token-file \(node.keyFile.shellQuoted)"
         return """
             AMAS is ready at \(url)
 
             \(Terminal.table(rows.map { [""] + $0 }))
 
-            Next, in another terminal: amas run code_analysis .\(options)
+            Next, in another terminal:
+              amas new greeter    # creates an agent of your own
+              amas run code_analysis .\(options)
             Press Ctrl-C to stop.
             """
     }
@@ -39,13 +41,8 @@ struct DevBanner {
     private var providerNote: String {
         guard providers.isEmpty else { return providers.joined(separator: ", ") }
         guard !unusedVariables.isEmpty else {
-            return "none; to use a model, set OPENAI_API_KEY, GROQ_API_KEY or similar and add --providers-from-env"
+            return "none; to use a model, add --provider ollama:MODEL, --provider llama.cpp or --provider openai"
         }
         return "none; add --providers-from-env to use \(unusedVariables.joined(separator: ", "))"
-    }
-
-    private static func quoted(_ path: String) -> String {
-        let isPlain = path.allSatisfy { $0.isLetter || $0.isNumber || "/._-".contains($0) }
-        return isPlain ? path : "'\(path.replacing("'", with: #"'\''"#))'"
     }
 }

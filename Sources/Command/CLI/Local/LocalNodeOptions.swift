@@ -1,8 +1,11 @@
 import ArgumentParser
+import JSON
 import Node
 
 /// The options that `amas dev` and the embedded node of `amas run` share.
 struct LocalNodeOptions: ParsableArguments {
+    @Option(help: ProviderArgument.help, transform: ProviderArgument.init)
+    var provider: [ProviderArgument] = []
     @Flag(help: "Use every AI provider whose key variable is set (OPENAI_API_KEY, GROQ_API_KEY, ...).")
     var providersFromEnv: Bool = false
     @Flag(help: "Also run ruff, shellcheck and semgrep (with $SEMGREP_RULES) in a sandbox, where they are installed.")
@@ -11,14 +14,16 @@ struct LocalNodeOptions: ParsableArguments {
     var set: [String] = []
 
     /// Whether any of these options was given.
-    var isUsed: Bool { providersFromEnv || linters || !set.isEmpty }
+    var isUsed: Bool { !provider.isEmpty || providersFromEnv || linters || !set.isEmpty }
 
     func node(in directory: String, workspaceRoots: [String]) throws(CommandFailure) -> LocalNode {
         var node = LocalNode(directory: directory, workspaceRoots: workspaceRoots)
         node.overrides = set + (linters ? ["sandbox.linters=true"] : [])
+        node.providers = provider.map(\.entry)
         guard providersFromEnv else { return node }
-        node.providers = try EnvironmentProvider.all().map(\.id)
-        guard !node.providers.isEmpty else {
+        let found = try EnvironmentProvider.all().map { JSONValue.string($0.id) }
+        node.providers += found.filter { id in !provider.contains { $0.entry["id"] == id } }.map { ["id": $0] }
+        guard !found.isEmpty else {
             throw CommandFailure(
                 code: .usage,
                 message: "--providers-from-env: no provider key is set, such as OPENAI_API_KEY or GROQ_API_KEY; "

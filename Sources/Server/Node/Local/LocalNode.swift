@@ -1,7 +1,7 @@
 import AgentRuntime
 import BuiltinAgents
 import FoundationEssentials
-import JSON
+public import JSON
 import RaftServer
 
 /// A one-node cluster on loopback that needs no configuration file: the node of `amas dev` and `amas run`.
@@ -19,8 +19,8 @@ public struct LocalNode: Sendable {
     /// 0 selects a free port.
     public var port: Int = 0
     public var postgresURL: String?
-    /// IDs from the provider catalogue.
-    public var providers: [String] = []
+    /// The entries of the setting `providers`.
+    public var providers: [JSONValue] = []
     public var logLevel: String = "warning"
     /// `key=value` pairs, as `--set` takes them.
     public var overrides: [String] = []
@@ -82,6 +82,12 @@ public struct LocalNode: Sendable {
         }
     }
 
+    /// Whether a built-in agent has this ID or takes this task type.
+    public static func isBuiltIn(_ name: String) -> Bool {
+        let catalog = AgentCatalog.builtIn()
+        return catalog.agent(AgentID(rawValue: name)) != nil || !catalog.agents(for: TaskType(rawValue: name)).isEmpty
+    }
+
     /// The ID of the built-in agent for a task type, if it writes patches.
     public static func writingAgent(for taskType: String) -> String? {
         let catalog = AgentCatalog.builtIn()
@@ -108,7 +114,7 @@ public struct LocalNode: Sendable {
             "admin": ["password_file": .string(passwordFile)],
             "postgres": ["url": .string(postgresURL ?? "")],
             "workspace": ["roots": .array(workspaceRoots.map(JSONValue.string))],
-            "providers": .array(providers.map { ["id": .string($0)] }),
+            "providers": .array(providers),
             "log": ["level": .string(logLevel), "format": "text"],
         ]
     }

@@ -11,6 +11,11 @@ struct SubmissionTests {
     private func sent(_ arguments: [String]) async throws -> (outcome: Binary.Outcome, requests: [String]) {
         let seen = Journal<String>()
         let server = try LoopbackServer { connection, request in
+            guard request.target != "/api/v1/agents" else {
+                let parameter = #"{"name":"resources","schema":{"type":"string"}}"#
+                try connection.respond(200, #"{"agents":[{"task_types":["x"],"parameters":[\#(parameter)]}]}"#)
+                return .keep
+            }
             seen.add("\(request.target) \(request.text)")
             try connection.respond(201, #"{"task_id":"t1"}"#)
             return .keep

@@ -1,0 +1,97 @@
+import ArgumentParser
+import Node
+
+/// Accepts other spellings of command names, and suggests a command for a name that it does not know.
+enum CommandSpelling {
+    private static let synonyms = [
+        ["show", "get", "describe"], ["remove", "delete", "rm"], ["list", "ls"], ["change", "edit", "update"],
+        ["create", "add"],
+    ]
+    private static let mostTypos = 2
+
+    /// - Returns: the arguments, with the commands' own names.
+    static func normalized(
+        _ arguments: [String], commands: [any ParsableCommand.Type]
+    ) throws(CommandFailure) -> [String] {
+        var words = arguments
+        var place = words.first == "help" ? 1 : 0
+        let start = place
+        var candidates = commands
+        var hasDefault = false
+        while place < words.count, !words[place].hasPrefix("-"), words[place] != "help" {
+            let word = words[place]
+            guard !candidates.isEmpty else {
+                if ["queues", "workers", "teams"].contains(words[start]), spellings(of: word).contains("list") {
+                    words.remove(at: place)
+                }
+                break
+            }
+            guard let command = command(named: word, among: candidates) else {
+                if hasDefault { break }
+                throw unknown(word, after: ["amas"] + words[start..<place], among: candidates)
+            }
+            words[place] = command._commandName
+            candidates = command.configuration.subcommands
+            hasDefault = command.configuration.defaultSubcommand != nil
+            place += 1
+        }
+        return words
+    }
+
+    private static func command(
+        named word: String, among commands: [any ParsableCommand.Type]
+    ) -> (any ParsableCommand.Type)? {
+        for name in spellings(of: word) {
+            let match = commands.first { $0._commandName == name || $0.configuration.aliases.contains(name) }
+            if let match { return match }
+        }
+        return nil
+    }
+
+    /// The word itself comes first.
+    private static func spellings(of word: String) -> [String] {
+        var spellings = [word, word + "s"]
+        if word.hasSuffix("s") { spellings.append(String(word.dropLast())) }
+        if word.hasSuffix("y") { spellings.append(word.dropLast() + "ies") }
+        return spellings + (synonyms.first { $0.contains(word) } ?? [])
+    }
+
+    private static func unknown(
+        _ word: String, after parents: [String], among commands: [any ParsableCommand.Type]
+    ) -> CommandFailure {
+        let parent = parents.joined(separator: " ")
+        let remedy =
+            suggestion(for: word, among: commands).map { "did you mean \"\(parent) \($0)\"?" }
+            ?? "\(parent) --help lists the commands"
+        return CommandFailure(code: .usage, message: "\(parent) has no command \"\(word)\"; \(remedy)")
+    }
+
+    /// A subcommand with that name, or else the command with the most similar name.
+    private static func suggestion(for word: String, among commands: [any ParsableCommand.Type]) -> String? {
+        if let parent = commands.first(where: { $0.configuration.subcommands.contains { $0._commandName == word } }) {
+            return "\(parent._commandName) \(word)"
+        }
+        let typos = commands.map { command in
+            let name = command._commandName
+            return (name: name, count: spellings(of: name).map { distance(word.lowercased(), $0) }.min() ?? .max)
+        }
+        guard let best = typos.min(by: { $0.count < $1.count }), best.count <= min(mostTypos, word.count / 2) else {
+            return nil
+        }
+        return best.name
+    }
+
+    /// The Levenshtein distance.
+    private static func distance(_ first: String, _ second: String) -> Int {
+        var previous = Array(0...second.count)
+        for (row, left) in first.enumerated() {
+            var current = [row + 1]
+            for (column, right) in second.enumerated() {
+                let substitution = previous[column] + (left == right ? 0 : 1)
+                current.append(min(substitution, previous[column + 1] + 1, current[column] + 1))
+            }
+            previous = current
+        }
+        return previous[second.count]
+    }
+}

@@ -1,0 +1,92 @@
+import ArgumentParser
+import FoundationEssentials
+import Node
+
+struct NewCommand: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "new", abstract: "Create a directory with a small Python agent and its test.",
+        discussion: "The agent's ID and task type are the directory's name, in lower case and with _ for -.")
+    private static let longestID = 64
+
+    @Argument(help: "The directory to create, such as greeter.") var name: String
+
+    private var agentID: String {
+        (name.split(separator: "/").last ?? "").lowercased().replacing("-", with: "_")
+    }
+
+    func validate() throws {
+        let isPlain = agentID.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || $0 == "_") }
+        guard isPlain, (1...Self.longestID).contains(agentID.count) else {
+            throw ValidationError("\(name) cannot name an agent; use 1 to \(Self.longestID) letters, digits, - and _")
+        }
+        guard !LocalNode.isBuiltIn(agentID) else {
+            throw ValidationError("\(agentID) is a built-in agent or task type; choose another name")
+        }
+    }
+
+    func run() throws {
+        _ = try TaskArtifacts(documents: [
+            TaskArtifacts.Document(name: "agent.py", content: agent),
+            TaskArtifacts.Document(name: "test_agent.py", content: test),
+        ]).write(to: name)
+        Terminal.output(
+            """
+            Created \(name)/agent.py and \(name)/test_agent.py. They need the Python package amas.
+
+              cd \(name.shellQuoted)
+              python -m unittest    # needs no cluster
+              python agent.py       # starts a worker for a running amas dev
+
+            Then, in another terminal: amas run \(agentID) --parameter name=Ada
+            """)
+    }
+
+    private var agent: String {
+        #"""
+        """A durable agent. `python agent.py` starts its worker."""
+
+        import random
+
+        import amas
+
+        worker = amas.Worker("\#(agentID)")
+
+
+        def choose_greeting() -> str:
+            return random.choice(["Hello", "Hi", "Welcome"])
+
+
+        @worker.agent("\#(agentID)")
+        def greet(ctx: amas.Context) -> str:
+            # After a crash, the agent runs again from its first line, and each finished checkpoint returns its stored value.
+            # So put whatever is random, costly or has an effect into ctx.step.
+            greeting = ctx.step("greeting", choose_greeting)
+            text = f"{greeting}, {ctx.parameters.get('name', 'world')}!"
+            ctx.emit(text)
+            return text
+
+
+        if __name__ == "__main__":
+            worker.run()
+
+        """#
+    }
+
+    private var test: String {
+        #"""
+        import unittest
+
+        from amas.testing import Environment
+
+        from agent import worker
+
+
+        class AgentTest(unittest.TestCase):
+            def test_it_survives_a_crash_after_every_checkpoint(self):
+                with Environment(worker, interrupt=True) as env:
+                    run = env.submit("\#(agentID)", {"name": "Ada"})
+                    self.assertEqual(run.result(), f"{run.checkpoints['greeting']}, Ada!")
+
+        """#
+    }
+}

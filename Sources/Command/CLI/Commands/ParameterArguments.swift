@@ -1,0 +1,64 @@
+import ArgumentParser
+import JSON
+
+/// The values of `--parameter name=value`.
+struct ParameterArguments {
+    static let help =
+        "A parameter as name=value. Repeatable. A value that is JSON is sent as JSON; 007 and 1.10 stay text."
+
+    private var texts: [String: String] = [:]
+
+    init(_ pairs: [String]) throws {
+        for pair in pairs {
+            guard let equals = pair.firstIndex(of: "=") else {
+                throw ValidationError("--parameter must be name=value, not \(pair)")
+            }
+            texts[String(pair[..<equals])] = String(pair[pair.index(after: equals)...])
+        }
+    }
+
+    /// - Parameter textNames: the parameters that the agent takes as text.
+    func values(keeping textNames: Set<String> = []) -> [String: JSONValue] {
+        Dictionary(
+            uniqueKeysWithValues: texts.map { name, text in
+                (name, textNames.contains(name) ? .string(text) : Self.value(text))
+            })
+    }
+
+    /// Where an agent takes text, the API turns JSON into that text. So only JSON that would be written back
+    /// differently needs the agent's definition.
+    func values(type: String?, agents: [String], on client: ClusterClient) async -> [String: JSONValue] {
+        let needsDefinition = texts.values.contains { text in
+            let value = Self.value(text)
+            return value != .string(text) && (value == .null || value.stringValue != nil || !Self.isExact(value, text))
+        }
+        guard needsDefinition else { return values() }
+        let known = (try? await client.list(AgentsCommand.path, "agents"))?["agents"]?.arrayValue ?? []
+        let declared = known.filter { agent in
+            guard agents.isEmpty else { return agents.contains(TaskPrinting.plain(agent["agent_id"])) }
+            return agent["task_types"]?.arrayValue?.contains { $0.stringValue == type } == true
+        }.flatMap { $0["parameters"]?.arrayValue ?? [] }
+        let textNames = declared.filter { $0["schema"]?["type"] == "string" }.compactMap { $0["name"]?.stringValue }
+        return values(keeping: Set(textNames))
+    }
+
+    private static func value(_ text: String) -> JSONValue {
+        guard let value = JSONValue.read(Array(text.utf8)), !losesDigits(value) else { return .string(text) }
+        switch value {
+        case .array, .object, .string: return value
+        case .null, .bool, .integer, .number: return isExact(value, text) ? value : .string(text)
+        }
+    }
+
+    private static func isExact(_ value: JSONValue, _ text: String) -> Bool { value.written() == Array(text.utf8) }
+
+    /// An integer of more than 64 bits would be rounded.
+    private static func losesDigits(_ value: JSONValue) -> Bool {
+        switch value {
+        case .number(let number): abs(number) >= 0x1p63
+        case .array(let items): items.contains(where: losesDigits)
+        case .object(let object): object.members.contains { losesDigits($0.value) }
+        case .null, .bool, .integer, .string: false
+        }
+    }
+}

@@ -1,0 +1,58 @@
+import APICore
+import ArgumentParser
+import Egress
+import JSON
+import Telemetry
+
+extension TaskCommand {
+    struct List: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List tasks, newest first.",
+            discussion: "A time is an age such as 30m, 12h or 7d, a date in UTC, or an RFC 3339 time.")
+        @OptionGroup var options: ClientOptions
+        @Option(help: "Only tasks with this status.") var status: String?
+        @Option(help: "Only tasks of this type.") var type: String?
+        @Option(help: "Only tasks of this team.") var team: String?
+        @Option(help: "Only tasks with this agent in their plan.") var agent: String?
+        @Option(help: ArgumentHelp("Only tasks that this user created.", valueName: "user")) var createdBy: String?
+        @Option(help: "Only tasks with this priority.") var priority: Int?
+        @Option(help: ArgumentHelp("Only tasks with these words in their title or description.", valueName: "words"))
+        var search: String?
+        @Option(help: ArgumentHelp("Only tasks created at this time or later.", valueName: "time"))
+        var createdAfter: String?
+        @Option(help: ArgumentHelp("Only tasks created before this time.", valueName: "time"))
+        var createdBefore: String?
+        @OptionGroup var failures: FailureOptions
+        @Option(help: ArgumentHelp("Only tasks that failed before this time.", valueName: "time"))
+        var failedBefore: String?
+        @Option(help: "Maximum number of tasks (1 to 1000).") var limit: Int = 20
+        @Option(help: "Continue from the next_cursor of an earlier page.") var cursor: String?
+
+        func validate() throws {
+            guard (1...1000).contains(limit) else { throw ValidationError("--limit must be from 1 to 1000") }
+        }
+
+        func run() async throws {
+            let filters: [(name: String, value: String?)] = [
+                ("status", status), ("task_type", type), ("team", team), ("agent", agent), ("created_by", createdBy),
+                ("priority", priority.map(String.init)), ("q", search), ("cursor", cursor),
+                ("created_after", try Self.time(createdAfter, "--created-after")),
+                ("created_before", try Self.time(createdBefore, "--created-before")),
+                ("failed_before", try Self.time(failedBefore, "--failed-before")),
+            ]
+            var query = "?limit=\(limit)\(failures.query)"
+            for case (let name, let value?) in filters { query += "&\(name)=\(value.percentEncoded)" }
+            let answer = try await options.client().request(.get, "/api/v1/tasks" + query)
+            let showsErrors = status == "failed" || !failures.isEmpty || failedBefore != nil
+            TaskPrinting.printList(answer.body, options.output, showsErrors: showsErrors)
+        }
+
+        private static func time(_ text: String?, _ option: String) throws -> String? {
+            guard let text else { return nil }
+            guard let time = FailureOptions.time(text, now: WallTime.system()) else {
+                throw ValidationError("\(option) is \(text); use an age such as 12h, a date, or an RFC 3339 time")
+            }
+            return time.rfc3339
+        }
+    }
+}

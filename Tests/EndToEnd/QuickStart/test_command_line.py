@@ -1,0 +1,191 @@
+"""The command line and the Python package, as a new user of `amas dev` meets them."""
+
+import contextlib
+import http.server
+import json
+import os
+import pty
+import select
+import subprocess
+import sys
+import threading
+
+import pytest
+
+AMAS = os.environ["TEST_AMAS"]
+TIMEOUT = 60
+
+
+class ModelServer(http.server.BaseHTTPRequestHandler):
+    """Serves one chat completion, and a web page for everything else."""
+
+    def do_GET(self):
+        self.respond("text/html", "<p>Welcome</p>")
+
+    def do_POST(self):
+        request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        message = {"role": "assistant", "content": f"I am {request['model']}"}
+        choice = {"index": 0, "message": message, "finish_reason": "stop"}
+        self.respond("application/json", json.dumps({"id": "1", "model": request["model"], "choices": [choice]}))
+
+    def respond(self, kind, text):
+        self.send_response(200)
+        self.send_header("Content-Type", kind)
+        self.send_header("Content-Length", str(len(text)))
+        self.end_headers()
+        self.wfile.write(text.encode())
+
+
+@pytest.fixture(scope="module")
+def other_server():
+    with http.server.ThreadingHTTPServer(("127.0.0.1", 0), ModelServer) as server:
+        threading.Thread(target=server.serve_forever).start()
+        yield f"http://127.0.0.1:{server.server_port}"
+        server.shutdown()
+
+
+@pytest.fixture(scope="module")
+def home(tmp_path_factory):
+    return tmp_path_factory.mktemp("home")
+
+
+@pytest.fixture(scope="module")
+def environment(home):
+    return {"HOME": str(home), "PATH": os.environ["PATH"]}
+
+
+@pytest.fixture(scope="module")
+def url(home, environment, other_server):
+    command = [AMAS, "dev", "--port", "0", "--no-postgres", "--provider", f"llama.cpp:tiny:1b@{other_server}/v1"]
+    with subprocess.Popen(command, cwd=home, env=environment, stdout=subprocess.PIPE, text=True) as node:
+        try:
+            yield node.stdout.readline().removeprefix("AMAS is ready at ").strip()
+        finally:
+            node.terminate()
+
+
+@pytest.fixture
+def amas(url, home, environment):
+    def run(*arguments, code=0, **options):
+        options = {"stdout": subprocess.PIPE, "stderr": subprocess.PIPE, **options}
+        done = subprocess.run([AMAS, *arguments], cwd=home, env=environment, text=True, timeout=TIMEOUT, **options)
+        assert done.returncode == code, done.stderr
+        return done.stderr if code else done.stdout
+
+    return run
+
+
+def python(code, environment):
+    return subprocess.run([sys.executable, "-c", code], env=environment, capture_output=True, text=True)
+
+
+def stored_parameters(amas, task_type, *pairs):
+    options = [word for pair in pairs for word in ("--parameter", pair)]
+    return json.loads(amas("task", "submit", "--type", task_type, "--hold", *options, "-o", "json"))["parameters"]
+
+
+def test_parameters_are_json_unless_that_would_change_them(amas):
+    amas("agents", "create", "--name", "values", "--queue", "values")
+    texts = {"code": "[1, 2]", "rate": "0.5", "none": "null", "quoted": '"7"'}
+    unchanged = {"version": "1.10", "agent": "007", "huge": "[12345678901234567890123]", "open": "{", "empty": ""}
+    pairs = [f"{name}={text}" for name, text in (texts | unchanged).items()]
+    expected = {name: json.loads(text) for name, text in texts.items()} | unchanged
+    assert stored_parameters(amas, "values", *pairs) == expected
+    for code in "[1,  2.50]", '"text"', "null", "0.5":
+        assert stored_parameters(amas, "code_analysis", f"code={code}") == {"code": code}
+
+
+def test_commands_have_other_spellings_and_suggestions(amas):
+    amas("agent", "add", "--name", "spelled", "--queue", "spelled")
+    amas("agents", "edit", "spelled", "--description", "edited", "--cancel-grace-seconds", "1h")
+    shown = amas("agent", "get", "spelled")
+    assert [line.split(None, 1)[1] for line in shown.splitlines() if line.startswith(("desc", "cancel"))] == [
+        "edited",
+        "grace        1 h",
+    ]
+    amas("agents", "remove", "spelled")
+    assert "spelled: custom agent not found; see amas agents list" in amas("agents", "show", "spelled", code=1)
+    assert amas("tasks", "ls").startswith("TASK")
+    assert amas("worker").startswith("NAME")
+    assert 'did you mean "amas task"?' in amas("taks", "list", code=2)
+    assert 'did you mean "amas task submit"?' in amas("submit", code=2)
+    assert 'did you mean "amas task cancel"?' in amas("task", "cancle", code=2)
+
+
+def test_the_task_list_has_the_filters_of_the_api(amas):
+    submit = ["task", "submit", "--type", "code_analysis", "--parameter", "code=x", "--hold", "--quiet"]
+    task = amas(*submit, "--title", "zebra", "--priority", "2", "--deadline", "1h30m").strip()
+
+    def listed(*options):
+        return [each["task_id"] for each in json.loads(amas("task", "list", *options, "-o", "json"))["tasks"]]
+
+    assert listed("--search", "zebra", "--priority", "2", "--agent", "code_analysis", "--created-after", "5m") == [task]
+    assert listed("--created-before", "5m") == listed("--created-by", "nobody") == []
+
+
+def test_show_prints_for_people_and_keeps_json_for_pipes(amas):
+    amas("schedules", "create", "often", "--every", "36h", "--type", "code_analysis", "--parameter", "code=x")
+    assert json.loads(amas("schedules", "show", "often"))["every_seconds"] == 36 * 3_600
+    assert ["every", "36", "h"] in map(str.split, amas("schedule", "show", "often", "-o", "table").splitlines())
+
+
+def test_a_link_to_the_dashboard_names_the_cluster_and_another_server_is_an_error(amas, url, other_server):
+    assert "code_analysis" in amas("agents", "list", "--url", f"{url}/ui/tasks/new")
+    for command in ["task", "list"], ["doctor"]:
+        problem = amas(*command, "--url", other_server, code=1)
+        assert "is not the API of AMAS" in problem
+
+
+def test_a_failed_write_fails_the_command(amas):
+    with open("/dev/full", "w") as full:
+        assert "cannot write the output" in amas("agents", "list", code=1, stdout=full)
+
+
+@pytest.mark.parametrize(
+    ("command", "note"),
+    [("pii scan -", b"reading from the terminal"), ("task stream TASK", b"waiting for the cluster")],
+)
+def test_no_command_waits_in_silence(amas, environment, command, note):
+    task = amas("task", "submit", "--type", "code_analysis", "--parameter", "code=x", "--hold", "--quiet").strip()
+    ours, theirs = pty.openpty()
+    arguments = command.replace("TASK", task).split()
+    with contextlib.ExitStack() as stack:
+        stack.callback(os.close, ours)
+        stack.callback(os.close, theirs)
+        process = subprocess.Popen([AMAS, *arguments], env=environment, stdin=theirs, stdout=theirs, stderr=theirs)
+        stack.enter_context(process)
+        stack.callback(process.kill)
+        assert select.select([ours], [], [], TIMEOUT)[0]
+        assert note in os.read(ours, 4_096)
+
+
+def test_new_overwrites_nothing_and_refuses_unusable_names(amas, home):
+    amas("new", "projects/My-Agent")
+    assert '@worker.agent("my_agent")' in (home / "projects/My-Agent/agent.py").read_text()
+    assert "already exists" in amas("new", "projects/My-Agent", code=1)
+    assert "built-in" in amas("new", "code_analysis", code=2)
+    assert "cannot name an agent" in amas("new", 'a"b', code=2)
+
+
+def test_the_provider_of_the_flag_serves_a_client_that_has_found_the_node(url, environment):
+    done = python(
+        "import amas, openai; transport = amas.Client()._transport;"
+        "client = openai.OpenAI(base_url=transport.url + '/v1', api_key=transport.token);"
+        "messages = [{'role': 'user', 'content': 'Who are you?'}];"
+        "print(client.chat.completions.create(model='auto', messages=messages).choices[0].message.content)",
+        environment,
+    )
+    assert done.stdout == "I am tiny:1b\n", done.stderr
+
+
+def test_a_provider_that_cannot_work_is_refused(amas):
+    assert "set OPENAI_API_KEY" in amas("dev", "--provider", "openai", code=2)
+    assert "give other:MODEL@URL" in amas("dev", "--provider", "other", code=2)
+
+
+def test_the_key_of_the_node_goes_nowhere_else(url, home, environment, other_server, tmp_path):
+    assert "no API key" in python(f"import amas; amas.Client({other_server!r})", environment).stderr
+    (tmp_path / "amas").mkdir()
+    (tmp_path / "amas/dev.json").write_bytes((home / ".config/amas/dev.json").read_bytes())
+    unlocked = environment | {"XDG_CONFIG_HOME": str(tmp_path)}
+    assert "no endpoint" in python("import amas; amas.Client()", unlocked).stderr
