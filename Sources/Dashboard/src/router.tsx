@@ -5,11 +5,30 @@ const base = "/ui";
 const address = new Store(location.pathname + location.search);
 const sync = (): void => address.set(location.pathname + location.search);
 addEventListener("popstate", sync);
+// The browser would restore the position before the page has its data.
+history.scrollRestoration = "manual";
+const restoreMilliseconds = 3000;
 
 /** @param to a path below `/ui`, with its query */
 export function navigate(to: string, { replace = false } = {}): void {
+  history.replaceState({ scrollY }, "");
   history[replace ? "replaceState" : "pushState"](null, "", base + to);
   sync();
+}
+
+/** Scrolls to where the user has left this entry of the history, as its content loads. Returns a function to stop. */
+export function restoreScroll(): () => void {
+  const top: number = history.state?.scrollY ?? 0;
+  const observer = new ResizeObserver(scroll);
+  const stop = (): void => observer.disconnect();
+  function scroll(): void {
+    scrollTo(0, top);
+    if (scrollY >= top - 1) stop();
+  }
+  observer.observe(document.body);
+  scroll();
+  setTimeout(stop, restoreMilliseconds);
+  return stop;
 }
 
 export function useLocation(): { path: string; query: URLSearchParams } {

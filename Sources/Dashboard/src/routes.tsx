@@ -34,9 +34,10 @@ interface Route {
 }
 
 /** The pages in the navigation. `icon` is an SVG path in a 24 by 24 box. */
-export const sections: Array<Route & { label: string; icon: string }> = [
+export const sections: Array<Route & { group: string; label: string; icon: string }> = [
   {
     path: "/",
+    group: "Work",
     label: "Overview",
     permission: "task:read",
     render: () => <Overview />,
@@ -44,6 +45,7 @@ export const sections: Array<Route & { label: string; icon: string }> = [
   },
   {
     path: "/tasks",
+    group: "Work",
     label: "Tasks",
     permission: "task:read",
     render: () => <Tasks />,
@@ -51,6 +53,7 @@ export const sections: Array<Route & { label: string; icon: string }> = [
   },
   {
     path: "/inbox",
+    group: "Work",
     label: "Inbox",
     permission: "task:read",
     render: () => <Inbox />,
@@ -58,20 +61,15 @@ export const sections: Array<Route & { label: string; icon: string }> = [
   },
   {
     path: "/errors",
+    group: "Work",
     label: "Errors",
     permission: "task:read",
     render: () => <Errors />,
     icon: "M12 4 3 20h18zM12 10v4M12 17v.5",
   },
   {
-    path: "/inputs",
-    label: "Inputs",
-    permission: ["task:create", "secret:use", "secret:admin"],
-    render: () => <Inputs />,
-    icon: "M12 16V4M7 9l5-5 5 5M4 15v5h16v-5",
-  },
-  {
     path: "/agents",
+    group: "Build",
     label: "Agents",
     permission: "agent:read",
     render: () => <Agents />,
@@ -79,6 +77,7 @@ export const sections: Array<Route & { label: string; icon: string }> = [
   },
   {
     path: "/workers",
+    group: "Build",
     label: "Workers",
     permission: "agent:read",
     render: () => <Workers />,
@@ -86,13 +85,23 @@ export const sections: Array<Route & { label: string; icon: string }> = [
   },
   {
     path: "/mcp",
+    group: "Build",
     label: "MCP servers",
     permission: "agent:read",
     render: () => <Servers />,
     icon: "M3 9h18v10H3zM9 9V5h6v4M3 14h18M12 12v4",
   },
   {
+    path: "/inputs",
+    group: "Build",
+    label: "Inputs",
+    permission: ["task:create", "secret:use", "secret:admin"],
+    render: () => <Inputs />,
+    icon: "M12 16V4M7 9l5-5 5 5M4 15v5h16v-5",
+  },
+  {
     path: "/providers",
+    group: "Models",
     label: "Providers",
     permission: "provider:read",
     render: () => <Providers />,
@@ -100,6 +109,7 @@ export const sections: Array<Route & { label: string; icon: string }> = [
   },
   {
     path: "/usage",
+    group: "Models",
     label: "Usage",
     permission: "analytics:read",
     render: () => <Usage />,
@@ -107,6 +117,7 @@ export const sections: Array<Route & { label: string; icon: string }> = [
   },
   {
     path: "/schedules",
+    group: "Automation",
     label: "Schedules",
     permission: "task:read",
     render: () => <Schedules />,
@@ -114,6 +125,7 @@ export const sections: Array<Route & { label: string; icon: string }> = [
   },
   {
     path: "/integrations",
+    group: "Automation",
     label: "Integrations",
     permission: "integration:read",
     render: () => <Integrations />,
@@ -121,34 +133,39 @@ export const sections: Array<Route & { label: string; icon: string }> = [
   },
   {
     path: "/rules",
+    group: "Automation",
     label: "Rules",
     permission: "integration:read",
     render: () => <Rules />,
     icon: "M4 6h6l4 12h6M17 15l3 3-3 3M14 6h6M17 3l3 3-3 3",
   },
   {
-    path: "/system",
-    label: "System",
-    permission: "cluster:read",
-    render: () => <System />,
-    icon: "M4 4h16v6H4zM4 14h16v6H4zM8 7h1M8 17h1",
-  },
-  {
-    path: "/models",
-    label: "Models",
+    path: "/predictions",
+    group: "Analysis",
+    label: "Predictions",
     permission: ["analytics:read", "system:monitor"],
     render: () => <Models />,
     icon: "M4 4v16h16M8 15l4-5 3 3 5-7",
   },
   {
     path: "/graph",
+    group: "Analysis",
     label: "Graph",
     permission: "analytics:read",
     render: () => <GraphPage />,
     icon: "M3 10h4v4H3zM17 4h4v4h-4zM17 16h4v4h-4zM7 11l10-4M7 13l10 4",
   },
   {
+    path: "/system",
+    group: "Cluster",
+    label: "System",
+    permission: "cluster:read",
+    render: () => <System />,
+    icon: "M4 4h16v6H4zM4 14h16v6H4zM8 7h1M8 17h1",
+  },
+  {
     path: "/access",
+    group: "Cluster",
     label: "Access",
     permission: "account:use",
     render: () => <Access />,
@@ -158,6 +175,7 @@ export const sections: Array<Route & { label: string; icon: string }> = [
 
 const routes: Route[] = [
   ...sections,
+  { path: "/models", permission: ["analytics:read", "system:monitor"], render: () => <Models /> },
   { path: "/tasks/new", permission: "task:create", render: () => <NewTask /> },
   { path: "/tasks/*", permission: "task:read", render: (id) => <TaskPage key={id} id={id} /> },
   { path: "/integrations/*", permission: "integration:read", render: (id) => <IntegrationPage key={id} id={id} /> },

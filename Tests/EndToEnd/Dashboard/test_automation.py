@@ -62,22 +62,49 @@ def test_an_uncertain_delivery_is_decided_in_the_inbox(page, workflow):
     assert "the-webhook-secret" not in page.content()
 
 
-def test_a_rule_is_checked_tried_and_deleted(page):
+def test_a_rule_is_checked_tried_and_deleted(page, cluster):
     log_in(page, "/ui/rules", "manager")
     page.get_by_role("button", name="New rule").click()
     page.get_by_label("Name", exact=True).fill("again")
-    task = {"title": "After {{task.titel}}", "task_type": "code_analysis", "target": "."}
-    page.get_by_label("Definition").fill(json.dumps({"task": task}))
+    page.get_by_label("Task type").fill("code_analysis")
+    page.get_by_label("Title").fill("After {{task.titel}}")
+    page.get_by_label("Target").fill(".")
     page.get_by_role("button", name="Save").click()
     expect(page.get_by_role("alert")).to_contain_text("task.titel does not exist")
-    page.get_by_label("Definition").fill(json.dumps({"task": {**task, "title": "After {{task.title}}"}}))
+    page.get_by_label("Title").fill("After {{task.title}}")
+    page.get_by_role("button", name="Add a condition").click()
+    page.get_by_label("Key of condition 1").fill("task.title")
+    page.get_by_label("Comparison of condition 1").select_option("starts with")
+    page.get_by_label("Value of condition 1").fill("Scan")
     confirm(page, "Save")
+    assert cluster.api("GET", "/rules/again")["filter"] == {"task.title": {"prefix": "Scan"}}
     page.get_by_role("button", name="Dry run again").click()
     confirm(page, "Dry run")
     expect(page.get_by_role("region", name="Dry run of again")).to_contain_text("After Scan")
     page.get_by_role("button", name="Delete again").click()
     confirm(page, "Delete")
     expect(page.get_by_text("No rules.")).to_be_visible()
+
+
+def test_saving_a_rule_in_its_form_changes_nothing(page, cluster):
+    parameters = {"code": "x = 1\ny = 2\n", "language": "python"}
+    fields = {
+        "source": "tasks",
+        "events": ["task.failed"],
+        "filter": {"task.type": ["a", "b"], "task.title": {"not": {"prefix": "7"}}, "task.summary": "12"},
+        "message": {"concurrency_key": "k", "topic": "chat", "value": {"id": "{{task.id}}"}},
+        "task": {"title": "T", "task_type": "code_analysis", "priority": 2, "parameters": parameters},
+        "dedupe_key": "{{task.id}}",
+        "max_per_minute": 7,
+    }
+    created = cluster.api("POST", "/rules", {"name": "whole", "enabled": False, **fields})
+    log_in(page, "/ui/rules", "admin")
+    page.get_by_role("button", name="Edit whole").click()
+    confirm(page, "Save")
+    saved = cluster.api("GET", "/rules/whole")
+    cluster.api("DELETE", "/rules/whole")
+    assert saved["updated_at"] != created["updated_at"]
+    assert {name: saved[name] for name in (*fields, "enabled")} == {**fields, "enabled": False}
 
 
 def test_a_schedule_is_created_paused_and_run(page):
@@ -89,6 +116,7 @@ def test_a_schedule_is_created_paused_and_run(page):
     page.get_by_role("button", name="Pause leap").click()
     expect(page.get_by_role("row", name="leap")).to_contain_text("paused")
     page.get_by_role("button", name="Run now leap").click()
+    confirm(page, "Run now")
     page.get_by_role("row", name="leap").get_by_role("link").click()
     expect(page.get_by_role("heading", level=1)).to_contain_text("Scan of 20")
 

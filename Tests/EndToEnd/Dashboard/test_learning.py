@@ -21,7 +21,7 @@ def test_a_task_is_estimated_selected_scored_and_learned(page, cluster):
     expect(page.locator(".code-block pre").first).to_contain_text("--selection learned")
     page.get_by_role("button", name="Submit").click()
 
-    page.get_by_role("link", name="Prediction").click()
+    page.get_by_role("link", name="Prediction", exact=True).click()
     expect(page.get_by_role("region", name="Selection")).to_contain_text("Thompson sampling among 2 agents")
     expect(page.get_by_role("region", name="Selection")).to_contain_text("Propensity")
     expect(page.get_by_role("row", name="Outcome")).to_contain_text("90% chance of success prior")
@@ -31,7 +31,7 @@ def test_a_task_is_estimated_selected_scored_and_learned(page, cluster):
     page.get_by_role("button", name="Save").click()
     expect(page.get_by_role("region", name="Feedback")).to_contain_text("29% by manager")
 
-    page.get_by_role("link", name="Models").click()
+    page.get_by_role("link", name="Predictions").click()
     rating = page.get_by_role("row", name="on rivalry")
     expect(rating.locator("[data-label=Feedback]")).to_have_text("1")
     expect(page.get_by_role("img", name="Chart: calibration")).to_be_visible()
@@ -45,4 +45,4 @@ def test_unhealthy_models_are_reported(page, cluster):
     damaged = cluster.api("GET", "/models") | {"health": "damaged", "calibration": [], "ratings": []}
     page.route("**/api/v1/models*", lambda route: route.fulfill(json=damaged))
     log_in(page, "/ui/models", "viewer")
-    expect(page.get_by_role("alert")).to_contain_text("until the models are retrained")
+    expect(page.get_by_role("alert")).to_contain_text("until you retrain")

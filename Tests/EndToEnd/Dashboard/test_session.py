@@ -145,8 +145,8 @@ def test_single_sign_on(page):
 CONTROLS = {"New task", "Cancel task", "Approve", "New agent", "Retrain", "Disable", "Drain", "New user", "Audit log"}
 CONTROLS |= {"New agent for workers", "Register a server"}
 AGENTS = ["Agents", "Workers", "MCP servers"]
-WORK = ["Overview", "Tasks", "Inbox", "Errors", "Inputs", *AGENTS, "Providers", "Usage", "Schedules"]
-INSIGHT = ["Models", "Graph"]
+WORK = ["Overview", "Tasks", "Inbox", "Errors", *AGENTS, "Inputs", "Providers", "Usage", "Schedules"]
+INSIGHT = ["Predictions", "Graph"]
 AUTOMATION = ["Integrations", "Rules"]
 
 
@@ -181,10 +181,10 @@ def awaiting(cluster):
         ),
         (
             "admin",
-            [*WORK, *AUTOMATION, "System", *INSIGHT, "Access"],
+            [*WORK, *AUTOMATION, *INSIGHT, "System", "Access"],
             CONTROLS,
         ),
-        ("cluster_admin", ["System", "Models", "Access"], {"Drain"}),
+        ("cluster_admin", ["Predictions", "System", "Access"], {"Drain"}),
     ],
 )
 def test_each_role_sees_only_what_it_may_use(page, awaiting, role, sections, controls):

@@ -19,13 +19,14 @@ export function isOnWorker({ node, started_at, completed_at }: Execution): boole
   return !node && !!started_at && started_at !== completed_at;
 }
 
+/** The users' own agents come first. */
 export function useAgents(): Resource<Agent[]> {
   const { may } = useAccount();
   return useResource(may("agent:read") ? "agents" : undefined, () =>
     allPages(
       (query) => read("GET /api/v1/agents", { query }),
       (page) => page.agents,
-    ),
+    ).then((agents) => agents.sort((left, right) => Number(left.built_in) - Number(right.built_in))),
   );
 }
 

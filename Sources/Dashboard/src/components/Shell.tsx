@@ -1,4 +1,4 @@
-import { createContext, type ReactElement, type ReactNode, useContext, useEffect, useRef } from "react";
+import { createContext, type ReactElement, type ReactNode, useContext, useEffect, useRef, useState } from "react";
 import { api, hasQuorum, passwordRequest, read } from "../api/client";
 import { type Channel, connection, followEvents, subscribe } from "../api/events";
 import { send } from "../api/http";
@@ -6,7 +6,7 @@ import type { Schemas } from "../api/schema";
 import { loadAccount, logIn, logOut, useAccount } from "../api/session";
 import { type Resource, useResource } from "../api/useResource";
 import { sentence } from "../format";
-import { Link, useLocation } from "../router";
+import { Link, restoreScroll, useLocation } from "../router";
 import { sections } from "../routes";
 import { useStore } from "../store";
 import { theme, toggleTheme } from "../theme";
@@ -49,24 +49,29 @@ export function Shell({ children }: { children: ReactNode }): ReactElement {
     return () => stop.abort();
   }, [channel]);
 
+  const [isMenuOpen, setMenuOpen] = useState(false);
   const main = useRef<HTMLElement>(null);
   const shownPath = useRef(path);
   useEffect(() => {
     if (shownPath.current === path) return;
     shownPath.current = path;
     main.current?.focus({ preventScroll: true });
-    scrollTo(0, 0);
+    setMenuOpen(false);
+    return restoreScroll();
   }, [path]);
 
   return (
     <div className="shell">
-      <header className="sidebar">
+      <header className={isMenuOpen ? "sidebar open" : "sidebar"}>
         <a className="skip" href="#main">
           Skip to content
         </a>
         <div className="brand">
           <Logo /> AMAS {channel && <ConnectionState />}
         </div>
+        <button type="button" className="menu" aria-expanded={isMenuOpen} onClick={() => setMenuOpen(!isMenuOpen)}>
+          Menu
+        </button>
         <Navigation />
         <AccountMenu />
       </header>
@@ -108,27 +113,32 @@ function Navigation(): ReactElement {
     { pollSeconds: 5 },
   ).data?.total;
   const waiting = (approvals ?? 0) + (uncertain ?? 0);
+  const permitted = sections.filter((section) => may(section.permission));
+  const link = (section: (typeof sections)[number]): ReactElement => (
+    <Link
+      key={section.path}
+      to={section.path}
+      aria-current={`/${path.split("/")[1]}` === section.path ? "page" : undefined}
+    >
+      <svg viewBox="0 0 24 24" aria-hidden="true">
+        <path d={section.icon} />
+      </svg>
+      {section.label}
+      {section.path === "/inbox" && waiting > 0 && (
+        <span className="count" title="Tasks awaiting approval, and uncertain deliveries">
+          {waiting}
+        </span>
+      )}
+    </Link>
+  );
   return (
     <nav aria-label="Main">
-      {sections
-        .filter((section) => may(section.permission))
-        .map((section) => (
-          <Link
-            key={section.path}
-            to={section.path}
-            aria-current={`/${path.split("/")[1]}` === section.path ? "page" : undefined}
-          >
-            <svg viewBox="0 0 24 24" aria-hidden="true">
-              <path d={section.icon} />
-            </svg>
-            {section.label}
-            {section.path === "/inbox" && waiting > 0 && (
-              <span className="count" title="Tasks awaiting approval, and uncertain deliveries">
-                {waiting}
-              </span>
-            )}
-          </Link>
-        ))}
+      {[...new Set(permitted.map((section) => section.group))].map((group) => (
+        <div key={group}>
+          <p className="group">{group}</p>
+          {permitted.filter((section) => section.group === group).map(link)}
+        </div>
+      ))}
     </nav>
   );
 }

@@ -70,7 +70,7 @@ export function Errors(): ReactElement {
             <div className="card">
               <Table
                 label="Errors"
-                rows={groups}
+                rows={[...groups].sort((left, right) => right.last_failed_at.localeCompare(left.last_failed_at))}
                 rowKey={(group) => group.id}
                 empty={error ? "No failed task matches." : "No task has failed in this time."}
                 columns={[

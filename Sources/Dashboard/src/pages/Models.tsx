@@ -15,9 +15,9 @@ type Learned = Schemas["LearnedModels"];
 
 const faults: Partial<Record<Learned["health"], string>> = {
   damaged:
-    "The stored models cannot be read. Predictions are priors, and agents are selected from the table until the models are retrained.",
+    "The stored predictors cannot be read. Predictions are priors, and agents are selected from the table until you retrain.",
   worse_than_base_rate:
-    "The success model predicts worse than the base rate. Agents are selected from the table until it recovers or is retrained.",
+    "The prediction of success is worse than the base rate. Agents are selected from the table until it recovers or is retrained.",
 };
 
 const compact: (value: number) => string = new Intl.NumberFormat("en", { notation: "compact" }).format;
@@ -30,19 +30,20 @@ export function Models(): ReactElement {
   const retrain = may("agent:admin") && (
     <DialogButton
       label="Retrain"
-      title="Retrain the models?"
+      title="Retrain the predictors?"
       onConfirm={async () => {
         const { trained_on = 0 } = await api("POST /api/v1/models/retrain", {});
         return `Retrained on ${plural(trained_on, "example")}.`;
       }}
     >
       <p>
-        The models are rebuilt from the stored history and replace the current ones on all nodes. Tasks keep running.
+        The predictors are rebuilt from the stored history and replace the current ones on all nodes. Tasks keep
+        running.
       </p>
     </DialogButton>
   );
   return (
-    <Page title="Models" subtitle="The learned models that predict tasks and select agents." actions={retrain}>
+    <Page title="Predictions" subtitle="How well the cluster predicts tasks and selects agents." actions={retrain}>
       <Loaded resource={models}>
         {(learned) => (
           <>
@@ -75,13 +76,13 @@ function Accuracy({ models }: { models: Learned["models"] }): ReactElement {
   return (
     <Card title="Accuracy" note="Each example is predicted before it is learned. Lower is better.">
       <Table
-        label="Model errors"
+        label="Prediction errors"
         rows={models}
         rowKey={(model) => model.name}
-        empty="There are no models."
+        empty="There are no predictors."
         columns={[
           {
-            header: "Model",
+            header: "Predictor",
             kind: "main",
             cell: (model) => (
               <>
@@ -106,7 +107,7 @@ function Calibration({ bins }: { bins: Learned["calibration"] }): ReactElement {
   return (
     <Card
       title="Calibration"
-      note="Success rate of steps, grouped by prediction. The lines meet if the model is calibrated."
+      note="Success rate of steps, grouped by prediction. The lines meet if the predictor is calibrated."
     >
       {bins.length === 0 ? (
         <Empty>No step has finished yet.</Empty>

@@ -17,15 +17,26 @@ import { RangeLinks, SpendChart } from "./usage/shared";
 
 type Figures = Schemas["TaskFigures"];
 
+const shownFailures = 5;
+
+/** The list is sorted by creation, so a second read finds the older tasks that have failed since. */
+async function recentFailures(): Promise<Schemas["TaskList"]> {
+  const query = { status: "failed", detail: "summary" } as const;
+  const newest = await read("GET /api/v1/tasks", { query: { ...query, counts: true, limit: shownFailures } });
+  const failed_after = newest.tasks.map((task) => task.completed_at ?? "").sort()[0];
+  const { tasks } =
+    newest.next_cursor && failed_after
+      ? await read("GET /api/v1/tasks", { query: { ...query, failed_after, limit: 100 } })
+      : newest;
+  tasks.sort((left, right) => (right.completed_at ?? "").localeCompare(left.completed_at ?? ""));
+  return { ...newest, tasks: tasks.slice(0, shownFailures) };
+}
+
 export function Overview(): ReactElement {
   const { may } = useAccount();
   const chosen = useLocation().query.get("range");
   const range = ranges.find(({ id }) => id === chosen) ?? ranges[0];
-  const failures = useResource(
-    "failures",
-    () => read("GET /api/v1/tasks", { query: { status: "failed", detail: "summary", counts: true, limit: 5 } }),
-    { channel: "tasks", throttleSeconds: 1 },
-  );
+  const failures = useResource("failures", recentFailures, { channel: "tasks", throttleSeconds: 1 });
   const figures = useResource(
     may("analytics:read") ? range.id : undefined,
     () => api("GET /api/v1/analytics/tasks", { query: { from: rangeStart(range), bucket: range.bucket } }),
@@ -80,8 +91,7 @@ export function Overview(): ReactElement {
           </Loaded>
         </Card>
         <Card title="Cluster health" actions={may("cluster:read") && <Link to="/system">System</Link>}>
-          {may("cluster:read") && <MemberSummary />}
-          <Components />
+          {may("cluster:read") ? <ClusterSummary /> : <Components />}
         </Card>
       </div>
     </Page>
@@ -95,7 +105,8 @@ function FirstTask(): ReactElement {
   return (
     <Card title="Run your first task">
       <p>
-        This cluster has no tasks yet. Start with an analysis of the code in the workspace; it needs no AI provider.
+        This cluster has no tasks yet. <code>amas new greeter</code> creates an agent of your own. Or start with an
+        analysis of the code in the workspace; it needs no AI provider.
       </p>
       <div>
         <Link className="button primary" to="/tasks/new?agent=code_analysis&target=.">
@@ -210,20 +221,23 @@ function Charts({
   );
 }
 
-function MemberSummary(): ReactElement {
+function ClusterSummary(): ReactElement {
   const cluster = useResource("cluster", () => api("GET /api/v1/cluster", {}), { channel: "cluster", pollSeconds: 5 });
   return (
-    <Loaded resource={cluster}>
-      {({ members, has_quorum, failure_tolerance }) => (
-        <div className="row">
-          {members.map(({ member_id, name, status, leader }) => (
-            <Badge key={member_id} status={status} label={`${name}: ${leader ? "leader" : status}`} />
-          ))}
-          <span className="muted small">
-            {has_quorum ? `Tolerates ${plural(failure_tolerance, "failure")}` : "No quorum"}
-          </span>
-        </div>
-      )}
-    </Loaded>
+    <>
+      <Loaded resource={cluster}>
+        {({ members, has_quorum, failure_tolerance }) => (
+          <div className="row">
+            {members.map(({ member_id, name, status, leader }) => (
+              <Badge key={member_id} status={status} label={`${name}: ${leader ? "leader" : status}`} />
+            ))}
+            <span className="muted small">
+              {has_quorum ? `Tolerates ${plural(failure_tolerance, "failure")}` : "No quorum"}
+            </span>
+          </div>
+        )}
+      </Loaded>
+      <Components cluster={cluster.data} />
+    </>
   );
 }

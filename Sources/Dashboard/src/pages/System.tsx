@@ -27,7 +27,7 @@ export function System(): ReactElement {
       <Loaded resource={cluster}>{(data) => <Members cluster={data} />}</Loaded>
       <div className="columns">
         <Card title="Components">
-          <Components />
+          <Components cluster={cluster.data} />
         </Card>
         {may("system:monitor") && <ServiceLevels />}
       </div>
@@ -156,7 +156,7 @@ const componentNames: Record<string, string> = {
 };
 
 /** The health report of the node that responded last. */
-export function Components(): ReactElement {
+export function Components({ cluster }: { cluster?: Cluster }): ReactElement {
   return (
     <Loaded resource={useHealth()}>
       {({ components }) => {
@@ -173,7 +173,11 @@ export function Components(): ReactElement {
                 <span>
                   {componentNames[name] ?? words(name)} {detail && <span className="muted small">{detail}</span>}
                 </span>
-                <Badge status={status} />
+                {name === "cluster" && status === "ok" && cluster?.failure_tolerance === 0 ? (
+                  <Badge status="degraded" label="tolerates no failure" />
+                ) : (
+                  <Badge status={status} />
+                )}
               </li>
             ))}
           </ul>

@@ -9,7 +9,7 @@ import { Page } from "../components/Layout";
 import { Pager, Table } from "../components/Table";
 import { TextFilter } from "../components/TextFilter";
 import { Badge, TaskLink, Time, WaitingReason } from "../components/Values";
-import { count, dateTime, duration, none, sum, words } from "../format";
+import { count, dateTime, dollars, duration, none, sum, words } from "../format";
 import { Link, navigate, useLocation, withQuery } from "../router";
 import { type Bulk, BulkDialog, bulkLabel, failedTasks } from "./BulkDialog";
 
@@ -24,9 +24,10 @@ const statuses: Array<Task["status"]> = [
   "cancelled",
 ];
 /** The page's query parameters have the API's names. */
-const controlNames = ["q", "status", "task_type", "created_by", "error"];
+const controlNames = ["q", "status", "task_type", "created_by", "error", "created_after"];
 const timeNames = ["created_after", "created_before", "failed_after", "failed_before"];
 const filterNames = [...controlNames, ...timeNames, "agent", "priority", "error_group"];
+const ages = { "The last hour": 1, "The last 24 hours": 24, "The last 7 days": 7 * 24, "The last 30 days": 30 * 24 };
 
 export function Tasks(): ReactElement {
   const { may } = useAccount();
@@ -128,6 +129,27 @@ function Filters({ filters }: { filters: Record<string, string> }): ReactElement
           ))}
         </select>
       </Field>
+      <Field label="Time">
+        <select
+          value={filters.created_after ?? ""}
+          onChange={({ target }) => {
+            const start = target.value && new Date(Date.now() - Number(target.value) * 3_600_000).toISOString();
+            navigate(withQuery({ created_after: start, cursor: "" }));
+          }}
+        >
+          <option value="">Any</option>
+          {filters.created_after && (
+            <option value={filters.created_after} disabled>
+              Since {Date.parse(filters.created_after) ? dateTime(filters.created_after) : filters.created_after}
+            </option>
+          )}
+          {Object.entries(ages).map(([label, hours]) => (
+            <option key={label} value={hours}>
+              {label}
+            </option>
+          ))}
+        </select>
+      </Field>
       <TextFilter name="created_by" label="Created by" placeholder="Anyone" />
       <TextFilter name="error" label="Error contains" placeholder="Any text" />
       {others.map(([name, value]) => (
@@ -211,6 +233,7 @@ function TaskTable({ tasks: latest, empty }: { tasks: Task[]; empty: ReactElemen
           { header: "Node", cell: (task) => task.execution_metadata.node ?? none },
           { header: "By", cell: (task) => task.created_by },
           { header: "Duration", kind: "number", cell: (task) => duration(task.duration_seconds) },
+          { header: "Cost", kind: "number", cell: (task) => dollars(task.execution_metadata.cost_usd || null) },
           { header: "Created", kind: "number", cell: (task) => <Time value={task.created_at} /> },
         ]}
       />

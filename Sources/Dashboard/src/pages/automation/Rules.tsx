@@ -11,19 +11,11 @@ import { Table } from "../../components/Table";
 import { Badge, CodeBlock, Time } from "../../components/Values";
 import { Events } from "./IntegrationPage";
 import { Owner } from "./Owner";
-import { Firing, PauseNotice, parseJSON, pretty, useIntegrations, usePlatforms } from "./shared";
+import { RuleFields, readRule } from "./RuleFields";
+import { Firing, PauseNotice, pretty } from "./shared";
 
 type Rule = Schemas["Rule"];
 type Trial = { name: string; result: Schemas["DryRun"] };
-
-const example = {
-  filter: {},
-  action: {
-    integration: "NAME",
-    action: "task_failed",
-    parameters: { title: "{{task.title}}", summary: "{{task.error}}" },
-  },
-};
 
 export function Rules(): ReactElement {
   const mayChange = useAccount().may("integration:admin");
@@ -69,7 +61,7 @@ export function Rules(): ReactElement {
                   header: "Last fired",
                   cell: ({ last_firing: firing }) => (
                     <>
-                      <Time value={firing?.time} /> {firing && <Firing firing={firing} />}
+                      <Time value={firing?.time} /> {firing && <LastFiring firing={firing} />}
                     </>
                   ),
                 },
@@ -91,6 +83,17 @@ export function Rules(): ReactElement {
       <Events source="tasks" title="Task events that fired rules" />
     </Page>
   );
+}
+
+/** A firing only queues its delivery, which may fail later. */
+function LastFiring({ firing }: { firing: Schemas["Firing"] }): ReactElement {
+  const delivery_id = firing.delivery_id ?? "";
+  const delivery = useResource(
+    delivery_id || undefined,
+    () => api("GET /api/v1/deliveries/{delivery_id}", { path: { delivery_id } }),
+    { pollSeconds: 5 },
+  ).data;
+  return <Firing firing={{ ...firing, error: delivery?.error ?? firing.error }} status={delivery?.status} />;
 }
 
 function Actions({ rule, onTrial }: { rule: Rule; onTrial: (trial: Trial) => void }): ReactElement {
@@ -126,16 +129,7 @@ function Actions({ rule, onTrial }: { rule: Rule; onTrial: (trial: Trial) => voi
 
 function RuleEditor({ rule }: { rule?: Rule }): ReactElement {
   async function save(values: FormValues, idempotencyKey: string): Promise<string> {
-    const cleared = { filter: null, task: null, action: null, baseline_target: null, dedupe_key: null };
-    const body = {
-      ...cleared,
-      ...(parseJSON(values("definition"), "The definition") as object),
-      name: values("name").trim(),
-      source: values("source"),
-      events: values("events")
-        .split(/[\s,]+/)
-        .filter(Boolean),
-    };
+    const body = readRule(values, rule);
     if (rule) await api("PATCH /api/v1/rules/{rule_id}", { path: { rule_id: rule.rule_id }, body });
     else await api("POST /api/v1/rules", { body, idempotencyKey });
     return "Saved the rule.";
@@ -151,46 +145,5 @@ function RuleEditor({ rule }: { rule?: Rule }): ReactElement {
     >
       <RuleFields rule={rule} />
     </DialogButton>
-  );
-}
-
-function RuleFields({ rule }: { rule?: Rule }): ReactElement {
-  const [source, setSource] = useState(rule?.source ?? "tasks");
-  const integrations = useIntegrations().data ?? [];
-  const described = usePlatforms().data;
-  const platform = integrations.find(({ name }) => name === source)?.platform;
-  const events = described?.platforms.find((one) => one.platform === platform)?.events ?? described?.task_events ?? [];
-  const { filter, task, action, baseline_target, dedupe_key, max_per_minute }: Partial<Rule> = rule ?? example;
-  return (
-    <>
-      <Field label="Name">
-        <input name="name" required defaultValue={rule?.name} />
-      </Field>
-      <Field label="Source">
-        <select name="source" value={source} onChange={({ target }) => setSource(target.value)}>
-          {[...new Set(["tasks", source, ...integrations.map(({ name }) => name)])].map((name) => (
-            <option key={name}>{name}</option>
-          ))}
-        </select>
-      </Field>
-      <Field label="Events" hint={`Separated by commas: ${events.map(({ name }) => name).join(", ")}`}>
-        <input name="events" required defaultValue={rule?.events.join(", ") ?? "task.failed"} spellCheck={false} />
-      </Field>
-      <Field label="Definition" hint="JSON with a task or an action, and optionally a filter. It runs as you.">
-        <textarea
-          name="definition"
-          className="mono"
-          rows={14}
-          spellCheck={false}
-          defaultValue={pretty({ filter, task, action, baseline_target, dedupe_key, max_per_minute })}
-        />
-      </Field>
-      <details>
-        <summary>Values that filters and templates can use</summary>
-        <pre>
-          {pretty(Object.fromEntries(events.map((one) => [one.name, platform ? { event: one.example } : one.example])))}
-        </pre>
-      </details>
-    </>
   );
 }

@@ -13,7 +13,8 @@ import { Badge, Time } from "../../components/Values";
 import { count, dateTime, duration, none } from "../../format";
 import { Link, taskPath } from "../../router";
 import { Owner } from "./Owner";
-import { PauseNotice, parseJSON, pretty } from "./shared";
+import { PauseNotice } from "./shared";
+import { readTask, TaskFields } from "./TaskFields";
 
 type Schedule = Schemas["Schedule"];
 
@@ -28,6 +29,7 @@ const catchUps: Record<Schedule["catch_up"], string> = {
   none: "Run none",
   all: "Run all missed times",
 };
+const unitSeconds: Record<string, number> = { m: 60, h: 3600, d: 86_400 };
 
 export function Schedules(): ReactElement {
   const { may } = useAccount();
@@ -123,7 +125,9 @@ function Actions({ schedule }: { schedule: Schedule }): ReactElement {
   const button = { className: "small", subject: schedule.name };
   return (
     <>
-      <ActionButton {...button} label="Run now" onClick={run} />
+      <DialogButton {...button} label="Run now" title={`Run ${schedule.name} now?`} onConfirm={(_, key) => run(key)}>
+        <p>It submits one more task, with all its effects. The scheduled times stay as they are.</p>
+      </DialogButton>
       <ActionButton {...button} label={schedule.enabled ? "Pause" : "Resume"} onClick={toggle} />
       <ScheduleEditor schedule={schedule} />
       <DialogButton {...button} label="Delete" title={`Delete ${schedule.name}?`} isDestructive onConfirm={remove} />
@@ -142,13 +146,14 @@ function options(labels: Record<string, string>): ReactElement[] {
 function ScheduleEditor({ schedule }: { schedule?: Schedule }): ReactElement {
   async function save(values: FormValues, idempotencyKey: string): Promise<string> {
     const when = values("when").trim();
+    const [, amount, unit = ""] = /^(\d+) ?([smhd]?)$/.exec(when) ?? [];
     const body = {
       name: values("name").trim(),
-      ...(/^\d+$/.test(when) ? { every_seconds: Number(when) } : { cron: when }),
+      ...(amount ? { every_seconds: Number(amount) * (unitSeconds[unit] ?? 1) } : { cron: when }),
       timezone: values("timezone").trim(),
       overlap: values("overlap") as Schedule["overlap"],
       catch_up: values("catch_up") as Schedule["catch_up"],
-      task: parseJSON(values("task"), "The task") as Schedule["task"],
+      task: readTask(values, schedule?.task),
     };
     if (schedule)
       await api("PATCH /api/v1/schedules/{schedule_id}", { path: { schedule_id: schedule.schedule_id }, body });
@@ -168,7 +173,7 @@ function ScheduleEditor({ schedule }: { schedule?: Schedule }): ReactElement {
       <Field label="Name">
         <input name="name" required defaultValue={schedule?.name} />
       </Field>
-      <Field label="When" hint="A cron expression such as 0 3 * * mon-fri, or an interval in seconds.">
+      <Field label="When" hint="A cron expression such as 0 3 * * mon-fri, or an interval such as 15m. It runs as you.">
         <input name="when" required defaultValue={schedule?.cron ?? schedule?.every_seconds} spellCheck={false} />
       </Field>
       <Field label="Time zone">
@@ -188,9 +193,7 @@ function ScheduleEditor({ schedule }: { schedule?: Schedule }): ReactElement {
           {options(catchUps)}
         </select>
       </Field>
-      <Field label="Task" hint="JSON, as for POST /api/v1/tasks. It runs as you.">
-        <textarea name="task" className="mono" rows={7} spellCheck={false} defaultValue={pretty(task)} />
-      </Field>
+      <TaskFields task={task} />
     </DialogButton>
   );
 }

@@ -15,7 +15,7 @@ import { ActionButton, DialogButton } from "../../components/Dialog";
 import { Empty, ErrorBoundary, Loaded, Notice, toneOf } from "../../components/Feedback";
 import { Field } from "../../components/Form";
 import { Graph } from "../../components/Graph";
-import { Card, Facts, Page, Stat, Stats, Tabs } from "../../components/Layout";
+import { Card, Facts, Page, Stat, Stats, type Tab, Tabs } from "../../components/Layout";
 import { Markdown } from "../../components/Markdown";
 import type { Prediction } from "../../components/Prediction";
 import { Badge, CodeBlock, Time, WaitingReason } from "../../components/Values";
@@ -125,7 +125,7 @@ export function TaskPage({ id }: { id: string }): ReactElement {
               )}
             </Loaded>
             <ErrorBoundary>
-              <Results task={task} progress={progress.data} />
+              <Results task={task} executions={executions} progress={progress.data} />
             </ErrorBoundary>
             {isFinished(task.status) && <Score task={task} />}
           </>
@@ -143,10 +143,13 @@ function queueNote({ created_at, started_at }: Task, progress: Progress): string
 }
 
 /** A task that only workers run is assigned to no node. */
-function Runner({ task, executions, progress }: Details & { progress?: Progress }): ReactElement {
-  const { node, attempt } = task.execution_metadata;
-  const hasWorkers = progress?.steps.some((step) => step.job) || executions.some(isOnWorker);
-  if (!node && hasWorkers) return <Stat label="Runs on" value="workers" />;
+function runsOnWorkers({ task, executions, progress }: Details & { progress?: Progress }): boolean {
+  return !task.execution_metadata.node && (progress?.steps.some((step) => step.job) || executions.some(isOnWorker));
+}
+
+function Runner(details: Details & { progress?: Progress }): ReactElement {
+  const { node, attempt } = details.task.execution_metadata;
+  if (runsOnWorkers(details)) return <Stat label="Runs on" value="workers" />;
   return <Stat label="Node" value={node ?? none} note={`attempt ${attempt}`} />;
 }
 
@@ -280,7 +283,8 @@ function Plan({ steps }: { steps: Progress["steps"] }): ReactElement {
   );
 }
 
-function Results({ task, progress }: { task: Task; progress?: Progress }): ReactElement {
+function Results(details: Details & { progress?: Progress }): ReactElement {
+  const { task, progress } = details;
   const results = Object.entries(task.agent_results);
   const values = results.filter(([, result]) => result.data != null || result.data_file);
   const report = (
@@ -302,34 +306,42 @@ function Results({ task, progress }: { task: Task; progress?: Progress }): React
     </>
   );
   const { may } = useAccount();
-  return (
-    <Tabs
-      label="Task details"
-      tabs={[
-        { id: "report", label: "Report", content: report },
-        {
-          id: "findings",
-          label: "Findings",
-          count:
-            new Set(results.flatMap(([, result]) => result.findings.map((finding) => finding.id))).size +
-            sum(results, ([, result]) => result.omitted_findings),
-          content: <Findings task={task} />,
-        },
-        {
-          id: "artifacts",
-          label: "Charts and artifacts",
-          count: sum(results, ([, result]) => result.artifacts?.length),
-          content: <Artifacts results={results} />,
-        },
-        { id: "prediction", label: "Prediction", content: <Predicted task={task} /> },
-        { id: "input", label: "Input", content: <Input task={task} progress={progress} /> },
-        { id: "events", label: "Events", content: <History id={task.task_id} /> },
-        ...(may("integration:read")
-          ? [{ id: "deliveries", label: "Deliveries", content: <Deliveries title="Deliveries" task={task.task_id} /> }]
-          : []),
-      ]}
-    />
-  );
+  const deliveries = useResource(
+    may("integration:read") ? task.task_id : undefined,
+    () => api("GET /api/v1/deliveries", { query: { task_id: task.task_id, limit: 1 } }),
+    { pollSeconds: 5 },
+  ).data?.total;
+  const findings =
+    new Set(results.flatMap(([, result]) => result.findings.map((finding) => finding.id))).size +
+    sum(results, ([, result]) => result.omitted_findings);
+  const artifacts = sum(results, ([, result]) => result.artifacts?.length);
+  const isOnWorkers = runsOnWorkers(details);
+  const isPredicted = !!task.prediction?.confidence || (!isOnWorkers && !!task.prediction);
+  const tabs: Array<Tab | false> = [
+    { id: "report", label: isOnWorkers && !task.output ? "Result" : "Report", content: report },
+    (findings > 0 || !isOnWorkers) && {
+      id: "findings",
+      label: "Findings",
+      count: findings,
+      content: <Findings task={task} />,
+    },
+    artifacts > 0 && {
+      id: "artifacts",
+      label: "Charts and artifacts",
+      count: artifacts,
+      content: <Artifacts results={results} />,
+    },
+    isPredicted && { id: "prediction", label: "Prediction", content: <Predicted task={task} /> },
+    { id: "input", label: "Input", content: <Input task={task} progress={progress} /> },
+    { id: "events", label: "Events", content: <History id={task.task_id} /> },
+    !!deliveries && {
+      id: "deliveries",
+      label: "Deliveries",
+      count: deliveries,
+      content: <Deliveries title="Deliveries" task={task.task_id} />,
+    },
+  ];
+  return <Tabs label="Task details" tabs={tabs.filter((tab): tab is Tab => tab !== false)} />;
 }
 
 function Input({ task, progress }: { task: Task; progress?: Progress }): ReactElement {
