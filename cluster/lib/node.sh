@@ -45,6 +45,7 @@ workspace:
 YAML
   ! starts_with_flag "$number" send_source || printf 'agents:\n  send_source: true\n' >>"$folder/amas.yaml"
   ! starts_with_flag "$number" record_prompts || printf 'journal:\n  record_prompts: true\n' >>"$folder/amas.yaml"
+  [ "$number" = 1 ] || grep -s '^providers: \[' "$data/nodes/node1/amas.yaml" >>"$folder/amas.yaml" || true
   # shellcheck disable=SC2086
   "$data/amas" init --config "$folder/amas.yaml" $flags >/dev/null
 }
