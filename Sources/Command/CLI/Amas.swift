@@ -20,7 +20,7 @@ struct Amas: AsyncParsableCommand {
             Exit codes: 0 ok, 1 failed, 2 usage, 3 degraded, 4 no quorum, 5 timeout, 6 access.
             """,
         version: VersionCommand.text,
-        subcommands: namedCommand.map { [$0] } ?? [], groupedSubcommands: namedCommand == nil ? groups : [])
+        subcommands: [namedCommand ?? WorkerCommand.self], groupedSubcommands: namedCommand == nil ? groups : [])
 
     private static var groups: [CommandGroup] {
         [
@@ -67,10 +67,12 @@ struct Amas: AsyncParsableCommand {
 
     private static var commands: [any ParsableCommand.Type] { groups.flatMap(\.subcommands) }
 
-    /// A node starts its tool processes with options. Without them, `amas worker` means `amas workers`.
+    /// A node starts its tool processes as `amas worker`. On a terminal or with other arguments, it means `amas workers`.
     private static var isToolProcess: Bool {
-        let arguments = CommandLine.arguments
-        return arguments.count > 2 && arguments[1] == "worker" && arguments[2].hasPrefix("--cpu-seconds")
+        let arguments = CommandLine.arguments.dropFirst()
+        guard arguments.first == "worker" else { return false }
+        guard let option = arguments.dropFirst().first else { return isatty(STDIN_FILENO) == 0 }
+        return option.hasPrefix("--cpu-seconds") || option.hasPrefix("--memory-bytes")
     }
 
     /// The parser reflects on every command that it is given, which would double the start time of a tool process.

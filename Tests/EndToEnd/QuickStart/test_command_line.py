@@ -106,7 +106,7 @@ def test_commands_have_other_spellings_and_suggestions(amas):
     amas("agents", "remove", "spelled")
     assert "spelled: custom agent not found; see amas agents list" in amas("agents", "show", "spelled", code=1)
     assert amas("tasks", "ls").startswith("TASK")
-    assert amas("worker").startswith("NAME")
+    assert amas("worker", "list").startswith("NAME")
     assert 'did you mean "amas task"?' in amas("taks", "list", code=2)
     assert 'did you mean "amas task submit"?' in amas("submit", code=2)
     assert 'did you mean "amas task cancel"?' in amas("task", "cancle", code=2)
@@ -143,7 +143,11 @@ def test_a_failed_write_fails_the_command(amas):
 
 @pytest.mark.parametrize(
     ("command", "note"),
-    [("pii scan -", b"reading from the terminal"), ("task stream TASK", b"waiting for the cluster")],
+    [
+        ("pii scan -", b"reading from the terminal"),
+        ("task stream TASK", b"waiting for the cluster"),
+        ("worker", b"NAME"),
+    ],
 )
 def test_no_command_waits_in_silence(amas, environment, command, note):
     task = amas("task", "submit", "--type", "code_analysis", "--parameter", "code=x", "--hold", "--quiet").strip()
