@@ -15,6 +15,7 @@ from .waiting import eventually
 
 PROJECT: Path = Path(__file__).resolve().parents[3]
 NODES: tuple[str, ...] = ("node1", "node2", "node3")
+MACHINE_VERSION: int = 12
 
 
 class Cluster(Endpoint):
@@ -54,6 +55,13 @@ class Cluster(Endpoint):
         """A cluster that is created before all nodes are connected starts at version 1."""
         status = self.api("GET", "/cluster")
         return bool(status["machine_version"] == min(node["machine_version_max"] or 0 for node in status["members"]))
+
+    def is_migrated(self) -> bool:
+        """Each rise of the version starts further migrations. A benchmark may also run a released binary."""
+        is_current = self.api("GET", "/cluster")["machine_version"] >= MACHINE_VERSION
+        due = len(list(PROJECT.glob("Sources/Services/Storage/Migrations/[0-9]*.swift"))) if is_current else 1
+        applied = self.psql("-c", "SELECT (SELECT count(*) FROM schema_migrations) FROM projection")
+        return int(applied or 0) >= due
 
     def psql(self, *arguments: str) -> str:
         return execute("psql", "-XAtq", "-v", "ON_ERROR_STOP=1", *arguments, self.variables["AMAS_PG"]).strip()
@@ -103,7 +111,5 @@ def running_cluster(amas: Path, simulator: Path | None, port: int, *flags: str, 
         cluster.up()
         eventually(lambda: cluster.api("GET", "/users")["users"], "the first user")
         eventually(cluster.has_newest_version, "the state machine version to rise")
-        eventually(
-            lambda: cluster.psql("-c", "SELECT cluster_id FROM projection"), "the migrations", ignoring=(Failure,)
-        )
+        eventually(cluster.is_migrated, "the migrations", ignoring=(Failure,))
         yield cluster
