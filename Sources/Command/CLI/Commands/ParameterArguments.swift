@@ -28,12 +28,16 @@ struct ParameterArguments {
     /// Where an agent takes text, the API turns JSON into that text. So only JSON that would be written back
     /// differently needs the agent's definition.
     func values(type: String?, agents: [String], on client: ClusterClient) async -> [String: JSONValue] {
-        let needsDefinition = texts.values.contains { text in
+        let ambiguous = texts.filter { _, text in
             let value = Self.value(text)
             return value != .string(text) && (value == .null || value.stringValue != nil || !Self.isExact(value, text))
         }
-        guard needsDefinition else { return values() }
-        let known = (try? await client.list(AgentsCommand.path, "agents"))?["agents"]?.arrayValue ?? []
+        guard !ambiguous.isEmpty else { return values() }
+        guard let known = (try? await client.list(AgentsCommand.path, "agents"))?["agents"]?.arrayValue else {
+            let names = ambiguous.keys.sorted().joined(separator: ", ")
+            Terminal.error("note: cannot read the agent, so these are sent as text: \(names); --parameters sends JSON")
+            return values(keeping: Set(ambiguous.keys))
+        }
         let declared = known.filter { agent in
             guard agents.isEmpty else { return agents.contains(TaskPrinting.plain(agent["agent_id"])) }
             return agent["task_types"]?.arrayValue?.contains { $0.stringValue == type } == true
