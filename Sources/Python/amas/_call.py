@@ -4,6 +4,7 @@ import functools
 import json
 import os
 from collections.abc import Callable, Mapping
+from concurrent.futures import Future
 from typing import TYPE_CHECKING, NamedTuple
 
 from ._branches import Branch, Fork, Level, tick
@@ -109,6 +110,8 @@ class Call:
         # True while a replay could give the name, and so the idempotency key, to another call.
         self.needs_reservation: bool = False
         self.is_reserved: bool = False
+        # The reservation that is written beside an async function.
+        self.background_reservation: Future[None] | None = None
         # False for the package's own calls, which use no idempotency key.
         self.has_key: bool = True
         self.has_read_key: bool = False

@@ -5,7 +5,7 @@ import contextlib
 import inspect
 import time
 from collections.abc import Awaitable, Callable, Iterator
-from concurrent.futures import Executor
+from concurrent.futures import Executor, wait
 from typing import TypeVar
 
 from . import _cancellation
@@ -91,7 +91,7 @@ class Steps:
         if is_unrecorded and is_on_event_loop() and not call.needs_reservation:
             # The loop must not block, so this runs beside the function.
             with Inside(None):
-                self._executor.submit(self.store.write_reservation, call)
+                call.background_reservation = self._executor.submit(self.store.write_reservation, call)
             return
         call.needs_reservation |= is_unrecorded
         self.store.reserve(call)
@@ -270,6 +270,9 @@ class Steps:
     def _finish(self, call: Call, value: object, error: BaseException | None) -> Outcome:
         """Stores the outcome, and never raises."""
         try:
+            if call.background_reservation and call.is_inside_retry:
+                # If it arrived during the next try, that would find its name taken, and get another idempotency key.
+                wait([call.background_reservation])
             self._attempt.lease.check()
             if call.is_spoiled:
                 raise Interrupted("the step continues in a later claim")
