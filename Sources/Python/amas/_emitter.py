@@ -226,7 +226,8 @@ class Emitter:
             self._attempt.suspend(
                 NonRetryableError(
                     f"code outside checkpoint {source.name!r} emits after it has got data from that checkpoint "
-                    "through a queue, so a replay would lose those items. Read the queue inside the checkpoint."
+                    "through a queue, so a replay would lose those items. Read the queue inside the checkpoint. If "
+                    "the checkpoint is stored, resume the task from it."
                 )
             )
         if calls:
@@ -329,8 +330,8 @@ class Emitter:
     def _warn_of_relay(self, segment: _Segment, call: Call, is_wait: bool) -> None:
         """A task that polls a variable cannot be told from one that shows progress, so it is no error."""
         branch = segment.branch
-        is_child = branch.parent is call.branch and branch.place is None
-        is_relay = branch.level is call.branch.level and (is_child or call.branch.parent is branch)
+        # A branch with calls of its own is doing other work, unless it has started this one.
+        is_relay = branch.level is call.branch.level and (branch.place is None or branch in call.branch.lineage())
         if is_relay and not is_wait and segment.last_emitted > call.started and not self._has_warned:
             self._has_warned = True
             log.warning(

@@ -3,18 +3,27 @@
 A replay skips the checkpoint, so such code would not emit the same items again.
 """
 
+import asyncio
+import importlib
+import queue
 import sys
 import weakref
+from collections.abc import Callable
 from dataclasses import dataclass, field
 from types import FrameType
+from typing import Any
 
-from ._branches import Branch, Source
+from ._branches import Branch, Source, current_branch
+from ._call import Call
 from ._frameworks import is_framework_module
+from ._transport import log
+from ._wrapping import wrap
 
-# The modules of the frames between a caller and a queue's method.
-_PLUMBING: frozenset[str] = frozenset({"asyncio", "concurrent", "queue", "threading", "typing"})
-# Two of this module, and two of `_tracking`.
-_WRAPPER_FRAMES: int = 4
+# The packages and modules of the frames between a caller and `Relays`.
+_PLUMBING: frozenset[str] = frozenset(
+    {"anyio", "asyncio", "concurrent", "queue", "threading", "typing", __name__, wrap.__module__}
+)
+_ANYIO_STREAMS: str = "anyio.streams.memory"
 
 
 @dataclass
@@ -22,6 +31,8 @@ class _Watched:
     """Both dictionaries are keyed by the ID of an item."""
 
     queue: "weakref.ref[object]"
+    # The starts of the checkpoints inside which it was created.
+    owners: list[int]
     sources: dict[int, Source] = field(default_factory=dict)
     # The start of the checkpoint that has taken each item. If it puts the item back, the queue is a pool.
     borrowers: dict[int, int] = field(default_factory=dict)
@@ -32,13 +43,15 @@ class Relays:
 
     def __init__(self) -> None:
         self._watched: dict[int, _Watched] = {}
+        self._has_warned: bool = False
 
-    def watch(self, queue: object) -> None:
+    def watch(self, queue: object, branch: Branch) -> None:
         """The adapters repeat a replayed checkpoint's events in their frameworks' queues."""
         module = _calling_module()
-        if not is_framework_module(module) and not module.startswith("amas.adapters."):
-            key = id(queue)
-            self._watched[key] = _Watched(weakref.ref(queue, lambda _: self._watched.pop(key, None)))
+        key = id(queue)
+        if key not in self._watched and not is_framework_module(module) and not module.startswith("amas.adapters."):
+            owners = [call.started for call in branch.enclosing_calls()]
+            self._watched[key] = _Watched(weakref.ref(queue, lambda _: self._watched.pop(key, None)), owners)
 
     def note_put(self, queue: object, item: object, branch: Branch) -> None:
         call = branch.level.call
@@ -69,10 +82,77 @@ class Relays:
                 # The branch is only this call, as in `asyncio.wait_for(queue.get())`.
                 branch.parent.fed_by = source
 
+    def warn_of_unread_items(self, call: Call) -> None:
+        """Call it before a checkpoint is stored. Their reader may only log them, so they are no error."""
+        if self._has_warned:
+            return
+        outer = (watched for watched in list(self._watched.values()) if call.started not in watched.owners)
+        if any(source.started == call.started for watched in outer for source in list(watched.sources.values())):
+            self._has_warned = True
+            log.warning(
+                "checkpoint %r of %s has left items in a queue that was created outside it. A replay skips the "
+                "checkpoint, so they would be missing: return them instead.",
+                call.name,
+                call.branch.level.attempt.lease.job["task_id"],
+            )
+
+
+def track_queues() -> None:
+    for owner, put, get in (asyncio.Queue, "put_nowait", "get_nowait"), (queue.Queue, "put", "get"):
+        wrap(owner, "__init__", _create)
+        wrap(owner, put, _put)
+        wrap(owner, get, _get)
+    try:
+        streams = importlib.import_module(_ANYIO_STREAMS)
+    except ImportError:
+        return
+    wrap(streams.MemoryObjectSendStream, "__init__", _create)
+    wrap(streams.MemoryObjectSendStream, "send_nowait", _put)
+    wrap(streams.MemoryObjectReceiveStream, "receive_nowait", _get)
+    wrap(streams.MemoryObjectReceiveStream, "receive", _receive)
+
+
+def _create(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> None:
+    original(channel, *args, **kwargs)
+    branch.level.attempt.relays.watch(_queue_of(channel), branch)
+
+
+def _put(original: Callable[..., Any], branch: Branch, channel: object, /, item: object, *args: Any, **kw: Any) -> Any:
+    relays = branch.level.attempt.relays
+    # Before the put, because another thread may get the item at once.
+    relays.note_put(_queue_of(channel), item, branch)
+    try:
+        return original(channel, item, *args, **kw)
+    except (queue.Full, asyncio.QueueFull):
+        # After AnyIO's `WouldBlock`, the item waits for its receiver without another put.
+        relays.undo_put(channel, item)
+        raise
+
+
+def _get(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> Any:
+    item = original(channel, *args, **kwargs)
+    branch.level.attempt.relays.note_get(_queue_of(channel), item, branch)
+    return item
+
+
+async def _receive(original: Callable[..., Any], caller: Branch, channel: object, /) -> Any:
+    """AnyIO hands an item directly to a receiver that waits."""
+    item = await original(channel)
+    caller.level.attempt.relays.note_get(_queue_of(channel), item, current_branch() or caller)
+    return item
+
+
+def _queue_of(channel: object) -> object:
+    """The two ends of an AnyIO stream share their state."""
+    return getattr(channel, "_state", channel) if type(channel).__module__ == _ANYIO_STREAMS else channel
+
 
 def _calling_module() -> str:
     """The module that has called the queue's method."""
-    frame: FrameType | None = sys._getframe(_WRAPPER_FRAMES)
-    while frame and frame.f_globals.get("__name__", "").partition(".")[0] in _PLUMBING:
+    frame: FrameType | None = sys._getframe()
+    while frame:
+        module = str(frame.f_globals.get("__name__", ""))
+        if module not in _PLUMBING and module.partition(".")[0] not in _PLUMBING:
+            return module
         frame = frame.f_back
-    return str(frame.f_globals.get("__name__", "")) if frame else ""
+    return ""

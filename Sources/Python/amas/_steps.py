@@ -280,6 +280,7 @@ class Steps:
             call.discount_mutations()
             if error is None:
                 self.take_ticket(call)
+                self._attempt.relays.warn_of_unread_items(call)
                 try:
                     return self.store.save_value(call, value), None
                 except (NonRetryableError, Cancelled) as rejection:

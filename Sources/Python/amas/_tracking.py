@@ -1,12 +1,11 @@
-"""Observes the tasks, executor jobs and threads that agents start, and makes each a branch. Also observes queues.
+"""Observes the tasks, executor jobs and threads that agents start, and makes each a branch.
 
-Python has no hook for this, so their methods are wrapped. Outside of agents the wrappers only call the originals.
+Python has no hook for this, so their methods are wrapped.
 """
 
 import asyncio
 import functools
 import inspect
-import queue
 import sys
 import threading
 from collections.abc import Callable, Coroutine
@@ -14,32 +13,18 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from ._activity import ThreadWork
-from ._branches import Branch, Inside, current_branch, is_on_event_loop
+from ._branches import Branch, Inside, is_on_event_loop
+from ._relays import track_queues
+from ._wrapping import wrap
 from .errors import Interrupted
 
 
 @functools.cache
 def track_branches() -> None:
-    _wrap(asyncio.BaseEventLoop, "create_task", _create_task)
-    _wrap(ThreadPoolExecutor, "submit", _submit)
-    _wrap(threading.Thread, "start", _start)
-    for owner, put, get in (asyncio.Queue, "put_nowait", "get_nowait"), (queue.Queue, "put", "get"):
-        _wrap(owner, "__init__", _create_queue)
-        _wrap(owner, put, _put)
-        _wrap(owner, get, _get)
-
-
-def _wrap(owner: type, name: str, replacement: Callable[..., object]) -> None:
-    original = getattr(owner, name)
-
-    @functools.wraps(original)
-    def method(*args: object, **kwargs: object) -> object:
-        branch = current_branch()
-        if branch is None or branch.level.attempt.is_closed:
-            return original(*args, **kwargs)
-        return replacement(original, branch, *args, **kwargs)
-
-    setattr(owner, name, method)
+    wrap(asyncio.BaseEventLoop, "create_task", _create_task)
+    wrap(ThreadPoolExecutor, "submit", _submit)
+    wrap(threading.Thread, "start", _start)
+    track_queues()
 
 
 def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, coro: Any, **options: object) -> Any:
@@ -124,28 +109,6 @@ def _call_as(branch: Branch, work: ThreadWork, job: Callable[[], object]) -> obj
         branch.is_finished = True
         if not work.pool:
             branch.level.attempt.activity.remove_thread(work)
-
-
-def _create_queue(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> None:
-    original(channel, *args, **kwargs)
-    branch.level.attempt.relays.watch(channel)
-
-
-def _put(original: Callable[..., Any], branch: Branch, channel: object, /, item: object, *args: Any, **kw: Any) -> Any:
-    relays = branch.level.attempt.relays
-    # Before the put, because another thread may get the item at once.
-    relays.note_put(channel, item, branch)
-    try:
-        return original(channel, item, *args, **kw)
-    except (queue.Full, asyncio.QueueFull):
-        relays.undo_put(channel, item)
-        raise
-
-
-def _get(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> Any:
-    item = original(channel, *args, **kwargs)
-    branch.level.attempt.relays.note_get(channel, item, branch)
-    return item
 
 
 def _is_library(function: object, own_package: str) -> bool:

@@ -119,3 +119,8 @@ def show(capsys, text):
 async def echo(value, seconds=0):
     await asyncio.sleep(seconds)
     return value
+
+
+def suppress_interruption(callback, value):
+    with contextlib.suppress(amas.Interrupted):
+        callback(value)

@@ -3,19 +3,15 @@
 import asyncio
 import contextlib
 import contextvars
-import io
-import queue
 import random
-import threading
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 from multiprocessing.pool import ThreadPool
-from types import SimpleNamespace
 
 import amas
 import pytest
 from amas.testing import Environment
-from support import TIMEOUT, fail_once
+from support import TIMEOUT, fail_once, suppress_interruption
 
 ITEMS = range(4)
 EXPECTED = sorted(f"{event} {item}" for item in ITEMS for event in ("start", "done"))
@@ -146,11 +142,6 @@ def library():
         yield lambda callback, value: pool.apply(suppress_interruption, (callback, value))
 
 
-def suppress_interruption(callback, value):
-    with contextlib.suppress(amas.Interrupted):
-        callback(value)
-
-
 def test_a_thread_that_works_for_no_known_checkpoint_cannot_emit(library):
     def agent(ctx):
         ctx.step("reply", lambda: library(ctx.emit, "text"))
@@ -268,119 +259,6 @@ def test_late_items_of_a_stored_checkpoint_are_kept_and_those_of_a_failed_try_ar
         assert (run.result(), run.emitted) == (None, [1])
 
 
-async def relay_in_a_task(ctx):
-    tokens = asyncio.Queue()
-
-    async def relay():
-        ctx.emit(await tokens.get())
-
-    task = asyncio.create_task(relay())
-    await ctx.astep("reply", tokens.put, "text")
-    await task
-
-
-async def relay_in_the_parent(ctx):
-    tokens = asyncio.Queue[dict]()
-    reply = asyncio.create_task(ctx.astep("reply", tokens.put, {"delta": "text"}))
-    ctx.emit((await asyncio.wait_for(tokens.get(), TIMEOUT))["delta"])
-    await reply
-
-
-async def relay_from_a_thread(ctx):
-    tokens = asyncio.Queue()
-    loop = asyncio.get_running_loop()
-
-    def reply():
-        loop.call_soon_threadsafe(tokens.put_nowait, "text")
-
-    await asyncio.to_thread(ctx.step, "reply", reply)
-    ctx.emit(await tokens.get())
-
-
-async def relay_in_a_thread(ctx):
-    tokens = queue.Queue()
-    thread = threading.Thread(target=lambda: suppress_interruption(ctx.emit, tokens.get()))
-    thread.start()
-    ctx.step("reply", tokens.put, "text")
-    thread.join()
-
-
-async def relay_through_a_job(ctx):
-    tokens = queue.Queue()
-    ctx.step("reply", lambda: tokens.put_nowait(SimpleNamespace(text="text")))
-    token = await asyncio.to_thread(tokens.get)
-    ctx.step("between", int)
-    ctx.emit(token.text)
-
-
-RELAYS = [relay_in_a_task, relay_in_the_parent, relay_from_a_thread, relay_in_a_thread, relay_through_a_job]
-
-
-@pytest.mark.parametrize("relay", RELAYS)
-def test_relaying_the_queue_of_a_checkpoint_fails_on_the_first_run(relay):
-    with Environment() as env:
-        env.add(relay, "agent")
-        run = env.submit("agent")
-        assert "code outside checkpoint 'reply' emits" in run.error
-        assert run.emitted == []
-
-
-def test_a_checkpoint_whose_relay_has_failed_is_not_stored():
-    async def agent(ctx):
-        tokens = asyncio.Queue()
-
-        async def relay():
-            ctx.emit(await tokens.get())
-
-        async def reply():
-            await tokens.put("text")
-            await asyncio.sleep(0.05)
-
-        await asyncio.gather(relay(), ctx.astep("reply", reply))
-
-    with Environment(agent, interrupt=True) as env:
-        run = env.submit("agent")
-        assert ("code outside checkpoint 'reply' emits" in run.error, run.checkpoints) == (True, {})
-
-
-def test_a_relay_inside_its_checkpoint_survives_every_interruption():
-    async def reply(ctx):
-        tokens = asyncio.Queue()
-        task = asyncio.create_task(tokens.put("text"))
-        ctx.emit(await tokens.get())
-        await task
-
-    async def agent(ctx):
-        for _ in range(2):
-            await ctx.astep("reply", reply, ctx)
-
-    with Environment(agent, interrupt=True) as env:
-        run = env.submit("agent")
-        assert (run.result(), run.emitted) == (None, ["text", "text"])
-
-
-def test_a_pool_that_a_checkpoint_has_used_is_no_relay():
-    def agent(ctx):
-        connections = queue.LifoQueue()
-        keys = queue.Queue()
-        keys.put("key")
-
-        def request():
-            key = keys.get()
-            ctx.emit(key)
-            keys.put(key)
-            connections.put(io.BytesIO())
-
-        for _ in range(2):
-            ctx.step("request", request)
-        connections.get()
-        ctx.emit(keys.get())
-
-    with Environment(agent) as env:
-        run = env.submit("agent")
-        assert (run.result(), run.emitted) == (None, ["key"] * 3)
-
-
 def test_a_library_thread_that_the_agent_has_started_cannot_emit_for_a_checkpoint():
     def agent(ctx):
         with ThreadPool(1) as pool:
@@ -391,28 +269,6 @@ def test_a_library_thread_that_the_agent_has_started_cannot_emit_for_a_checkpoin
         run = env.submit("agent")
         assert "Call ctx.emitter()" in run.error
         assert run.emitted == ["kept"]
-
-
-def test_a_thread_that_shows_progress_causes_only_a_warning(caplog):
-    def agent(ctx):
-        has_started = threading.Event()
-        has_ticked = threading.Event()
-        has_finished = threading.Event()
-
-        def tick():
-            has_started.wait()
-            ctx.emit(".")
-            has_ticked.set()
-            has_finished.wait()
-
-        threading.Thread(target=tick).start()
-        ctx.step("reply", lambda: (has_started.set(), has_ticked.wait()))
-        has_finished.set()
-
-    with Environment(agent) as env:
-        run = env.submit("agent")
-        assert (run.result(), run.emitted) == (None, ["."])
-    assert "has emitted outside checkpoint 'reply'" in caplog.text
 
 
 def test_a_replay_keeps_the_order_of_main_tasks_and_of_threads_with_a_copied_context(library):

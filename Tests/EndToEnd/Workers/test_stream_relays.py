@@ -1,0 +1,229 @@
+"""Code outside a checkpoint that emits its data would lose it in a replay, so it fails or causes a warning."""
+
+import asyncio
+import io
+import queue
+import threading
+from types import SimpleNamespace
+
+import anyio
+import pytest
+from amas.testing import Environment
+from support import TIMEOUT, suppress_interruption
+
+
+async def relay_in_a_task(ctx):
+    tokens = asyncio.Queue()
+
+    async def relay():
+        ctx.emit(await tokens.get())
+
+    task = asyncio.create_task(relay())
+    await ctx.astep("reply", tokens.put, "text")
+    await task
+
+
+async def relay_in_the_parent(ctx):
+    tokens = asyncio.Queue[dict]()
+    reply = asyncio.create_task(ctx.astep("reply", tokens.put, {"delta": "text"}))
+    ctx.emit((await asyncio.wait_for(tokens.get(), TIMEOUT))["delta"])
+    await reply
+
+
+async def relay_from_a_thread(ctx):
+    tokens = asyncio.Queue()
+    loop = asyncio.get_running_loop()
+
+    def reply():
+        loop.call_soon_threadsafe(tokens.put_nowait, "text")
+
+    await asyncio.to_thread(ctx.step, "reply", reply)
+    ctx.emit(await tokens.get())
+
+
+async def relay_in_a_thread(ctx):
+    tokens = queue.Queue()
+    thread = threading.Thread(target=lambda: suppress_interruption(ctx.emit, tokens.get()))
+    thread.start()
+    ctx.step("reply", tokens.put, "text")
+    thread.join()
+
+
+async def relay_through_a_job(ctx):
+    tokens = queue.Queue()
+    ctx.step("reply", lambda: tokens.put_nowait(SimpleNamespace(text="text")))
+    token = await asyncio.to_thread(tokens.get)
+    ctx.step("between", int)
+    ctx.emit(token.text)
+
+
+def relay_through_anyio(buffer_size, send_delay, receive_delay):
+    async def agent(ctx):
+        send, receive = anyio.create_memory_object_stream[str](buffer_size)
+
+        async def reply():
+            await anyio.sleep(send_delay)
+            await send.send("text")
+
+        async def relay():
+            await anyio.sleep(receive_delay)
+            async for token in receive:
+                ctx.emit(token)
+
+        with receive:
+            async with anyio.create_task_group() as group:
+                group.start_soon(relay)
+                with send:
+                    await ctx.astep("reply", reply)
+
+    return agent
+
+
+RELAYS = [relay_in_a_task, relay_in_the_parent, relay_from_a_thread, relay_in_a_thread, relay_through_a_job]
+RELAYS += [relay_through_anyio(size, *delays) for size in (0, 1) for delays in ((0, 0.05), (0.05, 0))]
+
+
+@pytest.mark.parametrize("relay", RELAYS)
+def test_relaying_the_queue_of_a_checkpoint_fails_on_the_first_run(relay):
+    with Environment() as env:
+        env.add(relay, "agent")
+        run = env.submit("agent")
+        assert "code outside checkpoint 'reply' emits" in run.error
+        assert run.emitted == []
+
+
+def test_a_checkpoint_whose_relay_has_failed_is_not_stored():
+    async def agent(ctx):
+        tokens = asyncio.Queue()
+
+        async def relay():
+            ctx.emit(await tokens.get())
+
+        async def reply():
+            await tokens.put("text")
+            await asyncio.sleep(0.05)
+
+        await asyncio.gather(relay(), ctx.astep("reply", reply))
+
+    with Environment(agent, interrupt=True) as env:
+        run = env.submit("agent")
+        assert ("code outside checkpoint 'reply' emits" in run.error, run.checkpoints) == (True, {})
+
+
+def test_a_relay_inside_its_checkpoint_survives_every_interruption():
+    async def reply(ctx):
+        tokens = asyncio.Queue()
+        task = asyncio.create_task(tokens.put("text"))
+        ctx.emit(await tokens.get())
+        await task
+
+    async def agent(ctx):
+        for _ in range(2):
+            await ctx.astep("reply", reply, ctx)
+
+    with Environment(agent, interrupt=True) as env:
+        run = env.submit("agent")
+        assert (run.result(), run.emitted) == (None, ["text", "text"])
+
+
+def test_a_pool_that_a_checkpoint_has_used_is_no_relay():
+    def agent(ctx):
+        connections = queue.LifoQueue()
+        keys = queue.Queue()
+        keys.put("key")
+
+        def request():
+            key = keys.get()
+            ctx.emit(key)
+            keys.put(key)
+            connections.put(io.BytesIO())
+
+        for _ in range(2):
+            ctx.step("request", request)
+        connections.get()
+        ctx.emit(keys.get())
+
+    with Environment(agent) as env:
+        run = env.submit("agent")
+        assert (run.result(), run.emitted) == (None, ["key"] * 3)
+
+
+def test_a_thread_that_shows_progress_causes_only_a_warning(caplog):
+    def agent(ctx):
+        has_started = threading.Event()
+        has_ticked = threading.Event()
+        has_finished = threading.Event()
+
+        def tick():
+            has_started.wait()
+            ctx.emit(".")
+            has_ticked.set()
+            has_finished.wait()
+
+        threading.Thread(target=tick).start()
+        ctx.step("reply", lambda: (has_started.set(), has_ticked.wait()))
+        has_finished.set()
+
+    with Environment(agent) as env:
+        run = env.submit("agent")
+        assert (run.result(), run.emitted) == (None, ["."])
+    assert "has emitted outside checkpoint 'reply'" in caplog.text
+
+
+def test_a_parent_may_emit_while_its_child_reads_a_checkpoints_stream():
+    async def agent(ctx):
+        send, receive = anyio.create_memory_object_stream[str](1)
+
+        async def count():
+            return len(await receive.receive())
+
+        with send, receive:
+            await ctx.astep("reply", send.send, "text")
+            await asyncio.create_task(count())
+        ctx.emit("done")
+
+    with Environment(agent) as env:
+        run = env.submit("agent")
+        assert (run.result(), run.emitted) == (None, ["done"])
+
+
+def test_a_sibling_that_polls_a_variable_causes_a_warning(caplog):
+    async def agent(ctx):
+        tokens = []
+
+        async def reply():
+            tokens.append("text")
+            while tokens:
+                await asyncio.sleep(0.001)
+
+        async def relay():
+            while not tokens:
+                await asyncio.sleep(0.001)
+            ctx.emit(tokens.pop())
+
+        async def produce():
+            await ctx.astep("reply", reply)
+
+        await asyncio.gather(produce(), relay())
+
+    with Environment(agent) as env:
+        assert env.submit("agent").emitted == ["text"]
+    assert "has emitted outside checkpoint 'reply'" in caplog.text
+
+
+@pytest.mark.parametrize("is_outer", [False, True])
+def test_items_that_a_checkpoint_leaves_in_an_outer_queue_cause_a_warning(caplog, is_outer):
+    queues = []
+
+    def fill():
+        if not is_outer:
+            queues.append(queue.Queue())
+        queues[-1].put("text")
+
+    def agent(ctx):
+        queues.append(queue.Queue())
+        ctx.step("fill", fill)
+
+    with Environment(agent) as env:
+        assert env.submit("agent").error is None
+    assert ("has left items in a queue" in caplog.text) == is_outer
