@@ -30,7 +30,7 @@ def test_a_failure_shows_its_log_and_skips_only_what_needs_it(failure):
         ("other", "alone", "", "true"),
     )
     output = execute(*plan, exit_codes=[1])
-    assert "the cause" in output
+    assert ["the cause" in part for part in output.split("\ntotal ")] == [True, True]
     assert re.findall(r"^\w+ .*s  (\w+)$", output, re.M) == ["FAILED", "skipped", "passed"]
 
 

@@ -13,6 +13,9 @@ from enum import Enum
 from pathlib import Path
 
 SHOWN_LINES = 200
+# The end of the output repeats so much of each failed stage's log, because CI systems often show only that.
+REPEATED_LINES = 12
+REPEATED_CHARACTERS = 500
 INTERRUPTS = {signal.SIGINT, signal.SIGTERM, signal.SIGHUP}
 
 
@@ -54,6 +57,9 @@ class Stage:
     @property
     def result(self) -> str:
         return {None: "skipped", 0: "passed"}.get(self.exit_code, "FAILED")
+
+    def last_lines(self, count: int) -> list[str]:
+        return self.log.read_text(errors="replace").splitlines()[-count:]
 
 
 def minutes(seconds: float) -> str:
@@ -108,8 +114,7 @@ class Scheduler:
     def report(self, stage: Stage) -> None:
         outcome = f"✘ {stage.name} failed with exit code {stage.exit_code}" if stage.exit_code else f"✓ {stage.name}"
         times = f"{minutes(stage.wall_seconds)} wall, {minutes(stage.cpu_seconds)} CPU"
-        lines = stage.log.read_text(errors="replace").splitlines()[-SHOWN_LINES:]
-        self.log("\n    ".join([f"{outcome}: {times}", *lines]))
+        self.log("\n    ".join([f"{outcome}: {times}", *stage.last_lines(SHOWN_LINES)]))
 
     def stop(self) -> None:
         for pid in self.running:
@@ -143,6 +148,9 @@ class Scheduler:
             self.collect_finished()
         self.print_summary()
         if failed := [stage for stage in self.stages if stage.exit_code]:
+            for stage in failed:
+                lines = [line[:REPEATED_CHARACTERS] for line in stage.last_lines(REPEATED_LINES)]
+                self.log("\n    ".join([f"the log of {stage.name} ends with:", *lines]))
             self.log(f"✘ failed: {', '.join(stage.name for stage in failed)}; the logs are in {failed[0].log.parent}")
             return 1
         self.log("✓ all checks passed")
