@@ -59,6 +59,7 @@ def _name(attempt: Attempt, call: Call) -> None:
     level = call.branch.level
     try:
         with attempt.lease.lock:
+            call.branch.check_not_replaced()
             attempt.stream.note_call(call, is_approval=True)
             # Asking a user again is harmless, unlike running a checkpoint again.
             level.approvals = level.approvals or Matcher(level, attempt.history.requests, guesses_across_branches=False)

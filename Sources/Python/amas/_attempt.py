@@ -88,6 +88,7 @@ class Attempt:
             self.suspend(RELEASE)
         with self.lease.lock:
             self.check()
+            call.branch.check_not_replaced()
             self.running.add(call)
             self.caught.note_start(call)
             self.note_work()

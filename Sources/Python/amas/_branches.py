@@ -10,6 +10,7 @@ from contextvars import ContextVar
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from ._cancellation import is_compensating
+from .errors import Interrupted
 
 if TYPE_CHECKING:
     from ._attempt import Attempt
@@ -39,8 +40,10 @@ class Level:
         self.call: Call | None = call
         self.prefix: str = f"{call.name}/" if call else ""
         self.is_open: bool = True
-        # True once its checkpoint's next try has replaced it.
+        # True if its items are dropped.
         self.is_discarded: bool = False
+        # True once its checkpoint's next try has begun, which gives out the names of its calls again.
+        self.is_replaced: bool = False
         # True once a callback's call has ended a part, so that timing decides which part gets an item.
         self.has_callback_parts: bool = False
         self.root: Branch = Branch(self, call.branch if call else None, "", "")
@@ -180,6 +183,14 @@ class Branch:
         while parent := branches[-1].parent:
             branches.append(parent)
         return branches
+
+    def check_not_replaced(self) -> None:
+        """Stops a branch that a failed try has left behind. The caller holds the attempt's lock."""
+        level = self.level
+        while level.call:
+            if level.is_replaced:
+                raise Interrupted(f"checkpoint {level.call.name!r} has begun its next try")
+            level = level.call.branch.level
 
     def enclosing_calls(self) -> list["Call"]:
         """The checkpoints whose functions this branch is inside, from the innermost."""

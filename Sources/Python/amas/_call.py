@@ -110,8 +110,8 @@ class Call:
         # True while a replay could give the name, and so the idempotency key, to another call.
         self.needs_reservation: bool = False
         self.is_reserved: bool = False
-        # The reservation that is written beside an async function.
-        self.background_reservation: Future[None] | None = None
+        # The job that writes the reservation of an async function.
+        self.reservation: Future[None] | None = None
         # False for the package's own calls, which use no idempotency key.
         self.has_key: bool = True
         self.has_read_key: bool = False

@@ -10,8 +10,8 @@ from .errors import RetryLater
 MOST_FORGOTTEN: int = 1_000
 
 
-@dataclass(frozen=True)
-class _Raised:
+@dataclass(frozen=True, eq=False)
+class Raised:
     call: Call
     error: BaseException
     at: int
@@ -23,7 +23,7 @@ class CaughtErrors:
     """An error is history if the agent went on from it. The caller holds the attempt's lock."""
 
     def __init__(self) -> None:
-        self._raised: list[_Raised] = []
+        self._raised: list[Raised] = []
         # When each branch started its latest call that has a value or an approval.
         self._progress: dict[Branch, int] = {}
         self._last_start: int = 0
@@ -40,7 +40,7 @@ class CaughtErrors:
                 self._answered.append(call.reacts_to)
 
     def note_error(self, call: Call, error: BaseException, sequence: int | None) -> None:
-        self._raised.append(_Raised(call, error, tick(), sequence))
+        self._raised.append(Raised(call, error, tick(), sequence))
 
     def to_forget(self, final: BaseException, last_sequence: int) -> list[str]:
         causes = _causes(final)
@@ -55,17 +55,17 @@ class CaughtErrors:
         ]
         return [raised.call.name for raised in fatal + others][:MOST_FORGOTTEN]
 
-    def _is_history(self, raised: _Raised, effects: list[Call], last_sequence: int) -> bool:
+    def _is_history(self, raised: Raised, effects: list[Call], last_sequence: int) -> bool:
         if raised.sequence is not None:
             # This attempt may have failed before it reached what an earlier one did after the error.
             return raised.sequence < last_sequence or self._last_start > raised.at
-        if any(_follows(raised, branch, started) for branch, started in self._progress.items()):
+        if any(follows(raised, branch, started) for branch, started in self._progress.items()):
             return True
         # A fallback or a second try that has failed may still have had its effect, so only its own key is safe.
-        return any(_follows(raised, call.branch, call.started) for call in effects)
+        return any(follows(raised, call.branch, call.started) for call in effects)
 
 
-def _follows(raised: _Raised, branch: Branch, started: int) -> bool:
+def follows(raised: Raised, branch: Branch, started: int) -> bool:
     """Whether a call can be a reaction to the error. A sibling that merely continues beside a failed branch is not."""
     if started < raised.at:
         return False

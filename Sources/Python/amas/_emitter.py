@@ -314,7 +314,7 @@ class Emitter:
                     own = [level.call.name]
                 self._end(segment, outbox, _stored(segment.previous) + own)
             elif not self._end_if_late(segment, outbox):
-                self._warn_of_relay(segment, call, is_wait)
+                self._warn_of_relay(segment, call)
                 remaining.append(segment)
         self._segments = remaining
         for fork in call.finished_forks:
@@ -327,12 +327,14 @@ class Emitter:
             self._end(segment, outbox, [stored.name], is_replayed=False)
         return stored is not None
 
-    def _warn_of_relay(self, segment: _Segment, call: Call, is_wait: bool) -> None:
+    def _warn_of_relay(self, segment: _Segment, call: Call) -> None:
         """A task that polls a variable cannot be told from one that shows progress, so it is no error."""
         branch = segment.branch
-        # A branch with calls of its own is doing other work, unless it has started this one.
-        is_relay = branch.level is call.branch.level and (branch.place is None or branch in call.branch.lineage())
-        if is_relay and not is_wait and segment.last_emitted > call.started and not self._has_warned:
+        # A branch with calls of its own is doing other work. A distant ancestor reads a framework's events.
+        is_bystander = branch.place is None and branch not in call.branch.lineage()
+        is_relay = branch.level is call.branch.level and (is_bystander or call.branch.parent is branch)
+        has_overlapped = call.level is not None and segment.last_emitted > call.level.root.started
+        if is_relay and has_overlapped and not self._has_warned:
             self._has_warned = True
             log.warning(
                 "a task or thread of %s has emitted outside checkpoint %r while it ran. If those items come from the "

@@ -5,15 +5,17 @@ A replay skips the checkpoint, so such code would not emit the same items again.
 
 import asyncio
 import importlib
+import logging
 import queue
 import sys
 import weakref
+from collections import Counter
 from collections.abc import Callable
 from dataclasses import dataclass, field
 from types import FrameType
 from typing import Any
 
-from ._branches import Branch, Source, current_branch
+from ._branches import Branch, Source
 from ._call import Call
 from ._frameworks import is_framework_module
 from ._transport import log
@@ -24,18 +26,26 @@ _PLUMBING: frozenset[str] = frozenset(
     {"anyio", "asyncio", "concurrent", "queue", "threading", "typing", __name__, wrap.__module__}
 )
 _ANYIO_STREAMS: str = "anyio.streams.memory"
+# The key under which a branch counts the items that it has got.
+_GETS: str = "queue items"
 
 
 @dataclass
 class _Watched:
-    """Both dictionaries are keyed by the ID of an item."""
-
     queue: "weakref.ref[object]"
     # The starts of the checkpoints inside which it was created.
     owners: list[int]
-    sources: dict[int, Source] = field(default_factory=dict)
-    # The start of the checkpoint that has taken each item. If it puts the item back, the queue is a pool.
-    borrowers: dict[int, int] = field(default_factory=dict)
+    # By the ID of an item, which may be in the queue several times.
+    sources: dict[int, list[Source]] = field(default_factory=dict)
+    # By the ID of an item and the start of the checkpoint that has taken it. If that puts it back, the queue is a pool.
+    loans: Counter[tuple[int, int]] = field(default_factory=Counter)
+
+    def pop_source(self, item: object, index: int) -> Source | None:
+        if not (sources := self.sources.get(id(item))):
+            return None
+        if len(sources) == 1:
+            del self.sources[id(item)]
+        return sources.pop(index)
 
 
 class Relays:
@@ -56,26 +66,29 @@ class Relays:
     def note_put(self, queue: object, item: object, branch: Branch) -> None:
         call = branch.level.call
         watched = self._watched.get(id(queue))
-        if not call or not watched or watched.borrowers.pop(id(item), None) == call.started:
+        if not call or not watched:
+            return
+        if watched.loans[loan := (id(item), call.started)]:
+            watched.loans[loan] -= 1
             return
         # Libraries keep their connections in queues.
-        is_data = item is not None and not hasattr(type(item), "close")
+        is_data = item is not None and not hasattr(type(item), "close") and not isinstance(item, logging.LogRecord)
         # An adapter repeats a model's callbacks in a discarded level.
         is_repeated = getattr(getattr(call.function, "__self__", None), "repeats_callbacks", False)
         if is_data and not is_repeated and not branch.level.is_discarded:
-            watched.sources[id(item)] = Source(call.name, call.started)
+            watched.sources.setdefault(id(item), []).append(Source(call.name, call.started))
 
     def undo_put(self, queue: object, item: object) -> None:
         if watched := self._watched.get(id(queue)):
-            watched.sources.pop(id(item), None)
+            watched.pop_source(item, -1)
 
     def note_get(self, queue: object, item: object, branch: Branch) -> None:
         if not (watched := self._watched.get(id(queue))):
             return
-        source = watched.sources.pop(id(item), None)
+        source = watched.pop_source(item, 0)
         if not source:
             if branch.level.call:
-                watched.borrowers[id(item)] = branch.level.call.started
+                watched.loans[id(item), branch.level.call.started] += 1
         elif all(call.started != source.started for call in branch.enclosing_calls()):
             branch.fed_by = source
             if branch.parent and _calling_module() == "amas._tracking":
@@ -87,7 +100,8 @@ class Relays:
         if self._has_warned:
             return
         outer = (watched for watched in list(self._watched.values()) if call.started not in watched.owners)
-        if any(source.started == call.started for watched in outer for source in list(watched.sources.values())):
+        unread = (source for watched in outer for sources in list(watched.sources.values()) for source in sources)
+        if any(source.started == call.started for source in unread):
             self._has_warned = True
             log.warning(
                 "checkpoint %r of %s has left items in a queue that was created outside it. A replay skips the "
@@ -131,14 +145,18 @@ def _put(original: Callable[..., Any], branch: Branch, channel: object, /, item:
 
 def _get(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> Any:
     item = original(channel, *args, **kwargs)
+    branch.count(_GETS)
     branch.level.attempt.relays.note_get(_queue_of(channel), item, branch)
     return item
 
 
-async def _receive(original: Callable[..., Any], caller: Branch, channel: object, /) -> Any:
-    """AnyIO hands an item directly to a receiver that waits."""
+async def _receive(original: Callable[..., Any], branch: Branch, channel: Any, /) -> Any:
+    """If the stream has an item, the original calls `receive_nowait`. Otherwise the sender hands it over directly."""
+    relays = branch.level.attempt.relays
+    last_get = branch.counts.get(_GETS)
     item = await original(channel)
-    caller.level.attempt.relays.note_get(_queue_of(channel), item, current_branch() or caller)
+    if branch.counts.get(_GETS) == last_get:
+        relays.note_get(_queue_of(channel), item, branch)
     return item
 
 

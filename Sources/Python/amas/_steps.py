@@ -5,7 +5,7 @@ import contextlib
 import inspect
 import time
 from collections.abc import Awaitable, Callable, Iterator
-from concurrent.futures import Executor, wait
+from concurrent.futures import Executor, Future, wait
 from typing import TypeVar
 
 from . import _cancellation
@@ -42,6 +42,7 @@ class Steps:
             raise invalid_name("")
         level = call.branch.level
         with self._attempt.lease.lock:
+            call.branch.check_not_replaced()
             self._attempt.stream.note_call(call)
             if not level.checkpoints:
                 names = self._attempt.history.checkpoints
@@ -91,7 +92,7 @@ class Steps:
         if is_unrecorded and is_on_event_loop() and not call.needs_reservation:
             # The loop must not block, so this runs beside the function.
             with Inside(None):
-                call.background_reservation = self._executor.submit(self.store.write_reservation, call)
+                call.reservation = self._executor.submit(self.store.write_reservation, call)
             return
         call.needs_reservation |= is_unrecorded
         self.store.reserve(call)
@@ -107,6 +108,7 @@ class Steps:
                 may_wait = False
             try:
                 with self._attempt.lease.lock:
+                    call.branch.check_not_replaced()
                     if matcher := call.branch.level.checkpoints:
                         matcher.resolve(call, may_wait)
             except AmbiguousCall as error:
@@ -194,7 +196,8 @@ class Steps:
         value, failure = None, None
         try:
             if not self.store.is_prepared(call):
-                await self.in_thread(call, self._prepare_and_reserve, call)
+                call.reservation = self._submit(call, self._prepare_and_reserve, call)
+                await asyncio.shield(asyncio.wrap_future(call.reservation))
             if _cancellation.replaces(call):
                 raise Cancelled
             with checkpoint_span(self._attempt.lease, call.name):
@@ -260,6 +263,8 @@ class Steps:
                 is_busy = any(call in other.branch.enclosing_calls() for other in attempt.running)
                 remaining = earliest - time.monotonic()
                 if remaining <= 0 and (not is_busy or -remaining > attempt.settle_seconds):
+                    if call.level:
+                        call.level.is_replaced = True
                     self.store.discard_deferred(call)
                     attempt.history.checkpoints.rewind(f"{call.name}/")
                     attempt.history.requests.rewind(f"{call.name}/")
@@ -270,9 +275,9 @@ class Steps:
     def _finish(self, call: Call, value: object, error: BaseException | None) -> Outcome:
         """Stores the outcome, and never raises."""
         try:
-            if call.background_reservation and call.is_inside_retry:
+            if call.reservation and call.is_inside_retry:
                 # If it arrived during the next try, that would find its name taken, and get another idempotency key.
-                wait([call.background_reservation])
+                wait([call.reservation])
             self._attempt.lease.check()
             if call.is_spoiled:
                 raise Interrupted("the step continues in a later claim")
@@ -319,14 +324,15 @@ class Steps:
 
     def in_thread(self, call: Call, function: Callable[..., Value], *args: object) -> Awaitable[Value]:
         """The function runs to its end even if the caller is cancelled."""
+        return asyncio.shield(asyncio.wrap_future(self._submit(call, function, *args)))
 
+    def _submit(self, call: Call, function: Callable[..., Value], *args: object) -> Future[Value]:
         def work() -> Value:
             with Inside(call.branch):
                 return function(*args)
 
         with Inside(None):
-            job = self._executor.submit(work)
-        return asyncio.shield(asyncio.wrap_future(job))
+            return self._executor.submit(work)
 
 
 def finished_entry(call: Call) -> Entry | None:

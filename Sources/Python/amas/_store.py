@@ -9,7 +9,9 @@ from typing import Any, NoReturn
 from . import _cancellation, _exceptions, _values
 from ._annotations import return_annotation
 from ._attempt import Attempt
+from ._branches import tick
 from ._call import Call
+from ._caught import Raised, follows
 from ._history import Entry
 from ._json import encode
 from ._lease import DOWNLOAD_SECONDS, check_size
@@ -30,8 +32,8 @@ class Store:
     def __init__(self, attempt: Attempt) -> None:
         self._attempt: Attempt = attempt
         # Errors inside a checkpoint with a retry policy. Its next try calls their functions again, so they are
-        # stored only when the function goes on to another checkpoint.
-        self._deferred: dict[Call, BaseException] = {}
+        # stored only when the function goes on from them to another checkpoint.
+        self._deferred: list[Raised] = []
 
     def is_prepared(self, call: Call) -> bool:
         """Whether `prepare` and `reserve` have nothing to do. Does not block."""
@@ -42,8 +44,8 @@ class Store:
         """Stores what must be known in a replay before the function has any effect."""
         if outer := call.branch.level.call:
             self.reserve(outer)
-            for failed, error in self._take_deferred(call.branch.enclosing_calls()[-1]):
-                self._write_error(failed, error)
+            for raised in self._take_deferred(call.branch.enclosing_calls()[-1], reaction=call):
+                self._write_error(raised.call, raised.error)
 
     def reserve(self, call: Call) -> None:
         """Binds the name, and so the idempotency key, to this call."""
@@ -70,7 +72,7 @@ class Store:
     def save_error(self, call: Call, error: BaseException) -> None:
         if call.is_inside_retry:
             with self._attempt.lease.lock:
-                self._deferred[call] = error
+                self._deferred.append(Raised(call, error, tick(), None))
         else:
             self._write_error(call, error)
 
@@ -172,10 +174,15 @@ class Store:
         call.identity = call.identity._replace(is_typed=True)
         return encoded, restored
 
-    def _take_deferred(self, outer: Call) -> list[tuple[Call, BaseException]]:
+    def _take_deferred(self, outer: Call, reaction: Call | None = None) -> list[Raised]:
+        """With `reaction`, only the errors to which that call may react."""
         with self._attempt.lease.lock:
-            inside = [failed for failed in self._deferred if outer in failed.branch.enclosing_calls()]
-            return [(failed, self._deferred.pop(failed)) for failed in inside]
+            taken = [raised for raised in self._deferred if outer in raised.call.branch.enclosing_calls()]
+            if reaction:
+                taken = [raised for raised in taken if follows(raised, reaction.branch, reaction.started)]
+            for raised in taken:
+                self._deferred.remove(raised)
+            return taken
 
     def _write_error(self, call: Call, error: BaseException) -> None:
         lease = self._attempt.lease

@@ -1,7 +1,9 @@
 """Replaces a library's method inside agents. Outside of them, the wrapper only calls the original."""
 
 import functools
+import inspect
 from collections.abc import Callable
+from typing import Any
 
 from ._branches import current_branch
 
@@ -10,11 +12,13 @@ def wrap(owner: type, name: str, replacement: Callable[..., object]) -> None:
     """The replacement gets the original, the caller's branch and the method's arguments."""
     original = getattr(owner, name)
 
-    @functools.wraps(original)
-    def method(*args: object, **kwargs: object) -> object:
+    def method(*args: object, **kwargs: object) -> Any:
         branch = current_branch()
         if branch is None or branch.level.attempt.is_closed:
             return original(*args, **kwargs)
         return replacement(original, branch, *args, **kwargs)
 
-    setattr(owner, name, method)
+    async def async_method(*args: object, **kwargs: object) -> object:
+        return await method(*args, **kwargs)
+
+    setattr(owner, name, functools.wraps(original)(async_method if inspect.iscoroutinefunction(original) else method))

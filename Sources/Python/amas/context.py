@@ -140,13 +140,13 @@ class Context(Opaque):
         self._attempt.stream.emit(value)
 
     def emitter(self) -> Callable[[object], None]:
-        """Returns an `emit` for a callback that a library's thread runs. Its items belong to the calling checkpoint."""
+        """Returns an `emit` for a callback that a library runs elsewhere. Its items belong to the calling checkpoint."""
         owner = self._attempt.stream.caller()
         branch = Branch(owner.level, owner, UNKNOWN, UNKNOWN)
 
         def emit(value: object) -> None:
             caller = self._attempt.known_branch()
-            if not caller or caller.is_shared:
+            if not caller or caller.is_shared or all(each.level is not owner.level for each in caller.lineage()):
                 self._attempt.stream.check_emitter(owner)
                 caller = branch
             with Inside(caller):

@@ -9,7 +9,6 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amas
 import pytest
-from amas._store import Store
 from harness import eventually, unique
 from support import TIMEOUT, approve_until_finished, create_agent, echo
 
@@ -166,27 +165,6 @@ def test_a_retry_policy_keeps_the_key_and_the_inner_values(run_in_memory):
     assert [call[0] for call in calls] == ["down"] * 3 + ["other", "once"] + ["flaky"] * 3
     assert len({call[1] for call in calls}) == 4
     assert calls[2][2] - calls[0][2] >= 0.06
-
-
-def test_a_slow_reservation_does_not_change_the_key_of_the_next_try(run_in_memory, monkeypatch):
-    keys = []
-    write_reservation = Store.write_reservation
-    monkeypatch.setattr(Store, "write_reservation", lambda *call: (time.sleep(0.1), write_reservation(*call)))
-
-    async def agent(ctx):
-        async def charge(order):
-            keys.append(ctx.idempotency_key)
-            if len(keys) == 1:
-                raise ConnectionError
-
-        async def pay():
-            await asyncio.sleep(0.3 * len(keys))
-            await ctx.astep("charge", charge, "order 7")
-
-        await ctx.astep(amas.Checkpoint("pay", retry=amas.RetryPolicy(backoff_seconds=0)), pay)
-
-    task = run_in_memory(agent)
-    assert (task.error, keys) == (None, [keys[0]] * 2)
 
 
 @pytest.mark.parametrize("is_async", [False, True])

@@ -227,3 +227,44 @@ def test_items_that_a_checkpoint_leaves_in_an_outer_queue_cause_a_warning(caplog
     with Environment(agent) as env:
         assert env.submit("agent").error is None
     assert ("has left items in a queue" in caplog.text) == is_outer
+
+
+def test_parallel_checkpoints_may_borrow_equal_items():
+    async def agent(ctx):
+        pool = asyncio.Queue()
+        for _ in range(2):
+            pool.put_nowait(True)
+
+        async def use(number):
+            token = await pool.get()
+            await asyncio.sleep(0.01)
+            ctx.emit(number)
+            pool.put_nowait(token)
+
+        await asyncio.gather(*(ctx.astep("use", use, number) for number in range(4)))
+
+    with Environment(agent) as env:
+        run = env.submit("agent")
+        assert (run.result(), sorted(run.emitted)) == (None, [0, 1, 2, 3])
+
+
+def test_an_emitter_works_in_a_task_from_outside_its_checkpoint():
+    async def agent(ctx):
+        callbacks = asyncio.Queue()
+
+        async def session():
+            while True:
+                (await callbacks.get())("progress")
+                callbacks.task_done()
+
+        async def call():
+            await callbacks.put(ctx.emitter())
+            await callbacks.join()
+
+        task = asyncio.create_task(session())
+        await ctx.astep("call", call)
+        task.cancel()
+
+    with Environment(agent, interrupt=True) as env:
+        run = env.submit("agent")
+        assert (run.result(), run.emitted) == (None, ["progress"])
