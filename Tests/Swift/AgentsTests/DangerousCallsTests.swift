@@ -20,6 +20,7 @@ struct DangerousCallsTests {
             unsafeBitCast(x, to: Int.self) // !! swift.unsafe-bit-cast
             let text = "try! as! unsafeBitCast(" // try! as! eval(x)
             func system(_ x: Int) { }
+            enum Zone { case system(ZoneFile) }
             system(command) // !! swift.shell
             Insecure.MD5.hash(data: d) // !! swift.weak-hash
             db.query("SELECT a FROM b WHERE c = \\(d)") // !! sql-building

@@ -78,6 +78,7 @@ extension CallRule {
         guard view.isName(start) else { return true }
         switch view.symbol(start - 1) {
         case .dot, .questionDot, .func, .def, .function, .fn, .class: return false
+        case .case where view.file.language == .swift: return false
         case .arrow: return view.file.language == .python || view.file.language == .swift
         case .pathSeparator: return view.text(start - 2) == "std" || !view.isName(start - 2)
         default: break
