@@ -14,16 +14,19 @@ import pytest
 
 AMAS = os.environ["TEST_AMAS"]
 TIMEOUT = 60
+TIMED_OUT = 5
 
 
 class ModelServer(http.server.BaseHTTPRequestHandler):
-    """Serves one chat completion, and a web page for everything else."""
+    """Serves one chat completion, echoes a submitted task, and has a web page for everything else."""
 
     def do_GET(self):
         self.respond("text/html", "<p>Welcome</p>")
 
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if self.path == "/api/v1/tasks":
+            return self.respond("application/json", json.dumps({"task_id": "task_1", **request}))
         message = {"role": "assistant", "content": f"I am {request['model']}"}
         choice = {"index": 0, "message": message, "finish_reason": "stop"}
         self.respond("application/json", json.dumps({"id": "1", "model": request["model"], "choices": [choice]}))
@@ -93,6 +96,21 @@ def test_parameters_are_json_unless_that_would_change_them(amas):
     assert stored_parameters(amas, "values", *pairs) == expected
     for code in "[1,  2.50]", '"text"', "null", "0.5":
         assert stored_parameters(amas, "code_analysis", f"code={code}") == {"code": code}
+
+
+def test_an_ambiguous_parameter_stays_text_if_the_agent_cannot_be_read(amas, home, other_server):
+    (home / "key").write_text("made-up")
+    submit = ["task", "submit", "--type", "code_analysis", "--hold", "--parameter", "code=[1,  2.50]", "-o", "json"]
+    task = json.loads(amas(*submit, "--url", other_server, "--token-file", "key"))
+    assert task["parameters"] == {"code": "[1,  2.50]"}
+
+
+def test_run_uploads_a_target_outside_the_workspace_for_an_own_agent(amas, tmp_path):
+    amas("agents", "create", "--name", "outside", "--queue", "outside")
+    (tmp_path / "notes.txt").write_text("notes")
+    amas("run", "outside", str(tmp_path / "notes.txt"), "--timeout", "1", code=TIMED_OUT)
+    (task,) = json.loads(amas("task", "list", "--type", "outside", "-o", "json"))["tasks"]
+    assert task["target"].startswith("upload:")
 
 
 def test_commands_have_other_spellings_and_suggestions(amas):

@@ -110,6 +110,10 @@ struct RunCommand: AsyncParsableCommand {
             let paths = try sarifPaths(workspace: dev.workspace)
             return try await submit(resolved.name(relativeTo: dev.workspace), paths: paths, to: options.client())
         }
+        // An embedded node has only the built-in agents.
+        if !isEmbedded, dev != nil, !LocalNode.isBuiltIn(type) {
+            return try await submitUploading(to: options.client())
+        }
         let workspace = resolved.workspaceRoots[0]
         let paths = try sarifPaths(workspace: workspace)
         return try await EmbeddedNode.run(embedded, workspaceRoots: resolved.workspaceRoots) { url, keyFile in
