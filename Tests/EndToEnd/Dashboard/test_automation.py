@@ -86,6 +86,21 @@ def test_a_rule_is_checked_tried_and_deleted(page, cluster):
     expect(page.get_by_text("No rules.")).to_be_visible()
 
 
+def test_a_rule_shows_that_its_delivery_has_not_arrived(page, cluster, workflow):
+    cluster.api("POST", "/integrations", {"name": "alerts", "platform": "n8n", "config": {"base_url": workflow[0]}})
+    action = {"integration": "alerts", "action": "trigger_webhook", "parameters": {"path": "p", "payload": {}}}
+    trigger = {"source": "tasks", "events": ["task.completed"], "filter": {"task.title": "Alerting"}}
+    cluster.api("POST", "/rules", {"name": "alert", "action": action, **trigger})
+    cluster.submit("Alerting")
+    log_in(page, "/ui/rules", "admin")
+    expect(page.get_by_role("row", name="alert")).to_contain_text("uncertain")
+    (delivery,) = cluster.api("GET", "/deliveries?status=uncertain")["deliveries"]
+    cluster.api("POST", f"/deliveries/{delivery['delivery_id']}/redeliver")
+    expect(page.get_by_role("row", name="alert")).to_contain_text("delivered")
+    cluster.api("DELETE", "/rules/alert")
+    cluster.api("DELETE", "/integrations/alerts")
+
+
 def test_saving_a_rule_in_its_form_changes_nothing(page, cluster):
     parameters = {"code": "x = 1\ny = 2\n", "language": "python"}
     fields = {

@@ -121,6 +121,22 @@ def test_search_counts_and_bulk_actions(page, cluster):
     expect(page.get_by_role("heading", level=1)).to_have_text("Batch 0")
 
 
+def test_the_list_has_a_time_filter_and_keeps_its_scroll_position(page, cluster):
+    tasks = [cluster.submit(f"Scrolled {number}", auto_execute=False) for number in range(30)]
+    log_in(page, "/ui/tasks?q=scrolled&created_after=2999-01-01T00:00:00Z", "analyst")
+    expect(page.get_by_text("No task matches.")).to_be_visible()
+    page.get_by_label("Time").select_option("The last hour")
+    expect(page.locator("tbody tr")).to_have_count(len(tasks))
+    oldest = page.get_by_role("link", name="Scrolled 0", exact=True)
+    expect(oldest).not_to_be_in_viewport()
+    oldest.click()
+    expect(page.get_by_role("heading", level=1)).to_have_text("Scrolled 0")
+    page.go_back()
+    expect(oldest).to_be_in_viewport()
+    for task in tasks:
+        cluster.api("POST", f"/tasks/{task}/cancel")
+
+
 def test_charts_are_drawn_and_artifacts_download(page, cluster):
     data = "size,colour\n" + "".join(f"{number},{'red' if number % 3 else 'blue'}\n" for number in range(30))
     task = cluster.submit("Charts", task_type="data_analysis", parameters={"data": data})

@@ -13,6 +13,10 @@ import Testing
 struct ErrorGroupRouteTests {
     private func fail(_ id: String, _ message: String, by creator: String = "operator", in cluster: TestCluster) {
         cluster.submit(id, by: creator)
+        finishAsFailed(id, message, in: cluster)
+    }
+
+    private func finishAsFailed(_ id: String, _ message: String, in cluster: TestCluster) {
         var command = TaskFinished()
         command.taskID = id
         command.epoch = TaskKey(tenant: "default", id: id).flatMap { cluster.state.task($0) }?.record.epoch ?? 0
@@ -46,6 +50,23 @@ struct ErrorGroupRouteTests {
             #expect(try await taskIDs("error_group=\(id)", on: node) == ["task_3", "task_1"])
             #expect(try await taskIDs("error=keyerror", on: node) == ["task_2"])
             #expect(try await taskIDs("failed_before=2001-01-01T00:00:00Z", on: node).isEmpty)
+        }
+    }
+
+    @Test("failed tasks can be sorted by when they failed")
+    func sortedByFailure() async throws {
+        try await TestNode.run { node async throws in
+            node.cluster.submit("task_1")
+            fail("task_2", "first", in: node.cluster)
+            fail("task_3", "second", in: node.cluster)
+            finishAsFailed("task_1", "third", in: node.cluster)
+
+            let query = "status=failed&sort=-failed_at"
+            #expect(try await taskIDs(query, on: node) == ["task_1", "task_3", "task_2"])
+            let cursor = try #require(
+                try await node.get("/api/v1/tasks?\(query)&limit=2").json["next_cursor"]?.stringValue)
+            #expect(try await taskIDs("\(query)&cursor=\(cursor)", on: node) == ["task_2"])
+            #expect(try await node.get("/api/v1/tasks?sort=-failed_at").fields == ["sort"])
         }
     }
 

@@ -10,9 +10,12 @@ import TestSupport
 @Suite("Lists of tasks")
 struct ListTests {
     /// What a list over everything must be: those of `tasks` that match, in the order of lists.
-    private func expected(_ filter: TaskFilter, from tasks: [TaskView]) -> [TaskView] {
+    private func expected(
+        _ filter: TaskFilter, order: TaskListQuery.Order = .created, from tasks: [TaskView]
+    ) -> [TaskView] {
         func place(_ task: TaskView) -> TaskListCursor {
-            TaskListCursor(createdAt: WallTime(stored: task.record.createdWall), taskID: task.key.id)
+            let wall = order == .failed ? task.record.completedWall : task.record.createdWall
+            return TaskListCursor(time: WallTime(stored: wall), taskID: task.key.id)
         }
         return tasks.filter(filter.matches).sorted { place($0).precedes(place($1)) }
     }
@@ -66,17 +69,20 @@ struct ListTests {
             let chosen = try await merged(live, log, in: database)
             let newer = chosen.filter { $0.revision > live.state.task($0.key)?.revision ?? .zero }
             #expect(!newer.isEmpty, "a run in which nothing has moved shows nothing: seed \(seed)")
-            for _ in 0..<12 {
-                let filter = tasks.filter(for: live)
-                let all = try await database.queries.list(TaskListQuery(filter, limit: 1_000), over: live.state)
+            var failures = TaskFilter(tenant: "default")
+            failures.status = .failed
+            for filter in (0..<12).map({ _ in tasks.filter(for: live) }) + [failures] {
+                var query = TaskListQuery(filter, limit: 1_000)
+                query.order = filter == failures ? .failed : .created
+                let all = try await database.queries.list(query, over: live.state)
                 #expect(all.next == nil)
                 #expect(UInt64(all.tasks.count) == all.total)
-                let wanted = expected(filter, from: chosen)
+                let wanted = expected(filter, order: query.order, from: chosen)
                 #expect(all.tasks.map(\.key.id) == wanted.map(\.key.id), "seed \(seed), \(filter)")
                 #expect(all.tasks.map(\.revision) == wanted.map(\.revision), "seed \(seed), \(filter)")
                 let limit = 1 + tasks.random.below(7)
                 var byCursor: [StoredTask] = []
-                var query = TaskListQuery(filter, limit: limit)
+                query.limit = limit
                 while true {
                     let page = try await database.queries.list(query, over: live.state)
                     #expect(page.total == all.total)
@@ -86,8 +92,8 @@ struct ListTests {
                 }
                 #expect(byCursor == all.tasks, "seed \(seed), \(filter)")
                 let offset = tasks.random.below(all.tasks.count + 3)
-                let page = try await database.queries.list(
-                    TaskListQuery(filter, limit: limit, start: .offset(offset)), over: live.state)
+                query.start = .offset(offset)
+                let page = try await database.queries.list(query, over: live.state)
                 #expect(page.tasks == Array(all.tasks.dropFirst(offset).prefix(limit)), "seed \(seed), \(filter)")
                 #expect((page.next != nil) == (offset + limit < all.tasks.count))
             }
@@ -126,7 +132,7 @@ struct ListTests {
             let cut = try await page(7_999)
             #expect(cut.tasks.count == 3)
             #expect(cut.total == 4)
-            #expect(cut.next == TaskListCursor(createdAt: cut.tasks[2].createdAt, taskID: "t1"))
+            #expect(cut.next == TaskListCursor(time: cut.tasks[2].createdAt, taskID: "t1"))
             #expect(try await page(1).tasks.count == 1)
             let summary = try await page(1, .summary)
             #expect(summary.tasks.count == 4)

@@ -49,7 +49,7 @@ struct PlanTests {
                     }, "tasks_created_at"
                 ),
             ]
-            let cursor = TaskListCursor(createdAt: middle, taskID: "t5")
+            let cursor = TaskListCursor(time: middle, taskID: "t5")
             for covered in [[], ["t1", "t2"]] {
                 for (filter, index) in cases {
                     // The total reads what matches, so it has to find it by the filter.

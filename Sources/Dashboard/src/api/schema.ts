@@ -2617,7 +2617,7 @@ export interface Operations {
         "error_group"?: string;
         "failed_after"?: string;
         "failed_before"?: string;
-        "sort"?: "-created_at";
+        "sort"?: "-created_at" | "-failed_at";
         "detail"?: "full" | "summary";
         "counts"?: boolean;
         "limit"?: number;

@@ -19,17 +19,10 @@ type Figures = Schemas["TaskFigures"];
 
 const shownFailures = 5;
 
-/** The list is sorted by creation, so a second read finds the older tasks that have failed since. */
-async function recentFailures(): Promise<Schemas["TaskList"]> {
-  const query = { status: "failed", detail: "summary" } as const;
-  const newest = await read("GET /api/v1/tasks", { query: { ...query, counts: true, limit: shownFailures } });
-  const failed_after = newest.tasks.map((task) => task.completed_at ?? "").sort()[0];
-  const { tasks } =
-    newest.next_cursor && failed_after
-      ? await read("GET /api/v1/tasks", { query: { ...query, failed_after, limit: 100 } })
-      : newest;
-  tasks.sort((left, right) => (right.completed_at ?? "").localeCompare(left.completed_at ?? ""));
-  return { ...newest, tasks: tasks.slice(0, shownFailures) };
+function recentFailures(): Promise<Schemas["TaskList"]> {
+  return read("GET /api/v1/tasks", {
+    query: { status: "failed", sort: "-failed_at", detail: "summary", counts: true, limit: shownFailures },
+  });
 }
 
 export function Overview(): ReactElement {

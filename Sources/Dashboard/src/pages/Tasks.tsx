@@ -26,6 +26,7 @@ const statuses: Array<Task["status"]> = [
 /** The page's query parameters have the API's names. */
 const controlNames = ["q", "status", "task_type", "created_by", "error", "created_after"];
 const timeNames = ["created_after", "created_before", "failed_after", "failed_before"];
+const failureNames = ["error", "error_group", "failed_after", "failed_before"];
 const filterNames = [...controlNames, ...timeNames, "agent", "priority", "error_group"];
 const ages = { "The last hour": 1, "The last 24 hours": 24, "The last 7 days": 7 * 24, "The last 30 days": 30 * 24 };
 
@@ -35,9 +36,12 @@ export function Tasks(): ReactElement {
   const filters = Object.fromEntries([...query].filter(([name]) => filterNames.includes(name)));
   const cursor = query.get("cursor") ?? undefined;
   const key = JSON.stringify([filters, cursor]);
+  const listsFailures = filters.status ? filters.status === "failed" : failureNames.some((name) => filters[name]);
+  const sort = listsFailures ? "-failed_at" : "-created_at";
   const list = useResource(
     key,
-    () => read("GET /api/v1/tasks", { query: { ...filters, cursor, detail: "summary", counts: true, limit: 50 } }),
+    () =>
+      read("GET /api/v1/tasks", { query: { ...filters, cursor, sort, detail: "summary", counts: true, limit: 50 } }),
     // No event announces a deletion.
     { channel: "tasks", pollSeconds: 10 },
   );
@@ -49,7 +53,6 @@ export function Tasks(): ReactElement {
     </Link>
   );
   const [bulk, setBulk] = useState<Bulk>();
-  const listsFailures = filters.status ? filters.status === "failed" : !!(filters.error || filters.error_group);
   const failed = listsFailures ? (list.data?.total ?? 0) : 0;
   const actions = (
     <>
@@ -93,6 +96,7 @@ export function Tasks(): ReactElement {
             <TaskTable
               key={key}
               tasks={tasks}
+              listsFailures={listsFailures}
               empty={
                 isFiltered ? (
                   <>
@@ -161,7 +165,13 @@ function Filters({ filters }: { filters: Record<string, string> }): ReactElement
   );
 }
 
-function TaskTable({ tasks: latest, empty }: { tasks: Task[]; empty: ReactElement | string }): ReactElement {
+interface TaskTableProps {
+  tasks: Task[];
+  listsFailures: boolean;
+  empty: ReactElement | string;
+}
+
+function TaskTable({ tasks: latest, listsFailures, empty }: TaskTableProps): ReactElement {
   const mayFor = useTaskPermission();
   const [selection, setSelection] = useState<{ ids: string[]; rows: Task[] }>();
   // While tasks are selected the rows keep their places, so that a click cannot hit a row that has just moved there.
@@ -234,7 +244,9 @@ function TaskTable({ tasks: latest, empty }: { tasks: Task[]; empty: ReactElemen
           { header: "By", cell: (task) => task.created_by },
           { header: "Duration", kind: "number", cell: (task) => duration(task.duration_seconds) },
           { header: "Cost", kind: "number", cell: (task) => dollars(task.execution_metadata.cost_usd || null) },
-          { header: "Created", kind: "number", cell: (task) => <Time value={task.created_at} /> },
+          listsFailures
+            ? { header: "Failed", kind: "number", cell: (task) => <Time value={task.completed_at} /> }
+            : { header: "Created", kind: "number", cell: (task) => <Time value={task.created_at} /> },
         ]}
       />
       {selection && <BulkActions tasks={selected} onDone={() => select([])} />}

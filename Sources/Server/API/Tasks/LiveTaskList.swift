@@ -33,24 +33,21 @@ enum LiveTaskList {
         anyStatus.status = nil
         _ = state.tasks(tenant: query.filter.tenant, limit: 1) { task in
             if query.countsStatuses, anyStatus.matches(task) { statusCounts[task.status.name, default: 0] += 1 }
-            if query.filter.matches(task) {
-                places.append(
-                    TaskListCursor(createdAt: WallTime(unsigned: task.record.createdWall), taskID: task.key.id))
-            }
+            if query.filter.matches(task) { places.append(query.order.place(of: task)) }
             // Never taken, or the state would end its pass.
             return false
         }
-        places.sort(by: precedes)
+        places.sort { $0.precedes($1) }
         let rest: ArraySlice<TaskListCursor>
         switch query.start {
         case .offset(let offset): rest = places.dropFirst(offset)
-        case .after(let cursor): rest = places.drop { !precedes(cursor, $0) }
+        case .after(let cursor): rest = places.drop { !cursor.precedes($0) }
         }
         var page = TaskListing(tasks: [], total: UInt64(places.count), next: nil, statusCounts: statusCounts)
         var bytes = 0
         for place in rest {
             guard page.tasks.count < query.limit, bytes < byteLimit else {
-                page.next = page.tasks.last.map { TaskListCursor(createdAt: $0.createdAt, taskID: $0.key.id) }
+                page.next = rest.prefix(page.tasks.count).last
                 break
             }
             guard let key = TaskKey(tenant: query.filter.tenant, id: place.taskID), let view = state.task(key)
@@ -60,12 +57,6 @@ enum LiveTaskList {
             page.tasks.append(task)
         }
         return page
-    }
-
-    /// By creation time descending, then by id.
-    private static func precedes(_ left: TaskListCursor, _ right: TaskListCursor) -> Bool {
-        left.createdAt != right.createdAt
-            ? left.createdAt > right.createdAt : left.taskID.utf8.lexicographicallyPrecedes(right.taskID.utf8)
     }
 }
 

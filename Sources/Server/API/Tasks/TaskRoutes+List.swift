@@ -17,7 +17,9 @@ extension TaskRoutes {
         "status", "The task's status.", Schemas.word(TaskStatus.allCases.map(\.name)))
 
     private static let formatParameters: [QueryParameter] = [
-        .init("sort", "Sort order. Only one is supported.", ["type": "string", "enum": ["-created_at"]]),
+        .init(
+            "sort", "Newest first. `-failed_at` needs `status=failed` or a filter on failures.",
+            ["type": "string", "enum": ["-created_at", "-failed_at"], "default": "-created_at"]),
         .init(
             "detail", "`summary` leaves `parameters`, `agent_results`, `result` and `output` empty.",
             ["type": "string", "enum": ["full", "summary"], "default": "full"]),
@@ -129,7 +131,11 @@ extension TaskListQuery {
             reader.read("limit", "must be a whole number from 1 to \(limits.pageMaximum)") { text in
                 Int(digits: text).flatMap { range.contains($0) ? $0 : nil }
             } ?? limit
-        _ = reader.read("sort", "must be -created_at") { $0 == "-created_at" ? true : nil }
+        let orders: [String: Order] = ["-created_at": .created, "-failed_at": .failed]
+        order = reader.read("sort", "must be -created_at or -failed_at") { orders[$0] } ?? order
+        if order == .failed, !filter.matchesOnlyFailures {
+            reader.problems.append(FieldProblem("sort", "-failed_at needs status=failed or a filter on failures"))
+        }
         detail =
             reader.read("detail", "must be full or summary") { ["full": .full, "summary": .summary][$0] } ?? detail
         countsStatuses = reader.read("counts", "must be true or false") { Bool($0) } ?? false

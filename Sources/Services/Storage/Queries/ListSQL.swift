@@ -53,20 +53,23 @@ enum ListSQL {
     ) -> PostgresStatement {
         var sql = BoundSQL()
         var conditions = query.filter.conditions(&sql, usesWordIndex: !areMany)
+        let column = query.order.column
         // An order that no index has.
-        let order = query.filter.text == nil || areMany ? "t.created_at" : "t.created_at + interval '0'"
+        let order = query.filter.text == nil || areMany ? column : "\(column) + interval '0'"
+        // The index on `completed_at` is partial.
+        if query.order == .failed { conditions += " AND \(column) IS NOT NULL" }
         if case .after(let cursor) = query.start {
-            let time = sql.bind(.timestamptz(cursor.createdAt.clamped))
+            let time = sql.bind(.timestamptz(cursor.time.clamped))
             let id = sql.bind(.text(cursor.taskID.storable))
             // The first half is what an index can begin at; a row comparison cannot mix directions.
-            conditions += " AND t.created_at <= \(time) AND (t.created_at < \(time) OR t.task_id > \(id))"
+            conditions += " AND \(column) <= \(time) AND (\(column) < \(time) OR t.task_id > \(id))"
         }
         conditions += exclusion(of: covered, &sql)
         let count = sql.bind(.int8(Int64(window.count)))
         let skipped = sql.bind(.int8(Int64(window.skipped)))
         return PostgresStatement(
             """
-            SELECT t.task_id, t.created_at, t.content_bytes FROM tasks t WHERE \(conditions)
+            SELECT t.task_id, \(column) AS sorted_at, t.content_bytes FROM tasks t WHERE \(conditions)
             ORDER BY \(order) DESC, t.task_id LIMIT \(count) OFFSET \(skipped)
             """,
             sql.values)

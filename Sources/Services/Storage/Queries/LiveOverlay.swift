@@ -14,7 +14,9 @@ struct LiveOverlay {
     private(set) var matches: [Match] = []
 
     /// - Throws: `tooFarBehind`.
-    init(_ filter: TaskFilter, of state: ClusterState, limits: StorageLimits) throws(StorageError) {
+    init(
+        _ filter: TaskFilter, order: TaskListQuery.Order = .created, of state: ClusterState, limits: StorageLimits
+    ) throws(StorageError) {
         let waiting = state.outboxCount
         guard waiting <= limits.mergedTasks else { throw .tooFarBehind(tasks: waiting) }
         for item in state.outbox(limit: waiting, byteLimit: .max) {
@@ -23,8 +25,7 @@ struct LiveOverlay {
             // A deletion has no task, and only hides the row.
             revisions[item.key.id] = item.revision.stored
             guard let view = state.task(item.key), filter.matches(view) else { continue }
-            let place = TaskListCursor(createdAt: WallTime(stored: view.record.createdWall), taskID: item.key.id)
-            matches.append(Match(place: place, view: view))
+            matches.append(Match(place: order.place(of: view), view: view))
         }
         matches.sort { $0.place.precedes($1.place) }
     }

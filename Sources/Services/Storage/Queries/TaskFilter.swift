@@ -33,6 +33,8 @@ public struct TaskFilter: Sendable, Equatable {
         self.tenant = tenant
     }
 
+    public var matchesOnlyFailures: Bool { status == .failed || !failure.isEmpty }
+
     /// Whether a task of the live state is wanted.
     public func matches(_ task: TaskView) -> Bool {
         let created = WallTime(stored: task.record.createdWall)

@@ -1,6 +1,7 @@
+public import ClusterState
 public import Telemetry
 
-/// One page of the tasks that match, newest first: by creation time descending, then by id ascending as bytes.
+/// One page of the tasks that match, newest first: by the time of `order` descending, then by id ascending as bytes.
 public struct TaskListQuery: Sendable, Equatable {
     public enum Start: Sendable, Equatable {
         case offset(Int)
@@ -14,7 +15,30 @@ public struct TaskListQuery: Sendable, Equatable {
         case full
     }
 
+    public enum Order: Sendable, Equatable, CaseIterable {
+        case created
+        /// Only for a filter that matches nothing but failed tasks.
+        case failed
+
+        public func place(of task: TaskView) -> TaskListCursor {
+            let wall =
+                switch self {
+                case .created: task.record.createdWall
+                case .failed: task.record.completedWall
+                }
+            return TaskListCursor(time: WallTime(stored: wall), taskID: task.key.id)
+        }
+
+        var column: String {
+            switch self {
+            case .created: "t.created_at"
+            case .failed: "t.completed_at"
+            }
+        }
+    }
+
     public var filter: TaskFilter
+    public var order: Order = .created
     /// 1 to 1,000.
     public var limit: Int
     public var start: Start
@@ -31,26 +55,26 @@ public struct TaskListQuery: Sendable, Equatable {
 
     func check(_ limits: StorageLimits) throws(StorageError) {
         guard (1...limits.pageTasks).contains(limit) else { throw .invalidQuery(field: "limit") }
+        guard order == .created || filter.matchesOnlyFailures else { throw .invalidQuery(field: "sort") }
         if case .offset(let offset) = start, !(0...limits.offset).contains(offset) {
             throw .invalidQuery(field: "offset")
         }
     }
 }
 
-/// A place in a list: the creation time and id of the last task before it.
+/// A place in a list: the time and id of the last task before it.
 public struct TaskListCursor: Hashable, Sendable {
-    public var createdAt: WallTime
+    public var time: WallTime
     public var taskID: String
 
-    public init(createdAt: WallTime, taskID: String) {
-        self.createdAt = createdAt
+    public init(time: WallTime, taskID: String) {
+        self.time = time
         self.taskID = taskID
     }
 
     /// The order of lists.
-    func precedes(_ other: TaskListCursor) -> Bool {
-        createdAt != other.createdAt
-            ? createdAt > other.createdAt : taskID.utf8.lexicographicallyPrecedes(other.taskID.utf8)
+    public func precedes(_ other: TaskListCursor) -> Bool {
+        time != other.time ? time > other.time : taskID.utf8.lexicographicallyPrecedes(other.taskID.utf8)
     }
 }
 

@@ -55,7 +55,7 @@ public struct TaskQueries: Sendable {
     public func list(_ query: TaskListQuery, over live: ClusterState) async throws(StorageError) -> TaskList {
         try query.check(limits)
         guard let cluster = ClusterIdentity(live) else { return TaskList(tasks: [], total: 0, next: nil) }
-        let overlay = try LiveOverlay(query.filter, of: live, limits: limits)
+        let overlay = try LiveOverlay(query.filter, order: query.order, of: live, limits: limits)
         return try await Snapshot.read(
             pool, of: cluster, through: live.projectedThrough, scans: true, timeout: limits.readDeadline
         ) {
@@ -154,7 +154,7 @@ public struct TaskQueries: Sendable {
         let window = ListPage.window(query, live: overlay.matches.count)
         let statement = ListSQL.places(query, without: overlay.ids, window: window, areMany: count > limits.sortedTasks)
         return try await connection.rows([statement], "tasks_list")[0].decoded { (row) throws(PostgresError) in
-            let place = TaskListCursor(createdAt: try row.time("created_at"), taskID: try row.decode("task_id"))
+            let place = TaskListCursor(time: try row.time("sorted_at"), taskID: try row.decode("task_id"))
             return ListPage.Row(place: place, bytes: try row.decode("content_bytes"))
         }
     }
