@@ -72,10 +72,10 @@ backend nodes
   http-request del-header Forwarded
   errorfile 504 "$data/silence.http"
   http-response set-status 503 if { status 504 }
-  http-request set-timeout server 6s if !{ req.hdr(Prefer) -m found } !{ path_end /execute } !{ path_beg /v1/ } !{ req.hdr(Upgrade) -m found }
+  http-request set-timeout server 6s if !{ req.hdr(Prefer) -i -m sub wait } !{ path_end /execute } !{ path_beg /v1/ } !{ req.hdr(Upgrade) -m found }
   acl one_task path_reg ^/api/v1/tasks/[^/]+$
   acl task_write path_reg ^/api/v1/tasks(/[^/]+/cancel)?$
-  acl waits req.hdr(Prefer) -m found
+  acl waits req.hdr(Prefer) -i -m sub wait
   http-request set-timeout server 3s if METH_GET one_task !waits or METH_POST task_write { req.hdr(Idempotency-Key) -m found } !waits
   stick-table type integer size 1 store conn_cur
   http-request track-sc0 int(1) if METH_POST { path /api/v1/tasks } !waits
