@@ -1,4 +1,4 @@
-# "Rotate certificates" and "Change the nodes' key" of docs/certificates.md. Each node shows clients the certificate that it shows its peers.
+# "Rotate certificates" and "Change the operator key" of docs/certificates.md. Each node shows clients the certificate that it shows its peers.
 
 # usage: handshake PORT FOLDER_OF_THE_CALLER'S_CERTIFICATE [ARGUMENT...]
 handshake() {

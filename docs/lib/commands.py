@@ -89,5 +89,5 @@ def _description(argument: dict[str, Any]) -> str:
     if values := argument.get("allValues"):
         parts.append(f"Values: {', '.join(values)}.")
     if default := argument.get("defaultValue"):
-        parts.append(f"Default: {default}.")
+        parts.append("Default: the current directory." if default == "." else f"Default: {default}.")
     return " ".join(" ".join(parts).split())
