@@ -140,7 +140,7 @@ class Context(Opaque):
         self._attempt.stream.emit(value)
 
     def emitter(self) -> Callable[[object], None]:
-        """Returns an `emit` for a callback that a library runs elsewhere. Its items belong to the calling checkpoint."""
+        """Returns an `emit` for a callback that runs elsewhere. Its items belong to the calling checkpoint."""
         owner = self._attempt.stream.caller()
         branch = Branch(owner.level, owner, UNKNOWN, UNKNOWN)
 
