@@ -161,8 +161,16 @@ struct ProposalTests {
 
     @Test("the leader's refusal of too much uncommitted reaches a follower's client, and nothing of it acts")
     func overloadedLeader() async throws {
-        // One is always let in; what comes together with it is too much.
-        try await TestCluster.run(3, configure: { $0.raft.maximumUncommittedBytes = 1 }) { cluster in
+        // One is always let in; what comes together with it is too much. A proposal that was sent twice stays held
+        // after a refusal, so neither a pause nor an election may send these again.
+        try await TestCluster.run(
+            3,
+            configure: {
+                $0.raft.maximumUncommittedBytes = 1
+                $0.raft.electionMilliseconds = 4000
+                $0.limits.resubmitAfterMilliseconds = 120_000
+            }
+        ) { cluster in
             let followers = try await cluster.followers()
             let leader = try await cluster.leader()
             let server = try cluster.server(followers[0])

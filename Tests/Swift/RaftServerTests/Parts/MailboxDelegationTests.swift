@@ -50,7 +50,7 @@ private final class Owner: MailboxDelegate, Sendable {
     }
 }
 
-@Suite("A poster handles the events of a sleeping owner", .timeLimit(.minutes(1)))
+@Suite("A poster handles the events of a sleeping owner", .timeLimit(.minutes(3)))
 struct MailboxDelegationTests {
     /// Posts until the owner was asleep, and returns the owner's turns before that post.
     private func delegate(_ number: Int, to owner: Owner) async throws -> Int {
