@@ -9,12 +9,18 @@ import sys
 import tempfile
 import time
 from pathlib import Path
+from typing import Literal
 
 from harness import PROJECT, Cluster, free_port_range, running_cluster
 from harness.browser import DESKTOP, PHONE, chromium, log_in, wait_until_loaded
 
+Theme = Literal["light", "dark"]
+THEMES: list[Theme] = ["light", "dark"]
 # The pictures in the manual, and their themes.
-MANUAL: dict[str, str] = {"task": "light", "journal": "light", "tasks": "light", "inbox": "light", "system": "dark"}
+MANUAL: dict[str, Theme] = {"task": "light", "journal": "light", "tasks": "light", "inbox": "light", "system": "dark"}
+
+# The buttons that open a dialog, by the name of its picture.
+DIALOGS: dict[str, str] = {"schedule-form": "Edit nightly-scan", "rule-form": "Edit review-failures"}
 
 TASKS: list[tuple[str, str, str]] = [
     ("Review the write-ahead log", "code_analysis", "Sources/Consensus/WriteAheadLog"),
@@ -69,6 +75,14 @@ def fail_invoice(cluster: Cluster) -> str:
     return task
 
 
+def add_automation(cluster: Cluster) -> None:
+    scan = {"title": "Nightly scan", "task_type": "security_scan", "target": "cluster"}
+    cluster.api("POST", "/schedules", {"name": "nightly-scan", "cron": "0 2 * * *", "task": scan})
+    review = {"title": "Review after {{task.title}}", "task_type": "code_analysis", "target": "cluster"}
+    trigger = {"source": "tasks", "events": ["task.failed"], "filter": {"task.type": "deployment"}}
+    cluster.api("POST", "/rules", {"name": "review-failures", "task": review, **trigger})
+
+
 def populate(cluster: Cluster) -> dict[str, str]:
     """Returns the pages to show, by name."""
     for name, role in ("ci-pipeline", "user"), ("release-manager", "manager"), ("on-call", "cluster_admin"):
@@ -89,6 +103,7 @@ def populate(cluster: Cluster) -> dict[str, str]:
     cluster.wait_for(awaiting, {"waiting_approval"})
     cluster.submit("Write the release notes", token, task_type="documentation", depends_on=[awaiting])
     invoice = fail_invoice(cluster)
+    add_automation(cluster)
 
     task, node = cluster.start_on_leader("Release review", **release_review(requires_approval=False))
     time.sleep(1)
@@ -114,7 +129,9 @@ def populate(cluster: Cluster) -> dict[str, str]:
         "mcp": "mcp",
         "providers": "providers",
         "usage": "usage",
-        "models": "models",
+        **{name: name for name in ("inputs", "schedules", "integrations", "rules", "predictions", "graph")},
+        "schedule-form": "schedules",
+        "rule-form": "rules",
         **{f"access-{tab}": f"access?tab={tab}" for tab in ("users", "keys", "teams", "held", "roles", "audit")},
     }
 
@@ -123,7 +140,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("amas", type=Path)
     parser.add_argument("simulator", type=Path)
-    parser.add_argument("--all", type=Path, help="save every page at both widths to this directory")
+    parser.add_argument("--all", type=Path, help="save every page at both widths and in both themes to this directory")
     options = parser.parse_args()
     output: Path = options.all or PROJECT / "docs/images"
     with running_cluster(options.amas, options.simulator, free_port_range()) as cluster, chromium() as browser:
@@ -137,11 +154,15 @@ def main() -> None:
             log_in(page, f"{cluster.url}/ui/")
             for name, path in pages.items():
                 if options.all or name in MANUAL:
-                    page.emulate_media(color_scheme="dark" if MANUAL.get(name) == "dark" else "light")
                     page.goto(f"{cluster.url}/ui/{path}")
                     wait_until_loaded(page)
-                    is_whole = bool(options.all) or name == "journal"
-                    page.screenshot(path=output / f"{name}{suffix}.png", full_page=is_whole)
+                    if name in DIALOGS:
+                        page.get_by_role("button", name=DIALOGS[name]).click()
+                    is_whole = (bool(options.all) or name == "journal") and name not in DIALOGS
+                    for theme in THEMES if options.all else [MANUAL[name]]:
+                        page.emulate_media(color_scheme=theme)
+                        file = f"{name}{suffix}-{theme}.png" if options.all else f"{name}.png"
+                        page.screenshot(path=output / file, full_page=is_whole, animations="disabled")
     print(output)
 
 

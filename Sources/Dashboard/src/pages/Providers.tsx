@@ -81,8 +81,8 @@ export function Providers(): ReactElement {
                 note={`In the catalogue: ${others.join(", ")}. Any OpenAI-compatible server works too.`}
               >
                 <p>
-                  Add it to each node's configuration and send the node SIGHUP. For <code>amas dev</code>, set a
-                  variable such as <code>OPENAI_API_KEY</code> and add <code>--providers-from-env</code>.
+                  Add it to each node's configuration and send the node SIGHUP. For <code>amas dev</code> or{" "}
+                  <code>./cluster/up</code>, add a flag such as <code>--provider ollama:qwen3</code>.
                 </p>
                 <CodeBlock
                   label="configuration"
