@@ -16,6 +16,7 @@ CONTEXT_TOKENS = 2048
 # Only turns a hang into a failure: a busy machine generates about one token per second.
 TIMEOUT_SECONDS = 600
 GREETING = [{"role": "user", "content": "Say hello."}]
+BANNER = re.compile(r"AMAS is ready at (\S+)\n.*?API key +([^\n]+)\n", re.DOTALL)
 SOURCE = """\
 import subprocess
 
@@ -119,8 +120,7 @@ def node(directory, environment, workspace, providers):
     command = [os.environ["TEST_AMAS"], "dev", "--no-postgres", "--port", "0"]
     command += ["--data", directory / "node", "--workspace", workspace]
     settings = {"AMAS_PROVIDERS": json.dumps(providers), "AMAS_ROUTER_HEDGE_PERCENT": "0"}
-    banner = re.compile(r"AMAS is ready at (\S+)\n.*?API key +([^\n]+)\n", re.DOTALL)
-    with running_server(command, lambda: banner.search(log.read_text()), log, env=environment | settings) as ready:
+    with running_server(command, lambda: BANNER.search(log.read_text()), log, env=environment | settings) as ready:
         url, key = ready[1], Path(ready[2]).read_text().strip()
         with openai.OpenAI(
             base_url=f"{url}/v1",
@@ -215,3 +215,14 @@ def test_agent_task(node, provider, workspace, result_without_model):
     assert result["finding_counts"] == result_without_model["finding_counts"]
     assert set(result_without_model["recommendations"]) <= set(result["recommendations"])
     assert result.get("provider") == provider or result.get("model_error"), result
+
+
+def test_the_provider_flag_is_all_that_a_new_node_needs(tmp_path, environment, providers, provider):
+    url = next(entry["base_url"] for entry in providers if entry["id"] == provider)
+    command = [os.environ["TEST_AMAS"], "dev", "--no-postgres", "--port", "0", "--data", tmp_path / "node"]
+    command += ["--provider", f"{provider.replace('-', '.')}:smol@{url}"]
+    log = tmp_path / "amas.log"
+    with running_server(command, lambda: BANNER.search(log.read_text()), log, env=environment) as ready:
+        with openai.OpenAI(base_url=f"{ready[1]}/v1", api_key=Path(ready[2]).read_text().strip()) as client:
+            stream = client.chat.completions.create(model="auto", messages=GREETING, max_tokens=8, stream=True)
+            assert "".join(choice.delta.content or "" for chunk in stream for choice in chunk.choices)
