@@ -68,7 +68,8 @@ def _check_existing(transport: Transport, definition: Mapping[str, Any]) -> None
         return
     if (queue := existing.get("queue")) != definition["queue"]:
         has = f"the queue {queue}" if queue else "no queue"
-        log.warning("the agent %s has %s, so a worker of %s gets none of its steps", agent_id, has, definition["queue"])
+        remedy = f"amas agents change {agent_id} --queue {definition['queue']}"
+        log.warning("the agent %s has %s, so this worker gets none of its steps; run %s", agent_id, has, remedy)
     elif problem := _mismatch(definition, existing, OPTIONS):
         raise ValueError(problem)
 

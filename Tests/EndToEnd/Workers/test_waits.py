@@ -8,7 +8,7 @@ import time
 
 import amas
 import pytest
-from harness import eventually, unique
+from harness import eventually, execute, unique
 from support import TIMEOUT, awaited_approval, create_agent, progress
 
 DAY = 86_400
@@ -44,6 +44,8 @@ def test_a_long_delay_suspends_at_once(cluster, client, serve):
     task = client.submit(serve(lambda ctx: ctx.delay(365 * DAY), idle_seconds=DAY))
     until = datetime.datetime.fromisoformat(await_suspension(cluster, task.id, "delay")["waiting"]["until"])
     assert round((until.timestamp() - time.time()) / DAY) == 365
+    shown = execute(cluster.amas, "task", "get", task.id, env={"AMAS_URL": cluster.url, "AMAS_TOKEN": cluster.key})
+    assert "Waiting for the end of a delay." in shown
     assert statuses(client, task.id, "attempt") == statuses(client, task.id, "wait") == ["waiting"]
     assert client.cancel(task.id).status == "cancelled"
     assert statuses(client, task.id, "wait") == ["interrupted"]

@@ -34,7 +34,7 @@ final class AwaitedApprovals: Sendable {
         for line in lines { Terminal.error(line) }
     }
 
-    /// What to do for each step that awaits approval, or else which queue the task waits for.
+    /// What to do for each step that awaits approval, or else what the task waits for.
     func sentences() async -> [String] {
         let progress = await progress()
         let approvals = sentences(in: progress, besides: [])
@@ -47,7 +47,7 @@ final class AwaitedApprovals: Sendable {
     }
 
     private static func reason(in progress: JSONValue?) -> String? {
-        progress?["waiting"]?["reason"] == "worker" ? progress?["waiting"]?["message"]?.stringValue : nil
+        progress?["waiting"]?["message"]?.stringValue
     }
 
     private func sentences(in progress: JSONValue?, besides known: Set<String>) -> [String] {

@@ -31,11 +31,12 @@ struct NewCommand: ParsableCommand {
         ]).write(to: name)
         Terminal.output(
             """
-            Created \(name)/agent.py and \(name)/test_agent.py. They need the Python package amas.
+            Created \(name)/agent.py and \(name)/test_agent.py. They need the Python package amas: install its
+            wheel, or Sources/Python of the AMAS repository, with pip.
 
               cd \(name.shellQuoted)
               python -m unittest    # needs no cluster
-              python agent.py       # starts a worker for a running amas dev
+              python agent.py       # starts a worker for AMAS_URL, or else for a running amas dev
 
             Then, in another terminal: amas run \(agentID) --parameter name=Ada
             """)

@@ -36,7 +36,7 @@ struct JournalRows {
                 rows.append(entry.row(what, [labelled("value", entry.value["value"] ?? entry.value["value_preview"])]))
             case "log": rows.append(logLine(entry))
             case "resume": rows.append(resume(entry))
-            case "stream": rows.append(entry.row("stream with \(entry["count"]) items; see amas task stream"))
+            case "stream": rows.append(entry.row("stream (items: \(entry["count"])); see amas task stream"))
             case "gap": rows.append(entry.row("\(entry["count"]) entries are missing: \(entry["reason"])"))
             default: rows.append(entry.row("\(entry["kind"]) \(entry["name"]) \(entry["status"])"))
             }
