@@ -222,7 +222,9 @@ def test_the_provider_flag_is_all_that_a_new_node_needs(tmp_path, environment, p
     command = [os.environ["TEST_AMAS"], "dev", "--no-postgres", "--port", "0", "--data", tmp_path / "node"]
     command += ["--provider", f"{provider.replace('-', '.')}:smol@{url}"]
     log = tmp_path / "amas.log"
-    with running_server(command, lambda: BANNER.search(log.read_text()), log, env=environment) as ready:
-        with openai.OpenAI(base_url=f"{ready[1]}/v1", api_key=Path(ready[2]).read_text().strip()) as client:
-            stream = client.chat.completions.create(model="auto", messages=GREETING, max_tokens=8, stream=True)
-            assert "".join(choice.delta.content or "" for chunk in stream for choice in chunk.choices)
+    with (
+        running_server(command, lambda: BANNER.search(log.read_text()), log, env=environment) as ready,
+        openai.OpenAI(base_url=f"{ready[1]}/v1", api_key=Path(ready[2]).read_text().strip()) as client,
+    ):
+        stream = client.chat.completions.create(model="auto", messages=GREETING, max_tokens=8, stream=True)
+        assert "".join(choice.delta.content or "" for chunk in stream for choice in chunk.choices)
