@@ -113,6 +113,7 @@ def test_a_worker_reports_agents_that_it_cannot_serve(cluster, caplog):
     worker.agent(name)(print)
     threading.Thread(target=worker.run, daemon=True).start()
     try:
-        eventually(lambda: f"{name} has the queue {name}, so a worker of {queue}" in caplog.text, "the warning")
+        eventually(lambda: f"{name} has the queue {name}, so this worker gets none" in caplog.text, "the warning")
+        assert f"amas agents change {name} --queue {queue}" in caplog.text
     finally:
         worker.stop()
