@@ -179,7 +179,7 @@ class Store:
         with self._attempt.lease.lock:
             taken = [raised for raised in self._deferred if outer in raised.call.branch.enclosing_calls()]
             if reaction:
-                taken = [raised for raised in taken if follows(raised, reaction.branch, reaction.started)]
+                taken = [raised for raised in taken if _may_react(reaction, raised)]
             for raised in taken:
                 self._deferred.remove(raised)
             return taken
@@ -229,6 +229,13 @@ class Store:
             if call.is_inside_retry and not is_late:
                 stored = {"value": json.loads(value)} if value else content
                 self._attempt.history.checkpoints.add(Entry(call.name, call.identity, 0, stored, call))
+
+
+def _may_react(call: Call, raised: Raised) -> bool:
+    """A branch that has got the error and still runs may have caught it, and asked any other for a fallback."""
+    origin = raised.call.branch
+    may_be_caught = raised.call.has_returned and origin.level.is_open and not origin.has_failed
+    return follows(raised, call.branch, call.started) or (may_be_caught and call.started > raised.at)
 
 
 def _plain(value: object) -> bytes | None:

@@ -85,3 +85,34 @@ def test_a_sibling_that_continues_does_not_make_an_error_history(run_in_memory):
 
     task = run_in_memory(agent)
     assert (task.error, task.claims, calls) == (None, 1, [0, 1, 2, 0])
+
+
+def test_a_caught_error_is_history_once_a_sibling_runs_its_fallback(memory, run_in_memory):
+    calls = []
+
+    async def charge(method):
+        calls.append(method)
+        if calls == ["card"]:
+            raise ValueError("declined")
+
+    async def pay():
+        has_declined = asyncio.Event()
+
+        async def fall_back():
+            await has_declined.wait()
+            await amas.current().astep("bank", charge, "bank")
+
+        fallback = asyncio.create_task(fall_back())
+        try:
+            await amas.current().astep("card", charge, "card")
+        except ValueError:
+            has_declined.set()
+            await fallback
+        if amas.current().attempt == 1:
+            memory.expire(amas.current().api_key)
+
+    async def agent(ctx):
+        await ctx.astep(PAY, pay)
+
+    task = run_in_memory(agent)
+    assert (task.error, calls) == (None, ["card", "bank"])
