@@ -17,6 +17,7 @@ from ._lease import Lease
 from ._logs import LogBuffer
 from ._model_calls import ModelCalls
 from ._prefixes import PrefixCache
+from ._queues import Queues
 from ._relays import Relays
 from ._slots import Slots
 from .errors import Interrupted
@@ -45,7 +46,8 @@ class Attempt:
         self.failures: SpreadingFailures = SpreadingFailures()
         self.lines: LogBuffer = LogBuffer(lease)
         self.stream: Emitter = Emitter(self)
-        self.relays: Relays = Relays()
+        self.queues: Queues = Queues()
+        self.relays: Relays = Relays(self)
         self.top: Level = Level(self, None)
         self.activity: Activity = Activity(self.top)
         self.running: set[Call] = set()

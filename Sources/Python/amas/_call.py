@@ -3,7 +3,8 @@
 import functools
 import json
 import os
-from collections.abc import Callable, Mapping
+from collections import deque
+from collections.abc import Callable, Mapping, Sized
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, NamedTuple
 
@@ -99,6 +100,10 @@ class Call:
         self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
         if reading.is_mutable:
             self.arguments = args, kwargs
+        # The sizes of those that the function could fill. Kept as long as the arguments.
+        self.collections: list[tuple[Sized, int]] = [
+            (each, len(each)) for each in self.variables if isinstance(each, list | dict | set | deque)
+        ]
         place = _describe_site(*site)
         # The matcher counts the call, and gives it its stored name.
         self.identity: Identity = Identity(

@@ -12,8 +12,8 @@ from ._branches import UNKNOWN, Branch, Fork, is_on_event_loop, tick
 from ._call import Call
 from ._kept_parts import SEQUENTIAL, Content, KeptParts
 from ._lease import checked_json
+from ._relays import EXPECTED, expectation
 from ._sender import Outbox, Part
-from ._transport import log
 from .errors import NonRetryableError
 
 if TYPE_CHECKING:
@@ -47,6 +47,8 @@ class _Segment:
     # Those of its items that callbacks have emitted.
     callbacks: Content | None = None
     last_emitted: int = 0
+    # True once a replay is expected to emit in its place.
+    is_expected: bool = False
 
 
 class Emitter:
@@ -63,7 +65,6 @@ class Emitter:
         self._current: dict[Branch, _Segment] = {}
         # Only the next try of a checkpoint reaches a part twice in one attempt.
         self._versions: dict[str, int] = {}
-        self._has_warned: bool = False
         self.kept: KeptParts = KeptParts()
 
     @property
@@ -72,6 +73,12 @@ class Emitter:
             return False
         self._check()
         return True
+
+    def add_stored_part(self, name: str, note: str) -> None:
+        if note.startswith(EXPECTED):
+            self._attempt.relays.expect(note)
+        else:
+            self.kept.add(name, note)
 
     def caller(self) -> Branch:
         return self._attempt.known_branch() or self._attempt.suspend(NonRetryableError(_UNKNOWN_THREAD))
@@ -165,6 +172,8 @@ class Emitter:
         with self._attempt.lease.lock:
             problem = self.kept.problem(call, is_cut_short=not has_returned)
             self.kept.forget_run(call)
+            if has_returned and call.level:
+                self._attempt.relays.check_replay(call.level)
             if problem and not has_returned and self._attempt.suspension is None:
                 self.kept.distrust(call)
         if problem and has_returned:
@@ -194,6 +203,8 @@ class Emitter:
             # Any other suspension can stop a branch in the middle of its replay.
             has_replayed = suspension is None or (isinstance(suspension, dict) and "wait" in suspension)
             problem = self.kept.problem(None) if has_replayed else None
+            if has_replayed:
+                self._attempt.relays.check_replay(self._attempt.top)
             if not (outbox := self._outbox):
                 return problem
             for segment in self._segments:
@@ -279,6 +290,7 @@ class Emitter:
         previous = next((each.last_call for each in lineage if each.level is branch.level and each.last_call), None)
         part = Part(self._attempt.lease, identity, self._versions.get(identity, 0))
         is_kept, content = self.kept.open(part.name, branch)
+        self._attempt.relays.note_part(branch)
         segment = _Segment(part, branch, previous, sys.exc_info()[1] is not None, is_kept, content)
         self._current[branch] = segment
         if not is_kept:
@@ -314,7 +326,7 @@ class Emitter:
                     own = [level.call.name]
                 self._end(segment, outbox, _stored(segment.previous) + own)
             elif not self._end_if_late(segment, outbox):
-                self._warn_of_relay(segment, call)
+                self._note_overlap(segment, call, outbox)
                 remaining.append(segment)
         self._segments = remaining
         for fork in call.finished_forks:
@@ -327,21 +339,16 @@ class Emitter:
             self._end(segment, outbox, [stored.name], is_replayed=False)
         return stored is not None
 
-    def _warn_of_relay(self, segment: _Segment, call: Call) -> None:
-        """A task that polls a variable cannot be told from one that shows progress, so it is no error."""
-        branch = segment.branch
-        # A branch with calls of its own is doing other work. A distant ancestor reads a framework's events.
-        is_bystander = branch.place is None and branch not in call.branch.lineage()
-        is_relay = branch.level is call.branch.level and (is_bystander or call.branch.parent is branch)
-        has_overlapped = call.level is not None and segment.last_emitted > call.level.root.started
-        if is_relay and has_overlapped and not self._has_warned:
-            self._has_warned = True
-            log.warning(
-                "a task or thread of %s has emitted outside checkpoint %r while it ran. If those items come from the "
-                "checkpoint, a replay loses them: start the task or thread inside it.",
-                self._attempt.lease.job["task_id"],
-                call.name,
-            )
+    def _note_overlap(self, segment: _Segment, call: Call, outbox: Outbox) -> None:
+        """The items may come from the checkpoint. A replay shows that, because it then does not emit them."""
+        if not call.level or segment.last_emitted < call.level.root.started:
+            return
+        self._attempt.relays.check_overlap(segment.branch, call)
+        # A closed segment's branch has gone on to another place.
+        if not segment.is_expected and self._current.get(segment.branch) is segment:
+            segment.is_expected = True
+            note = expectation(segment.branch)
+            outbox.end(Part(self._attempt.lease, note, 0), [call.name], note)
 
     def _complete_fork(self, fork: Fork, call: Call, outbox: Outbox, is_wait: bool) -> None:
         """Records that the stream has all the items of the branches that have finished before this call."""

@@ -1,5 +1,6 @@
-"""Which data of agent frameworks is new in each run, and so says nothing about a call."""
+"""Recognises libraries, and the data of agent frameworks that is new in each run and so says nothing about a call."""
 
+import sys
 from collections.abc import Mapping
 from typing import Any
 
@@ -37,3 +38,9 @@ def is_framework_object(value: object) -> bool:
 
 def is_framework_module(name: str) -> bool:
     return name.partition(".")[0] in _PACKAGES
+
+
+def is_library_module(name: str, own_package: str) -> bool:
+    package = name.partition(".")[0]
+    is_installed = "-packages" in str(getattr(sys.modules.get(name), "__file__", ""))
+    return package not in (own_package, "amas") and (is_installed or package in sys.stdlib_module_names)

@@ -2,12 +2,12 @@
 
 import itertools
 from collections import defaultdict
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
 from ._call import Call, Identity
 from ._json import clean
-from ._kept_parts import KeptParts
 from ._lease import Lease
 from .errors import NonRetryableError
 
@@ -91,13 +91,13 @@ class History:
         self.decisions: dict[str, dict[str, Any]] = {}
         self.last_sequence: int = 0
 
-    def load(self, lease: Lease, parts: KeptParts) -> None:
+    def load(self, lease: Lease, add_part: Callable[[str, str], None]) -> None:
         fields: dict[str, object] = {}
         part_count = 0
         while True:
             page = lease.post("checkpoints", fields | {"parts_from": part_count}, "the request for the checkpoints")
             for part in page["parts"]:
-                parts.add(part["name"], part["note"])
+                add_part(part["name"], part["note"])
             part_count += len(page["parts"])
             for stored in page["checkpoints"]:
                 fields["cursor"] = stored["name"]

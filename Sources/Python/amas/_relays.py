@@ -1,176 +1,93 @@
-"""Notices code outside a checkpoint that gets data from inside it through a queue.
+"""Warns of data that leaves a checkpoint other than as its value, and that a replay would therefore lack.
 
-A replay skips the checkpoint, so such code would not emit the same items again.
+A correct agent can look the same, such as one with a cache or a task that shows progress, so none of these is an error.
 """
 
-import asyncio
-import importlib
 import logging
-import queue
-import sys
-import weakref
-from collections import Counter
-from collections.abc import Callable
-from dataclasses import dataclass, field
-from types import FrameType
-from typing import Any
+from collections import defaultdict
+from enum import Enum
+from typing import TYPE_CHECKING
 
-from ._branches import Branch, Source
+from ._branches import Branch, Inside, Level, digest
 from ._call import Call
-from ._frameworks import is_framework_module
-from ._transport import log
-from ._wrapping import wrap
 
-# The packages and modules of the frames between a caller and `Relays`.
-_PLUMBING: frozenset[str] = frozenset(
-    {"anyio", "asyncio", "concurrent", "queue", "threading", "typing", __name__, wrap.__module__}
-)
-_ANYIO_STREAMS: str = "anyio.streams.memory"
-# The key under which a branch counts the items that it has got.
-_GETS: str = "queue items"
+if TYPE_CHECKING:
+    from ._attempt import Attempt
+
+# Starts the note of the empty part that says that a branch was emitting when another one's checkpoint was stored.
+EXPECTED: str = "expected"
+# Unlike the package's own logger, it also writes to the journal.
+_log: logging.Logger = logging.getLogger("amas.replay")
 
 
-@dataclass
-class _Watched:
-    queue: "weakref.ref[object]"
-    # The starts of the checkpoints inside which it was created.
-    owners: list[int]
-    # By the ID of an item, which may be in the queue several times.
-    sources: dict[int, list[Source]] = field(default_factory=dict)
-    # By the ID of an item and the start of the checkpoint that has taken it. If that puts it back, the queue is a pool.
-    loans: Counter[tuple[int, int]] = field(default_factory=Counter)
-
-    def pop_source(self, item: object, index: int) -> Source | None:
-        if not (sources := self.sources.get(id(item))):
-            return None
-        if len(sources) == 1:
-            del self.sources[id(item)]
-        return sources.pop(index)
+class Relay(Enum):
+    COLLECTION = (
+        "a list, dictionary or set that checkpoint {name!r} shares with other code has grown while it ran. A replay "
+        "skips the checkpoint, so what it has added would be missing: return it instead."
+    )
+    UNREAD_QUEUE = (
+        "checkpoint {name!r} has left items in a queue that was created outside it. A replay skips the checkpoint, so "
+        "they would be missing: return them instead."
+    )
+    QUEUE = (
+        "code outside checkpoint {name!r} has got data from it through a queue. A replay skips the checkpoint, so the "
+        "data would be missing: return it instead."
+    )
+    THREAD = (
+        "code outside checkpoints has got data from a library's thread through a queue. A replay may not get it "
+        "again: read the queue inside a checkpoint."
+    )
+    OVERLAP = (
+        "a task or thread has emitted outside checkpoint {name!r} while it ran. If those items come from the "
+        "checkpoint, a replay loses them: start the task or thread inside it."
+    )
+    NOT_REPEATED = (
+        "a task or thread was emitting when a checkpoint beside it finished, and has not emitted again in this replay. "
+        "If its items came from that checkpoint, the stream lacks them: start the task or thread inside it."
+    )
 
 
 class Relays:
-    """Watches the queues that one attempt creates. It keeps neither them nor their items alive."""
+    def __init__(self, attempt: "Attempt") -> None:
+        self._attempt: Attempt = attempt
+        self._reported: set[Relay] = set()
+        # By level: the places at which an earlier attempt was emitting, and at which this one has not yet emitted.
+        self._expected: defaultdict[str, set[str]] = defaultdict(set)
 
-    def __init__(self) -> None:
-        self._watched: dict[int, _Watched] = {}
-        self._has_warned: bool = False
+    def warn(self, relay: Relay, checkpoint: str = "") -> None:
+        """Reports each kind once in an attempt."""
+        if relay not in self._reported:
+            self._reported.add(relay)
+            with Inside(self._attempt.top.root):
+                _log.warning("%s: %s", self._attempt.lease.job["task_id"], relay.value.format(name=checkpoint))
 
-    def watch(self, queue: object, branch: Branch) -> None:
-        """The adapters repeat a replayed checkpoint's events in their frameworks' queues."""
-        module = _calling_module()
-        key = id(queue)
-        if key not in self._watched and not is_framework_module(module) and not module.startswith("amas.adapters."):
-            owners = [call.started for call in branch.enclosing_calls()]
-            self._watched[key] = _Watched(weakref.ref(queue, lambda _: self._watched.pop(key, None)), owners)
+    def check_function(self, call: Call) -> None:
+        """Call it when a checkpoint's function has ended."""
+        if any(len(collection) > size for collection, size in call.collections):
+            self.warn(Relay.COLLECTION, call.name)
+        if self._attempt.queues.has_unread_items(call):
+            self.warn(Relay.UNREAD_QUEUE, call.name)
 
-    def note_put(self, queue: object, item: object, branch: Branch) -> None:
-        call = branch.level.call
-        watched = self._watched.get(id(queue))
-        if not call or not watched:
-            return
-        if watched.loans[loan := (id(item), call.started)]:
-            watched.loans[loan] -= 1
-            return
-        # Libraries keep their connections in queues.
-        is_data = item is not None and not hasattr(type(item), "close") and not isinstance(item, logging.LogRecord)
-        # An adapter repeats a model's callbacks in a discarded level.
-        is_repeated = getattr(getattr(call.function, "__self__", None), "repeats_callbacks", False)
-        if is_data and not is_repeated and not branch.level.is_discarded:
-            watched.sources.setdefault(id(item), []).append(Source(call.name, call.started))
+    def check_overlap(self, branch: Branch, call: Call) -> None:
+        """For a branch that has emitted outside a checkpoint while that ran."""
+        # A branch with calls of its own is doing other work. A distant ancestor reads a framework's events.
+        is_bystander = branch.place is None and branch not in call.branch.lineage()
+        if branch.level is call.branch.level and (is_bystander or call.branch.parent is branch):
+            self.warn(Relay.OVERLAP, call.name)
 
-    def undo_put(self, queue: object, item: object) -> None:
-        if watched := self._watched.get(id(queue)):
-            watched.pop_source(item, -1)
+    def note_part(self, branch: Branch) -> None:
+        if self._expected:
+            self._expected[digest(branch.level.prefix)].discard(expectation(branch))
 
-    def note_get(self, queue: object, item: object, branch: Branch) -> None:
-        if not (watched := self._watched.get(id(queue))):
-            return
-        source = watched.pop_source(item, 0)
-        if not source:
-            if branch.level.call:
-                watched.loans[id(item), branch.level.call.started] += 1
-        elif all(call.started != source.started for call in branch.enclosing_calls()):
-            branch.fed_by = source
-            if branch.parent and _calling_module() == "amas._tracking":
-                # The branch is only this call, as in `asyncio.wait_for(queue.get())`.
-                branch.parent.fed_by = source
+    def expect(self, note: str) -> None:
+        self._expected[note.split(" ")[1]].add(note)
 
-    def warn_of_unread_items(self, call: Call) -> None:
-        """Call it before a checkpoint is stored. Their reader may only log them, so they are no error."""
-        if self._has_warned:
-            return
-        outer = (watched for watched in list(self._watched.values()) if call.started not in watched.owners)
-        unread = (source for watched in outer for sources in list(watched.sources.values()) for source in sources)
-        if any(source.started == call.started for source in unread):
-            self._has_warned = True
-            log.warning(
-                "checkpoint %r of %s has left items in a queue that was created outside it. A replay skips the "
-                "checkpoint, so they would be missing: return them instead.",
-                call.name,
-                call.branch.level.attempt.lease.job["task_id"],
-            )
+    def check_replay(self, level: Level) -> None:
+        """Call it once the level has passed all that it replays."""
+        if self._expected and self._expected.pop(digest(level.prefix), None):
+            self.warn(Relay.NOT_REPEATED)
 
 
-def track_queues() -> None:
-    for owner, put, get in (asyncio.Queue, "put_nowait", "get_nowait"), (queue.Queue, "put", "get"):
-        wrap(owner, "__init__", _create)
-        wrap(owner, put, _put)
-        wrap(owner, get, _get)
-    try:
-        streams = importlib.import_module(_ANYIO_STREAMS)
-    except ImportError:
-        return
-    wrap(streams.MemoryObjectSendStream, "__init__", _create)
-    wrap(streams.MemoryObjectSendStream, "send_nowait", _put)
-    wrap(streams.MemoryObjectReceiveStream, "receive_nowait", _get)
-    wrap(streams.MemoryObjectReceiveStream, "receive", _receive)
-
-
-def _create(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> None:
-    original(channel, *args, **kwargs)
-    branch.level.attempt.relays.watch(_queue_of(channel), branch)
-
-
-def _put(original: Callable[..., Any], branch: Branch, channel: object, /, item: object, *args: Any, **kw: Any) -> Any:
-    relays = branch.level.attempt.relays
-    # Before the put, because another thread may get the item at once.
-    relays.note_put(_queue_of(channel), item, branch)
-    try:
-        return original(channel, item, *args, **kw)
-    except (queue.Full, asyncio.QueueFull):
-        # After AnyIO's `WouldBlock`, the item waits for its receiver without another put.
-        relays.undo_put(channel, item)
-        raise
-
-
-def _get(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> Any:
-    item = original(channel, *args, **kwargs)
-    branch.count(_GETS)
-    branch.level.attempt.relays.note_get(_queue_of(channel), item, branch)
-    return item
-
-
-async def _receive(original: Callable[..., Any], branch: Branch, channel: Any, /) -> Any:
-    """If the stream has an item, the original calls `receive_nowait`. Otherwise the sender hands it over directly."""
-    relays = branch.level.attempt.relays
-    last_get = branch.counts.get(_GETS)
-    item = await original(channel)
-    if branch.counts.get(_GETS) == last_get:
-        relays.note_get(_queue_of(channel), item, branch)
-    return item
-
-
-def _queue_of(channel: object) -> object:
-    """The two ends of an AnyIO stream share their state."""
-    return getattr(channel, "_state", channel) if type(channel).__module__ == _ANYIO_STREAMS else channel
-
-
-def _calling_module() -> str:
-    """The module that has called the queue's method."""
-    frame: FrameType | None = sys._getframe()
-    while frame:
-        module = str(frame.f_globals.get("__name__", ""))
-        if module not in _PLUMBING and module.partition(".")[0] not in _PLUMBING:
-            return module
-        frame = frame.f_back
-    return ""
+def expectation(branch: Branch) -> str:
+    """The note for the place at which a branch emits. It leaves out the arguments, which may be a model's tokens."""
+    return f"{EXPECTED} {digest(branch.level.prefix)} {digest(repr((branch.shape, branch.place)))}"

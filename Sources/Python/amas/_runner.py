@@ -106,7 +106,7 @@ class Runner:
         if lease.job["deferred"]:
             lease.job = lease.post("job", {}, "the request for the job", timeout=DOWNLOAD_SECONDS)
         if has_checkpoints:
-            attempt.history.load(lease, attempt.stream.kept)
+            attempt.history.load(lease, attempt.stream.add_stored_part)
         return self._agents[lease.job["agent"]]
 
     def _event_loop(self) -> EventLoop:

@@ -283,9 +283,9 @@ class Steps:
                 raise Interrupted("the step continues in a later claim")
             self._attempt.stream.check_replay(call, has_returned=error is None)
             call.discount_mutations()
+            self._attempt.relays.check_function(call)
             if error is None:
                 self.take_ticket(call)
-                self._attempt.relays.warn_of_unread_items(call)
                 try:
                     return self.store.save_value(call, value), None
                 except (NonRetryableError, Cancelled) as rejection:
@@ -298,6 +298,7 @@ class Steps:
             with self._attempt.lease.lock:
                 self._attempt.running.discard(call)
                 call.level = None
+                call.collections = []
                 self.store.discard_deferred(call)
 
     def _save_error(self, call: Call, error: BaseException) -> None:
@@ -367,6 +368,7 @@ def pass_turn(call: Call) -> None:
         call.branch.waiting = None
         if call not in call.branch.level.attempt.running:
             call.arguments = None
+            call.collections = []
     if call.identity.ticket and call.branch.level.order:
         call.branch.level.order.finish(call.identity.ticket)
 

@@ -6,7 +6,6 @@ Python has no hook for this, so their methods are wrapped.
 import asyncio
 import functools
 import inspect
-import sys
 import threading
 from collections.abc import Callable, Coroutine
 from concurrent.futures import ThreadPoolExecutor
@@ -14,7 +13,8 @@ from typing import Any
 
 from ._activity import ThreadWork
 from ._branches import Branch, Inside, is_on_event_loop
-from ._relays import track_queues
+from ._frameworks import is_library_module
+from ._queues import track_queues
 from ._wrapping import wrap
 from .errors import Interrupted
 
@@ -113,9 +113,7 @@ def _call_as(branch: Branch, work: ThreadWork, job: Callable[[], object]) -> obj
 
 def _is_library(function: object, own_package: str) -> bool:
     module = str(getattr(getattr(function, "func", function), "__module__", ""))
-    package = module.partition(".")[0]
-    is_installed = "-packages" in str(getattr(sys.modules.get(module), "__file__", ""))
-    return package not in (own_package, "amas") and (is_installed or package in sys.stdlib_module_names)
+    return is_library_module(module, own_package)
 
 
 def _name_of(function: object) -> str:

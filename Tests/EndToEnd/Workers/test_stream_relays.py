@@ -1,9 +1,11 @@
 """Code outside a checkpoint that emits its data would lose it in a replay, so it fails or causes a warning."""
 
 import asyncio
+import contextlib
 import io
 import queue
 import threading
+from multiprocessing.pool import ThreadPool
 from types import SimpleNamespace
 
 import anyio
@@ -268,3 +270,134 @@ def test_an_emitter_works_in_a_task_from_outside_its_checkpoint():
     with Environment(agent, interrupt=True) as env:
         run = env.submit("agent")
         assert (run.result(), run.emitted) == (None, ["progress"])
+
+
+def warnings_of(caplog):
+    return [record.getMessage() for record in caplog.records if record.name == "amas.replay"]
+
+
+async def relay_through_a_child(ctx):
+    tokens = asyncio.Queue()
+
+    async def collect():
+        return [await tokens.get()]
+
+    collector = asyncio.create_task(collect())
+    await ctx.astep("reply", tokens.put, "text")
+    ctx.emit((await collector)[0])
+
+
+async def relay_through_a_second_queue(ctx):
+    tokens = asyncio.Queue()
+    forwarded = asyncio.Queue()
+
+    async def forward():
+        await forwarded.put(await tokens.get())
+
+    task = asyncio.create_task(forward())
+    await ctx.astep("reply", tokens.put, "text")
+    await task
+    ctx.emit(await forwarded.get())
+
+
+async def relay_through_a_list(ctx):
+    tokens = []
+    ctx.step("reply", lambda: tokens.append("text"))
+    ctx.emit(tokens[0])
+
+
+async def relay_from_a_failed_checkpoint(ctx):
+    tokens = []
+
+    def reply(collected):
+        collected.append("text")
+        raise ValueError
+
+    with contextlib.suppress(ValueError):
+        ctx.step("reply", reply, tokens)
+    ctx.emit(tokens[0])
+
+
+@pytest.mark.parametrize(
+    ("relay", "expected"),
+    [
+        (relay_through_a_child, "code outside checkpoint 'reply' has got data from it"),
+        (relay_through_a_second_queue, "code outside checkpoint 'reply' has got data from it"),
+        (relay_through_a_list, "that checkpoint 'reply' shares with other code has grown"),
+        (relay_from_a_failed_checkpoint, "that checkpoint 'reply' shares with other code has grown"),
+    ],
+)
+def test_an_indirect_relay_causes_a_warning_on_the_first_run(caplog, relay, expected):
+    with Environment() as env:
+        env.add(relay, "agent")
+        assert env.submit("agent").emitted == ["text"]
+    assert any(expected in warning for warning in warnings_of(caplog))
+
+
+@pytest.mark.parametrize("is_read_inside", [False, True])
+def test_data_from_the_thread_of_a_library_must_be_read_inside_a_checkpoint(caplog, is_read_inside):
+    def agent(ctx):
+        tokens = queue.Queue()
+        pool.apply(tokens.put, ["text"])
+        ctx.emit(ctx.step("read", tokens.get) if is_read_inside else tokens.get())
+
+    with ThreadPool(1) as pool, Environment(agent) as env:
+        assert env.submit("agent").emitted == ["text"]
+    assert ["from a library's thread" in warning for warning in warnings_of(caplog)] == [True] * (not is_read_inside)
+
+
+def polling_agent(is_inside, is_relay):
+    async def agent(ctx):
+        state = SimpleNamespace(tokens=queue.SimpleQueue(), is_open=asyncio.Event(), is_done=asyncio.Event())
+
+        async def reply():
+            await state.is_open.wait()
+            state.tokens.put("text")
+            while not state.tokens.empty():
+                await asyncio.sleep(0.001)
+
+        async def produce():
+            await ctx.astep("reply", reply)
+            state.is_done.set()
+
+        async def poll():
+            state.is_open.set()
+            while not state.is_done.is_set():
+                await asyncio.sleep(0.001)
+                if not state.tokens.empty():
+                    ctx.emit(state.tokens.get())
+            if not is_relay:
+                ctx.emit("own text")
+
+        async def consume():
+            await ctx.astep("open", int)
+            await (ctx.astep("poll", poll) if is_inside else poll())
+
+        await asyncio.gather(produce(), consume())
+
+    return agent
+
+
+@pytest.mark.parametrize("is_inside", [False, True])
+@pytest.mark.parametrize("is_relay", [False, True])
+def test_a_replay_that_does_not_repeat_the_items_of_a_sibling_causes_a_warning(caplog, is_inside, is_relay):
+    with Environment(polling_agent(is_inside, is_relay), interrupt=True) as env:
+        run = env.submit("agent")
+        assert (run.result(), run.emitted) == (None, [] if is_relay else ["own text"])
+    assert any("has not emitted again in this replay" in warning for warning in warnings_of(caplog)) == is_relay
+
+
+def test_parallel_checkpoints_that_stream_their_own_text_cause_no_warning(caplog):
+    async def agent(ctx):
+        async def reply(length, history):
+            for _ in range(length):
+                ctx.emit(len(history))
+                await asyncio.sleep(0.005)
+
+        history = ["question"]
+        for _ in range(2):
+            history += await asyncio.gather(*(ctx.astep("reply", reply, length, history) for length in (1, 3, 6)))
+
+    with Environment(agent, interrupt=True) as env:
+        assert env.submit("agent").emitted == [1] * 10 + [4] * 10
+    assert warnings_of(caplog) == []
