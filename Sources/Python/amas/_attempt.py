@@ -51,6 +51,8 @@ class Attempt:
         self.top: Level = Level(self, None)
         self.activity: Activity = Activity(self.top)
         self.running: set[Call] = set()
+        # The checkpoints and waits that it has begun, also those that it has replayed.
+        self.calls: int = 0
         self.model_calls: ModelCalls = ModelCalls()
         # When a wait or a checkpoint last began, ended or ran.
         self.worked_at: float = 0

@@ -31,6 +31,9 @@ LAST_REVIEW_SECONDS: float = 0.25
 BUSY_SECONDS: float = 1
 # A branch that has not moved for this long is taken to wait for the others, such as the reader of a queue.
 STILL_SECONDS: float = 600
+# A replay's time grows with the calls before it, so an agent stays in memory for `idle_seconds` per this many calls.
+CALLS_PER_IDLE_PERIOD: int = 100
+MOST_IDLE_PERIODS: int = 60
 
 
 @dataclass(eq=False)
@@ -250,7 +253,8 @@ class Parking:
 
     def _is_worth_keeping(self) -> bool:
         slots = self._attempt.slots
-        limit = self._attempt.worked_at + slots.idle_seconds
+        periods = min(max(1, self._attempt.calls / CALLS_PER_IDLE_PERIOD), MOST_IDLE_PERIODS)
+        limit = self._attempt.worked_at + periods * slots.idle_seconds
         if time.monotonic() >= limit or (slots.is_crowded and slots.is_held_by(self._attempt.lease)):
             return False
         return any(not parked.wait.is_delay or parked.wait.deadline < limit for parked in self._parked)

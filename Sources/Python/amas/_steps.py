@@ -43,6 +43,7 @@ class Steps:
         level = call.branch.level
         with self._attempt.lease.lock:
             call.branch.check_not_replaced()
+            self._attempt.calls += 1
             self._attempt.stream.note_call(call)
             if not level.checkpoints:
                 names = self._attempt.history.checkpoints

@@ -61,6 +61,24 @@ def test_an_agent_is_suspended_when_all_its_branches_wait(memory, serve_in_memor
     assert (task.error, task.claims) == (None, 3)
 
 
+@pytest.mark.parametrize(("checkpoints", "is_suspended"), [(1, True), (300, False)])
+def test_an_agent_with_a_long_history_stays_in_memory_for_longer(memory, serve_in_memory, checkpoints, is_suspended):
+    def agent(ctx):
+        for number in range(checkpoints):
+            ctx.step("turn", int, number)
+        ctx.delay(2 * DAY)
+
+    def is_parked():
+        return not is_suspended and any(thread.name == "amas-wait" for thread in set(threading.enumerate()) - threads)
+
+    threads = set(threading.enumerate())
+    task = memory.submit(serve_in_memory(agent, idle_seconds=DAY))
+    eventually(lambda: task.status == "waiting" or is_parked(), "the delay")
+    memory.advance_to(memory.now + 2 * DAY)
+    assert task.finished.wait(TIMEOUT)
+    assert (task.error, task.claims) == (None, 2 if is_suspended else 1)
+
+
 @pytest.mark.parametrize("pause", ["sleep", "thread", "timeout", "checkpoint"])
 def test_a_long_wait_does_not_stop_another_branch(run_in_memory, pause):
     async def agent(ctx):
