@@ -3,13 +3,13 @@
 import functools
 import json
 import os
-from collections import deque
 from collections.abc import Callable, Mapping, Sized
 from concurrent.futures import Future
 from typing import TYPE_CHECKING, NamedTuple
 
 from ._branches import Branch, Fork, Level, tick
 from ._cancellation import is_compensating
+from ._collections import collections_in
 from ._details import Details
 from ._fingerprint import MUTATED, Fingerprint, fingerprint
 from ._handlers import caught_error
@@ -100,9 +100,9 @@ class Call:
         self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
         if reading.is_mutable:
             self.arguments = args, kwargs
-        # The sizes of those that the function could fill. Kept as long as the arguments.
+        # With their sizes. Kept until the function ends.
         self.collections: list[tuple[Sized, int]] = [
-            (each, len(each)) for each in self.variables if isinstance(each, list | dict | set | deque)
+            (each, len(each)) for each in collections_in(self.variables, branch.level.attempt.package)
         ]
         place = _describe_site(*site)
         # The matcher counts the call, and gives it its stored name.

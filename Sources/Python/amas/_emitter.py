@@ -160,6 +160,7 @@ class Emitter:
             if outbox := self._outbox:
                 self._end_before(call, outbox, is_wait)
         if outbox:
+            self._attempt.relays.report()
             outbox.flush()
             if outbox.failure:
                 self._attempt.suspend(outbox.failure)

@@ -100,14 +100,15 @@ class Queues:
             if branch.level.call:
                 watched.loans[id(item), branch.level.call.started] += 1
             elif is_unobserved and _is_data(item) and not watched.is_library:
-                attempt.relays.warn(Relay.THREAD)
+                attempt.relays.note(Relay.THREAD)
         elif all(call.started != source.started for call in branch.enclosing_calls()):
             branch.fed_by = source
             if branch.parent and _calling_module() == "amas._tracking":
                 # The branch is only this call, as in `asyncio.wait_for(queue.get())`.
                 branch.parent.fed_by = source
             if not watched.is_library:
-                attempt.relays.warn(Relay.QUEUE, source.name)
+                attempt.relays.note(Relay.QUEUE, source.name)
+        attempt.relays.report()
 
     def has_unread_items(self, call: Call) -> bool:
         """Whether a checkpoint has put items into a queue from outside it, and they are still there."""

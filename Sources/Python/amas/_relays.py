@@ -3,27 +3,28 @@
 A correct agent can look the same, such as one with a cache or a task that shows progress, so none of these is an error.
 """
 
+import contextlib
 import logging
-from collections import defaultdict
+from collections import defaultdict, deque
 from enum import Enum
 from typing import TYPE_CHECKING
 
 from ._branches import Branch, Inside, Level, digest
 from ._call import Call
+from ._collections import collections_in
 
 if TYPE_CHECKING:
     from ._attempt import Attempt
 
 # Starts the note of the empty part that says that a branch was emitting when another one's checkpoint was stored.
 EXPECTED: str = "expected"
-# Unlike the package's own logger, it also writes to the journal.
 _log: logging.Logger = logging.getLogger("amas.replay")
 
 
 class Relay(Enum):
     COLLECTION = (
-        "a list, dictionary or set that checkpoint {name!r} shares with other code has grown while it ran. A replay "
-        "skips the checkpoint, so what it has added would be missing: return it instead."
+        "a list, dictionary or set that checkpoint {name!r} shares with other code has grown while it ran. If the "
+        "checkpoint has added those items, a replay lacks them: return them instead."
     )
     UNREAD_QUEUE = (
         "checkpoint {name!r} has left items in a queue that was created outside it. A replay skips the checkpoint, so "
@@ -48,32 +49,44 @@ class Relay(Enum):
 
 
 class Relays:
+    """Reports each kind of relay once in an attempt, in the worker's log and in the task's journal."""
+
     def __init__(self, attempt: "Attempt") -> None:
         self._attempt: Attempt = attempt
-        self._reported: set[Relay] = set()
+        self._noted: set[Relay] = set()
+        self._unreported: deque[str] = deque()
         # By level: the places at which an earlier attempt was emitting, and at which this one has not yet emitted.
         self._expected: defaultdict[str, set[str]] = defaultdict(set)
 
-    def warn(self, relay: Relay, checkpoint: str = "") -> None:
-        """Reports each kind once in an attempt."""
-        if relay not in self._reported:
-            self._reported.add(relay)
-            with Inside(self._attempt.top.root):
-                _log.warning("%s: %s", self._attempt.lease.job["task_id"], relay.value.format(name=checkpoint))
+    def note(self, relay: Relay, checkpoint: str = "") -> None:
+        if relay not in self._noted:
+            self._noted.add(relay)
+            self._unreported.append(relay.value.format(name=checkpoint))
 
-    def check_function(self, call: Call) -> None:
+    def report(self) -> None:
+        """The caller must not hold the attempt's lock, which a handler of the log may be waiting for."""
+        while self._unreported and _log.isEnabledFor(logging.WARNING):
+            with contextlib.suppress(IndexError), Inside(None):
+                message = self._unreported.popleft()
+                self._attempt.lines.add(logging.LogRecord(_log.name, logging.WARNING, "", 0, message, None, None), None)
+                _log.warning("%s: %s", self._attempt.lease.job["task_id"], message)
+
+    def check_function(self, call: Call, value: object) -> None:
         """Call it when a checkpoint's function has ended."""
-        if any(len(collection) > size for collection, size in call.collections):
-            self.warn(Relay.COLLECTION, call.name)
+        if grown := {id(collection) for collection, size in call.collections if len(collection) > size}:
+            returned = value if type(value) is tuple else (value,)
+            if grown - set(map(id, collections_in(returned, self._attempt.package))):
+                self.note(Relay.COLLECTION, call.name)
         if self._attempt.queues.has_unread_items(call):
-            self.warn(Relay.UNREAD_QUEUE, call.name)
+            self.note(Relay.UNREAD_QUEUE, call.name)
+        self.report()
 
     def check_overlap(self, branch: Branch, call: Call) -> None:
         """For a branch that has emitted outside a checkpoint while that ran."""
         # A branch with calls of its own is doing other work. A distant ancestor reads a framework's events.
         is_bystander = branch.place is None and branch not in call.branch.lineage()
         if branch.level is call.branch.level and (is_bystander or call.branch.parent is branch):
-            self.warn(Relay.OVERLAP, call.name)
+            self.note(Relay.OVERLAP, call.name)
 
     def note_part(self, branch: Branch) -> None:
         if self._expected:
@@ -84,8 +97,8 @@ class Relays:
 
     def check_replay(self, level: Level) -> None:
         """Call it once the level has passed all that it replays."""
-        if self._expected and self._expected.pop(digest(level.prefix), None):
-            self.warn(Relay.NOT_REPEATED)
+        if self._expected and self._expected.pop(digest(level.prefix), set()):
+            self.note(Relay.NOT_REPEATED)
 
 
 def expectation(branch: Branch) -> str:

@@ -284,7 +284,7 @@ class Steps:
                 raise Interrupted("the step continues in a later claim")
             self._attempt.stream.check_replay(call, has_returned=error is None)
             call.discount_mutations()
-            self._attempt.relays.check_function(call)
+            self._attempt.relays.check_function(call, value)
             if error is None:
                 self.take_ticket(call)
                 try:

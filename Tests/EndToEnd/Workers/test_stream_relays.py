@@ -3,10 +3,12 @@
 import asyncio
 import contextlib
 import io
+import logging
 import queue
 import threading
 from multiprocessing.pool import ThreadPool
 from types import SimpleNamespace
+from unittest.mock import Mock, patch
 
 import anyio
 import pytest
@@ -306,6 +308,26 @@ async def relay_through_a_list(ctx):
     ctx.emit(tokens[0])
 
 
+async def relay_through_a_nested_list(ctx):
+    state = {"tokens": []}
+    ctx.step("reply", lambda: state["tokens"].append("text"))
+    ctx.emit(state["tokens"][0])
+
+
+class Chat:
+    def __init__(self):
+        self.history = []
+
+    def reply(self):
+        self.history.append("text")
+
+
+async def relay_through_an_attribute(ctx):
+    chat = Chat()
+    ctx.step("reply", chat.reply)
+    ctx.emit(chat.history[0])
+
+
 async def relay_from_a_failed_checkpoint(ctx):
     tokens = []
 
@@ -324,6 +346,8 @@ async def relay_from_a_failed_checkpoint(ctx):
         (relay_through_a_child, "code outside checkpoint 'reply' has got data from it"),
         (relay_through_a_second_queue, "code outside checkpoint 'reply' has got data from it"),
         (relay_through_a_list, "that checkpoint 'reply' shares with other code has grown"),
+        (relay_through_a_nested_list, "that checkpoint 'reply' shares with other code has grown"),
+        (relay_through_an_attribute, "that checkpoint 'reply' shares with other code has grown"),
         (relay_from_a_failed_checkpoint, "that checkpoint 'reply' shares with other code has grown"),
     ],
 )
@@ -401,3 +425,38 @@ def test_parallel_checkpoints_that_stream_their_own_text_cause_no_warning(caplog
     with Environment(agent, interrupt=True) as env:
         assert env.submit("agent").emitted == [1] * 10 + [4] * 10
     assert warnings_of(caplog) == []
+
+
+def test_a_returned_collection_and_a_mock_cause_no_warning(caplog):
+    def reply(state, settings):
+        state["history"].append("text")
+        return state
+
+    with Environment() as env:
+        env.add(lambda ctx: ctx.step("reply", reply, {"history": []}, Mock(spec=dict)), "agent")
+        assert env.submit("agent").result() == {"history": ["text"]}
+    assert warnings_of(caplog) == []
+
+
+@pytest.mark.parametrize("is_inside", [False, True])
+def test_a_handler_of_a_warning_may_wait_for_a_thread_that_uses_the_agent(is_inside):
+    contexts = []
+    is_blocked = []
+
+    def use_lock():
+        with contexts[-1]._attempt.lease.lock:
+            return
+
+    def handle(record):
+        thread = threading.Thread(target=use_lock, daemon=True)
+        thread.start()
+        thread.join(TIMEOUT)
+        is_blocked.append(thread.is_alive())
+
+    async def agent(ctx):
+        contexts.append(ctx)
+        await polling_agent(is_inside, is_relay=True)(ctx)
+
+    with patch.object(logging.getLogger("amas.replay"), "handle", handle), Environment(agent, interrupt=True) as env:
+        assert env.submit("agent").error is None
+    assert set(is_blocked) == {False}
