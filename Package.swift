@@ -340,7 +340,8 @@ let testTargets: [Target] = [
     tests(
         of: "RaftSimulation",
         with: [
-            "Raft", "WriteAheadLog", "amas-sim", .product(name: "ArgumentParser", package: "swift-argument-parser"),
+            "Raft", "TestSupport", "WriteAheadLog", "amas-sim",
+            .product(name: "ArgumentParser", package: "swift-argument-parser"),
         ]),
     tests(of: "Egress", with: ["LoopbackServer", "TestSupport", logging]),
     tests(

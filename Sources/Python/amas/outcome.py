@@ -21,7 +21,7 @@ LONGEST_DELAY_SECONDS: int = 86_400
 LOG_SECONDS: float = 5
 # By the field of the completion.
 _OUTCOMES: dict[str, str] = {
-    "error": "has failed",
+    "error": "has failed in this attempt",
     "approval": "waits for an approval",
     "wait": "waits",
     "release": "is handed over to another worker",

@@ -21,7 +21,7 @@ def seeds(full, small):
 
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 # Each is a seed, and whether its program has waits and children.
-PROGRAMS = [(seed, False) for seed in seeds("0:200", "4:14")] + [(seed, True) for seed in seeds("0:30", "4:6")]
+PROGRAMS = [(seed, False) for seed in seeds("0:200", "4:8")] + [(seed, True) for seed in seeds("0:30", "4:6")]
 CLUSTER_PROGRAMS = [(15, False)]
 if IS_FULL:
     CLUSTER_PROGRAMS = [(seed, False) for seed in range(4, 16)] + [(seed, True) for seed in (7, 8, 20)]

@@ -37,7 +37,7 @@ struct FuzzTests {
         try run(seed: seed, entries: 600 * Fuzz.factor, checkingEach: 1, restoringEach: 100)
     }
 
-    @Test("a hundred thousand random commands never trap", arguments: Fuzz.seeds(101...108))
+    @Test("long runs of random commands never trap", arguments: Fuzz.seeds(101...108))
     func long(seed: UInt64) throws {
         try run(seed: seed, entries: 12_500 * Fuzz.factor, checkingEach: 500, restoringEach: 2_500)
     }

@@ -3,6 +3,7 @@ import Foundation
 import JSON
 import LoopbackClient
 import Programs
+import TestSupport
 import Testing
 
 /// What the OpenAPI document says, against what three nodes do.
@@ -17,6 +18,7 @@ extension ProcessTests {
             environment["AMAS_HTTP_LOGINS_PER_MINUTE"] = "0"
             try await ClusterProcesses.run(environment: environment) { cluster in
                 let fuzzer = try await ContractFuzzer(cluster)
+                guard TestSize.isFull else { return try await fuzzer.run("fuzzing", as: "ann", at: cluster.ports[1]) }
                 async let fields: Void = fuzzer.run("coverage", as: "ann", at: cluster.ports[0])
                 async let chance: Void = fuzzer.run("fuzzing", as: "ann", at: cluster.ports[1])
                 async let user: Void = fuzzer.run("fuzzing", as: "bob", at: cluster.ports[2])

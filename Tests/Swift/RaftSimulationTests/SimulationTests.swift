@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import RaftSimulation
@@ -10,7 +11,7 @@ struct SimulationTests {
         Simulation.run(seed: seed, trace: trace)
     }
 
-    @Test("a seed is clean, and plays the same twice", arguments: 1...180 as ClosedRange<UInt64>)
+    @Test("a seed is clean, and plays the same twice", arguments: TestSize.seeds(1...180))
     func smoke(seed: UInt64) {
         let first = play(seed)
         #expect(first.violation == nil)

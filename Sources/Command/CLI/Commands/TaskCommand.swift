@@ -121,6 +121,8 @@ struct TaskCommand: ParsableCommand {
             let answer = try await options.client().request(
                 .post, "/api/v1/tasks/\(id.percentEncoded)/\(word)", body: JSONValue(members: body))
             TaskPrinting.print(answer.body, options.output)
+            guard options.output == .table else { return }
+            Terminal.error("\(word == "approve" ? "Approved" : "Rejected"). Follow the task with: amas task watch \(id)")
         }
     }
 

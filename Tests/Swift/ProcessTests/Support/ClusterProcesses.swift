@@ -46,6 +46,7 @@ final class ClusterProcesses: Sendable {
         _ body: (ClusterProcesses) async throws -> Void
     ) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("amas-\(UUID().uuidString)").path
+        stopRecordingBacktraces()
         let guardian = try Guardian(folder: folder)
         let result: Result<Void, any Error>
         do {
@@ -59,10 +60,17 @@ final class ClusterProcesses: Sendable {
         try result.get()
     }
 
+    /// Swift Testing records one for every thrown error. The clients throw so many that this would slow the nodes.
+    private static func stopRecordingBacktraces() {
+        typealias SetHandler = @convention(c) (UnsafeRawPointer?) -> Void
+        guard let function = dlsym(nil, "_swift_setWillThrowHandler") else { return }
+        unsafeBitCast(function, to: SetHandler.self)(nil)
+    }
+
     private static func up(_ folder: String, _ environment: [String: String]) async throws {
         let port = try TestPort.reserveBlock().lowerBound
         try await Script.run(
-            ["\(project)/cluster/up", "--debug", "--no-demo", "--data", folder, "--port", "\(port)"],
+            [script("up"), "--amas", "\(project)/.build/debug/amas", "--no-demo", "--data", folder, "--port", "\(port)"],
             environment: environment)
     }
 

@@ -1,3 +1,4 @@
+import TestSupport
 import Testing
 
 @testable import Raft
@@ -5,7 +6,7 @@ import Testing
 /// The real Raft in a few hundred random worlds: every invariant after every step, then the faults end and it must serve.
 @Suite("Simulation")
 struct SimulationTests {
-    static let batches = 12
+    static let batches = TestSize.isFull ? 12 : 3
     static let seedsInBatch = 25
 
     @Test("no invariant breaks under faults, and the cluster serves when they end", arguments: 0..<batches)
