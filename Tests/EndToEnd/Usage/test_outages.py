@@ -3,7 +3,7 @@
 import re
 
 from callers import BUFFER_CALLS, COST
-from harness import eventually
+from harness import eventually, execute
 
 
 def metric(cluster, name):
@@ -27,6 +27,19 @@ def test_calls_wait_for_postgresql_and_an_overflow_is_counted(cluster, alice):
     kept = made - metric(cluster, "dropped_total")
     assert BUFFER_CALLS <= kept < made
     assert alice.groups("user") == {alice.name: (kept, kept * COST)}
+
+
+def test_a_dump_can_replace_the_tables_of_a_database(cluster, tmp_path):
+    """The partitions of the rollups must not keep `pg_restore --clean` from dropping them."""
+    database = cluster.variables["AMAS_PG"]
+    copy = f"{database}{'&' if '?' in database else '?'}dbname=restored"
+    execute("pg_dump", "--format", "custom", "--file", tmp_path / "dump", database)
+    cluster.psql("-c", "CREATE DATABASE restored")
+    for _ in range(2):
+        execute("pg_restore", "--clean", "--if-exists", "--single-transaction", "--dbname", copy, tmp_path / "dump")
+    assert execute("psql", "-XAtc", "SELECT current_database(), to_regclass('usage_rollups')", copy).split() == [
+        "restored|usage_rollups"
+    ]
 
 
 def test_usage_outlives_a_node(cluster, alice):

@@ -51,9 +51,10 @@ extension StorageSchema {
                 output_tokens bigint NOT NULL,
                 cached_input_tokens bigint NOT NULL,
                 cache_write_tokens bigint NOT NULL,
-                reasoning_tokens bigint NOT NULL,
-                PRIMARY KEY (span_seconds, summary, starts_at, series)
+                reasoning_tokens bigint NOT NULL
             ) PARTITION BY LIST (span_seconds);
+            -- Not a primary key, because pg_restore --clean cannot drop those of the partitions.
+            CREATE UNIQUE INDEX usage_rollups_key ON usage_rollups (span_seconds, summary, starts_at, series);
             CREATE TABLE usage_rollups_1m PARTITION OF usage_rollups FOR VALUES IN (60) WITH (fillfactor = 85);
             CREATE TABLE usage_rollups_1h PARTITION OF usage_rollups FOR VALUES IN (3600) WITH (fillfactor = 85);
             CREATE TABLE usage_rollups_6h PARTITION OF usage_rollups FOR VALUES IN (21600) WITH (fillfactor = 85);
