@@ -105,6 +105,18 @@ def test_an_ambiguous_parameter_stays_text_if_the_agent_cannot_be_read(amas, hom
     assert task["parameters"] == {"code": "[1,  2.50]"}
 
 
+def test_a_parameter_that_is_almost_json_causes_a_note(amas):
+    amas("agents", "create", "--name", "prices", "--queue", "prices")
+    error = amas("run", "prices", "--parameter", "prices=[1200,350", "--timeout", "1s", code=5)
+    assert "the parameter prices is not valid JSON" in error
+    assert "the task is still pending; follow it with: amas task watch task_" in error
+
+
+def test_run_says_that_an_own_agent_needs_a_cluster(tmp_path):
+    done = subprocess.run([AMAS, "run", "refund"], env={"HOME": str(tmp_path)}, capture_output=True, text=True)
+    assert (done.returncode, "start amas dev" in done.stderr) == (2, True)
+
+
 def test_run_uploads_a_target_outside_the_workspace_for_an_own_agent(amas, tmp_path):
     amas("agents", "create", "--name", "outside", "--queue", "outside")
     (tmp_path / "notes.txt").write_text("notes")

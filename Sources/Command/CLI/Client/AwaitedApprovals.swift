@@ -93,6 +93,6 @@ final class AwaitedApprovals: Sendable {
     private func sentence(_ step: String, request: String? = nil) -> String {
         let isPlain = request?.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "._-#".contains($0)) } == true
         let option = isPlain ? " --request=\(request ?? "")" : ""
-        return "step \(step) is awaiting approval: amas task approve \(taskID)\(option), or reject"
+        return "step \(step) is awaiting approval or rejection: amas task approve \(taskID)\(option)"
     }
 }

@@ -146,6 +146,7 @@ struct ClusterClient: Sendable {
             if answer.status < 500 { throw last }
         }
         if let insufficient { return insufficient }
+        if !isRefused, case .login = credential { throw LoginFile.addingRemedy(to: last) }
         throw last
     }
 

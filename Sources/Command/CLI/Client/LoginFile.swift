@@ -93,7 +93,7 @@ struct LoginFile: Sendable {
             answer = try await client.request(
                 .post, "/api/v1/auth/refresh", body: ["refresh_token": .string(login.refreshToken)])
         } catch {
-            throw error.code == .access ? Self.ended : error
+            throw error.code == .access ? Self.ended : Self.addingRemedy(to: error)
         }
         let refreshed = try SavedLogin(answer.body, urls: login.urls)
         try write(refreshed)
@@ -114,6 +114,12 @@ struct LoginFile: Sendable {
         // From here on `amas logout` would not end it.
         let old = try ClusterClient(urls: login.urls, credential: .key(Secret(login.accessToken)), timeout: timeout)
         _ = try? await old.request(.post, "/api/v1/auth/logout")
+    }
+
+    /// For a cluster that does not respond. Its login takes precedence over a running `amas dev`.
+    static func addingRemedy(to failure: CommandFailure) -> CommandFailure {
+        let remedy = "you are logged in to this cluster; if it is gone, run amas logout --local"
+        return CommandFailure(code: failure.code, message: "\(failure.message)\n\(remedy)")
     }
 
     private static let ended = CommandFailure(

@@ -38,11 +38,8 @@ struct TaskFollowing {
         if Self.hasEnded(last) { return last }
         let waiting = await approvals.sentences()
         let status = last["status"]?.stringValue ?? "running"
-        throw CommandFailure(
-            code: .timeout,
-            message: waiting.isEmpty
-                ? "the task is still \(status); follow it with: amas task watch \(taskID)"
-                : waiting.joined(separator: "\n"))
+        let lines = ["the task is still \(status); follow it with: amas task watch \(taskID)"] + waiting
+        throw CommandFailure(code: .timeout, message: lines.joined(separator: "\n"))
     }
 
     private var path: String { "/api/v1/tasks/\(taskID.percentEncoded)" }

@@ -36,12 +36,16 @@ struct LogoutCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "logout", abstract: "Revoke the saved login on all nodes.")
     @Flag(name: .long, help: "Also revoke all your other logins.") var everywhere = false
+    @Flag(help: "Only delete the saved login, for a cluster that is gone. It stays valid until it expires.")
+    var local: Bool = false
     @Option(name: .long, help: .duration("How long to wait for the cluster.")) var timeout = TimeSpan(seconds: 30)
 
     func run() async throws {
         guard let file = LoginFile.standard, let login = file.read() else {
             throw CommandFailure(code: .usage, message: "not logged in")
         }
+        guard !local || !everywhere else { throw ValidationError("--local cannot be combined with --everywhere") }
+        if local { return file.remove() }
         let client = try ClusterClient(urls: login.urls, credential: .login(file), timeout: .seconds(timeout.seconds))
         do throws(CommandFailure) {
             _ = try await client.request(.post, "/api/v1/auth/logout", body: ["everywhere": .bool(everywhere)])

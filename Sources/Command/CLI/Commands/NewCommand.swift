@@ -35,8 +35,8 @@ struct NewCommand: ParsableCommand {
             wheel, or Sources/Python of the AMAS repository, with pip.
 
               cd \(name.shellQuoted)
-              python -m unittest    # needs no cluster
-              python agent.py       # starts a worker for AMAS_URL, or else for a running amas dev
+              python3 -m unittest   # needs no cluster
+              python3 agent.py      # starts a worker for AMAS_URL, or else for a running amas dev
 
             Then, in another terminal: amas run \(agentID) --parameter name=Ada
             """)

@@ -28,6 +28,9 @@ struct ParameterArguments {
     /// Where an agent takes text, the API turns JSON into that text. So only JSON that would be written back
     /// differently needs the agent's definition.
     func values(type: String?, agents: [String], on client: ClusterClient) async -> [String: JSONValue] {
+        for (name, text) in texts.sorted(by: <) where Self.isMalformedJSON(text) {
+            Terminal.error("note: the parameter \(name) is not valid JSON, so it is sent as text")
+        }
         let ambiguous = texts.filter { _, text in
             let value = Self.value(text)
             return value != .string(text) && (value == .null || value.stringValue != nil || !Self.isExact(value, text))
@@ -35,7 +38,8 @@ struct ParameterArguments {
         guard !ambiguous.isEmpty else { return values() }
         guard let known = (try? await client.list(AgentsCommand.path, "agents"))?["agents"]?.arrayValue else {
             let names = ambiguous.keys.sorted().joined(separator: ", ")
-            Terminal.error("note: cannot read the agent, so these are sent as text: \(names); --parameters sends JSON")
+            let remedy = "amas task submit --parameters sends JSON"
+            Terminal.error("note: cannot read the agent, so these are sent as text: \(names); \(remedy)")
             return values(keeping: Set(ambiguous.keys))
         }
         let declared = known.filter { agent in
@@ -52,6 +56,10 @@ struct ParameterArguments {
         case .array, .object, .string: return value
         case .null, .bool, .integer, .number: return isExact(value, text) ? value : .string(text)
         }
+    }
+
+    private static func isMalformedJSON(_ text: String) -> Bool {
+        (text.hasPrefix("[") || text.hasPrefix("{")) && JSONValue.read(Array(text.utf8)) == nil
     }
 
     private static func isExact(_ value: JSONValue, _ text: String) -> Bool { value.written() == Array(text.utf8) }

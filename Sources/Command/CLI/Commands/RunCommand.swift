@@ -123,6 +123,9 @@ struct RunCommand: AsyncParsableCommand {
             } catch let failure as CommandFailure where failure.code == .timeout {
                 // The task stops with the node, so it cannot be followed.
                 throw CommandFailure(code: .timeout, message: "no result within \(timeout) s; raise --timeout")
+            } catch let failure as CommandFailure where !isEmbedded && !LocalNode.isBuiltIn(type) {
+                let remedy = "your own agents need a cluster: start amas dev, or set AMAS_URL"
+                throw CommandFailure(code: failure.code, message: "\(failure.message)\n\(remedy)")
             }
         }
     }

@@ -45,6 +45,9 @@ extension TaskCommand {
             let answer = try await options.client().request(.get, "/api/v1/tasks" + query)
             let showsErrors = status == "failed" || !failures.isEmpty || failedBefore != nil
             TaskPrinting.printList(answer.body, options.output, showsErrors: showsErrors)
+            if failures.since != nil, status == nil, options.output == .table {
+                Terminal.error("note: --since selects only failed tasks; --created-after selects all")
+            }
         }
 
         private static func time(_ text: String?, _ option: String) throws -> String? {

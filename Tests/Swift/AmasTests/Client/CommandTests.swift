@@ -212,7 +212,7 @@ struct CommandTests {
             outcome.output.hasSuffix(
                 """
                 step publish will run integration_agent with {"target":"https://a.example"}
-                step publish is awaiting approval: amas task approve t1, or reject
+                step publish is awaiting approval or rejection: amas task approve t1
 
                 """))
     }

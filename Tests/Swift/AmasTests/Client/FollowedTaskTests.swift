@@ -47,7 +47,8 @@ struct FollowedTaskTests {
         let outcome = try await watch(
             ["executing"], strong: ["executing"], awaited: ["publish"], timeout: 4)
         #expect(outcome.code == 5)
-        let sentence = "step publish is awaiting approval: amas task approve t1, or reject"
-        #expect(outcome.error == "\(sentence)\nerror: \(sentence)\n")
+        let sentence = "step publish is awaiting approval or rejection: amas task approve t1"
+        let timeout = "error: the task is still executing; follow it with: amas task watch t1"
+        #expect(outcome.error == "\(sentence)\n\(timeout)\n\(sentence)\n")
     }
 }

@@ -57,6 +57,19 @@ struct LoginTests {
         #expect(try await Binary.run(["task", "list"], environment: setting.environment).code == 2)
     }
 
+    @Test("a login to a cluster that is gone is named in errors, and can be deleted", arguments: [900, 5])
+    func clusterIsGone(tokenSeconds: Int) async throws {
+        let setting = try Setting(tokenSeconds: tokenSeconds)
+        try await setting.logIn()
+        setting.server.stop()
+        for arguments in [["task", "list"], ["logout"]] {
+            let outcome = try await Binary.run(arguments, environment: setting.environment)
+            #expect(outcome.code == 1 && outcome.error.contains("amas logout --local"), "\(outcome.error)")
+        }
+        #expect(try await Binary.run(["logout", "--local"], environment: setting.environment).code == 0)
+        #expect(!FileManager.default.fileExists(atPath: setting.file))
+    }
+
     @Test("a token that is about to end is refreshed first")
     func refresh() async throws {
         let setting = try Setting(tokenSeconds: 5)
