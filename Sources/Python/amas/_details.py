@@ -34,6 +34,8 @@ _DIGESTS_PER_VARIABLE: int = 3
 _REMEMBERED_OBJECTS: int = 32
 # For this many calls, an object is remembered to notice that it changes.
 _RECENT_CALLS: int = 8
+# The latest call with each combination of types is remembered too, since calls of other kinds can come between.
+_RECENT_KINDS: int = 16
 _CREDENTIAL_FIELDS: frozenset[str] = frozenset({"api_key", "Authorization", "authorization"})
 _RESOURCE_METHODS: tuple[str, ...] = ("close", "__exit__", "__aexit__")
 # A float with more significant digits is taken for a clock reading or a random number.
@@ -75,6 +77,7 @@ class DetailIndex:
 
     def __init__(self) -> None:
         self._previous: list[Containers] = []
+        self._latest_by_types: dict[tuple[type, ...], Containers] = {}
         # By attempt, number of variables and position.
         self._first: dict[tuple[int | None, int, int], str] = {}
         # By number of variables. Positions mean nothing once new code has added or removed a variable.
@@ -84,7 +87,11 @@ class DetailIndex:
         self._similar: defaultdict[tuple[int | None, str], dict[Details, Details]] = defaultdict(dict)
 
     def read(self, variables: Sequence[object], content: ContentReader) -> Details:
-        reader = _Reader(self._previous, content)
+        types = tuple(map(type, variables))
+        reader = _Reader([*self._previous, self._latest_by_types.pop(types, {})], content)
+        self._latest_by_types[types] = reader.containers
+        if len(self._latest_by_types) > _RECENT_KINDS:
+            del self._latest_by_types[next(iter(self._latest_by_types))]
         self._previous = [reader.containers, *self._previous][:_RECENT_CALLS]
         if len(variables) > MOST_VARIABLES:
             variables = [*variables[:MOST_VARIABLES], variables[MOST_VARIABLES:]]
@@ -92,6 +99,7 @@ class DetailIndex:
 
     def release_objects(self) -> None:
         self._previous = []
+        self._latest_by_types = {}
 
     def add(self, details: Details, plain: str, attempt: int | None) -> bool:
         """Returns whether the call shows another variable to be identifying. The current attempt is None."""

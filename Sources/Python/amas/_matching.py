@@ -171,9 +171,15 @@ class Matcher:
     def _resolve_position(self, call: Call, slot: Entry, may_wait: bool) -> bool:
         if slot.is_pending and call.branch.has_diverged and not self._is_only(slot):
             return self._allocate(call)
-        if may_wait and self._is_contested(slot, call):
+        if may_wait and (self._is_contested(slot, call) or self._may_belong_to_later_branch(slot, call)):
             return False
         return self._take(call, slot, is_guess=True)
+
+    def _may_belong_to_later_branch(self, slot: Entry, call: Call) -> bool:
+        """Taking it would fail the step, so it is better to wait for a branch that has not started yet."""
+        if not call.branch.fork or not _is_bound(slot) or self._is_only(slot):
+            return False
+        return not self._may_be_same(_identity(slot), call.identity)
 
     def _resolve_unmatched(self, call: Call, may_wait: bool) -> bool:
         """The call is new, unless it has stored a checkpoint under a path that its branch no longer has."""

@@ -188,6 +188,45 @@ def test_harmless_differences_between_attempts_replay(run_in_memory, count, call
     assert (task.error, task.data, len(task.checkpoints)) == (None, [1] * count, count)
 
 
+def test_an_object_is_known_as_state_although_other_calls_come_between(run_in_memory):
+    def agent(ctx):
+        session = SimpleNamespace(counts={"requests": 100 * ctx.attempt})
+        values = []
+        for number in range(2):
+            values.append(ctx.step("a", lambda *_: ctx.attempt, number, session))
+            session.counts["requests"] += 1
+            values += [ctx.step("a", int, 1) for _ in range(10)]
+        fail_once(ctx)
+        return set(values) == {1}
+
+    task = run_in_memory(agent)
+    assert (task.error, task.data) == (None, True)
+
+
+def test_a_job_waits_for_a_later_one_that_gets_its_stored_item(run_in_memory):
+    def agent(ctx):
+        # Jobs that share a queue get its items in another order in a replay.
+        items = queue.SimpleQueue()
+        for item in "b" if ctx.attempt == 1 else "ab":
+            items.put(item)
+
+        def job():
+            item = items.get()
+            return ctx.step("upper", str.upper, item)
+
+        ctx.step("upper", str.upper, "first")
+        with ThreadPoolExecutor(2) as pool:
+            first = pool.submit(job)
+            if ctx.attempt == 1:
+                first.result()
+            fail_once(ctx)
+            time.sleep(0.1)
+            return sorted([pool.submit(job).result(), first.result()])
+
+    task = run_in_memory(agent)
+    assert (task.error, task.data) == (None, ["A", "B"])
+
+
 def test_a_name_used_once_in_each_branch_replays_whatever_its_arguments(run_in_memory):
     async def agent(ctx):
         async def branch(name):
