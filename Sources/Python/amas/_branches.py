@@ -117,6 +117,8 @@ class Branch:
         self.is_task: bool = False
         self.is_finished: bool = False
         self.has_failed: bool = False
+        # True if it has failed with an error of its own, and not through a suspension or a cancellation.
+        self.has_error: bool = False
         self.is_interrupted: bool = False
         # True once it knows that the task is cancelled. Its checkpoints then run again.
         self.is_compensating: bool = False

@@ -201,8 +201,10 @@ class Emitter:
         with self._attempt.lease.lock:
             suspension = self._attempt.suspension
             is_paused = isinstance(suspension, dict)
-            # Any other suspension can stop a branch in the middle of its replay.
-            has_replayed = suspension is None or (isinstance(suspension, dict) and "wait" in suspension)
+            is_waiting = isinstance(suspension, dict) and "wait" in suspension
+            # An error or any other suspension can stop a branch in the middle of its replay.
+            branches = list(self._attempt.top.branches.values())
+            has_replayed = suspension is None or (is_waiting and not any(each.has_error for each in branches))
             problem = self.kept.problem(None) if has_replayed else None
             if has_replayed:
                 self._attempt.relays.check_replay(self._attempt.top)

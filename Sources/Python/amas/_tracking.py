@@ -64,6 +64,7 @@ async def _await_as(branch: Branch, coroutine: Coroutine[Any, Any, object], may_
             return await coroutine
     except BaseException as error:
         branch.has_failed = True
+        branch.has_error = isinstance(error, Exception)
         branch.level.attempt.failures.note(error)
         branch.is_interrupted = isinstance(error, Interrupted)
         if branch.is_interrupted:
@@ -102,8 +103,9 @@ def _call_as(branch: Branch, work: ThreadWork, job: Callable[[], object]) -> obj
     try:
         with Inside(branch):
             return job()
-    except BaseException:
+    except BaseException as error:
         branch.has_failed = True
+        branch.has_error = isinstance(error, Exception)
         raise
     finally:
         branch.is_finished = True

@@ -2,7 +2,6 @@
 
 import asyncio
 import contextlib
-import functools
 import os
 import signal
 from collections.abc import Iterator
@@ -55,9 +54,8 @@ def await_agent(cluster, name):
     eventually(lambda: any(name in queue["agents"] for queue in cluster.api("GET", path)["queues"]), name)
 
 
-@functools.cache
 def admin_token(cluster: Cluster) -> str:
-    """Keys belong to users. Hashing a password is slow in a debug build, so this logs in once, at a node."""
+    """Keys belong to users. A token expires before the full suite ends, so each call logs in."""
     login = {"name": "admin", "password": PASSWORD}
     return request("POST", f"{cluster.node_url('node1')}/api/v1/auth/login", login)["access_token"]
 

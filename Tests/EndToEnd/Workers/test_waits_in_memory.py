@@ -61,6 +61,31 @@ def test_an_agent_is_suspended_when_all_its_branches_wait(memory, serve_in_memor
     assert (task.error, task.claims) == (None, 3)
 
 
+def test_a_branch_that_fails_early_in_a_replay_has_not_emitted_other_items(memory, serve_in_memory):
+    def agent(ctx):
+        def work():
+            ctx.step("first", int)
+            if ctx.attempt == 2:
+                raise amas.RetryLater("busy", 0)
+            ctx.emit("work")
+            ctx.step("second", int)
+
+        def chat():
+            for _ in range(2):
+                ctx.emit(ctx.receive("user"))
+
+        with ThreadPoolExecutor(2) as pool:
+            jobs = [pool.submit(work), pool.submit(chat)]
+        return [job.result() for job in jobs]
+
+    task = memory.submit(serve_in_memory(agent, idle_seconds=0))
+    for message in "ab":
+        eventually(lambda: task.status == "waiting" or task.error, "a suspension")
+        memory.send(task, "user", message)
+    assert task.finished.wait(TIMEOUT)
+    assert (task.error, task.stream.values()) == (None, ["work", "a", "b"])
+
+
 @pytest.mark.parametrize(("checkpoints", "is_suspended"), [(1, True), (300, False)])
 def test_an_agent_with_a_long_history_stays_in_memory_for_longer(memory, serve_in_memory, checkpoints, is_suspended):
     def agent(ctx):
