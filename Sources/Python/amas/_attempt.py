@@ -59,6 +59,8 @@ class Attempt:
         self.has_raised_cancelled: bool = False
         # Once set, it decides the outcome, even if the agent catches `Interrupted`.
         self.suspension: Suspension | None = None
+        # True if it was suspended beside a failed branch. A parent sees the error only when the others have finished.
+        self.may_have_uncaught_error: bool = False
         # What must be stored before the completion is sent.
         self.before_completion: Callable[[], object] | None = None
         self.is_reported: bool = False
@@ -122,6 +124,8 @@ class Attempt:
         with self.lease.lock:
             if self.suspension is not None:
                 return False
+            failed = (branch for branch in list(self.top.branches.values()) if branch.has_error)
+            self.may_have_uncaught_error = any(branch.fork and branch.fork.is_running for branch in failed)
             self.suspension = suspension
             self._deadline = time.monotonic() + self.settle_seconds
             return True

@@ -100,10 +100,9 @@ class Call:
         self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
         if reading.is_mutable:
             self.arguments = args, kwargs
-        # With their sizes. Kept until the function ends.
-        self.collections: list[tuple[Sized, int]] = [
-            (each, len(each)) for each in collections_in(self.variables, branch.level.attempt.package)
-        ]
+        # Kept until the function starts, and then replaced by the collections in them, with their sizes.
+        self.shared: list[object] = self.variables
+        self.collections: list[tuple[Sized, int]] = []
         place = _describe_site(*site)
         # The matcher counts the call, and gives it its stored name.
         self.identity: Identity = Identity(
@@ -136,6 +135,11 @@ class Call:
         self.has_doubtful_stream: bool = False
         # The concurrent branches that had finished when it began.
         self.finished_forks: list[Fork] = []
+
+    def measure_collections(self) -> None:
+        found = collections_in(self.shared, self.branch.level.attempt.package)
+        self.collections = [(each, len(each)) for each in found]
+        self.shared = []
 
     def discount_mutations(self) -> None:
         """A replay skips the function, so a list or a counter that the function changes will differ there."""

@@ -203,8 +203,7 @@ class Emitter:
             is_paused = isinstance(suspension, dict)
             is_waiting = isinstance(suspension, dict) and "wait" in suspension
             # An error or any other suspension can stop a branch in the middle of its replay.
-            branches = list(self._attempt.top.branches.values())
-            has_replayed = suspension is None or (is_waiting and not any(each.has_error for each in branches))
+            has_replayed = suspension is None or (is_waiting and not self._attempt.may_have_uncaught_error)
             problem = self.kept.problem(None) if has_replayed else None
             if has_replayed:
                 self._attempt.relays.check_replay(self._attempt.top)

@@ -8,6 +8,7 @@ import importlib
 import logging
 import queue
 import sys
+import threading
 import weakref
 from collections import Counter
 from collections.abc import Callable
@@ -57,6 +58,8 @@ class Queues:
 
     def __init__(self) -> None:
         self._watched: dict[int, _Watched] = {}
+        # Not the attempt's lock, which a put would then take inside the locks of its caller.
+        self._size_lock: threading.RLock = threading.RLock()
 
     def watch(self, queue: object, branch: Branch) -> None:
         """The adapters repeat a replayed checkpoint's events in their frameworks' queues."""
@@ -70,7 +73,7 @@ class Queues:
     def note_put(self, queue: object, item: object, branch: Branch) -> None:
         if not (watched := self._watched.get(id(queue))):
             return
-        with branch.level.attempt.lease.lock:
+        with self._size_lock:
             watched.size += 1
         if not (call := branch.level.call):
             return
@@ -82,9 +85,9 @@ class Queues:
         if _is_data(item) and not is_repeated and not branch.level.is_discarded:
             watched.sources.setdefault(id(item), []).append(Source(call.name, call.started))
 
-    def undo_put(self, queue: object, item: object, branch: Branch) -> None:
+    def undo_put(self, queue: object, item: object) -> None:
         if watched := self._watched.get(id(queue)):
-            with branch.level.attempt.lease.lock:
+            with self._size_lock:
                 watched.size -= 1
             watched.pop_source(item, -1)
 
@@ -92,7 +95,7 @@ class Queues:
         if not (watched := self._watched.get(id(queue))):
             return
         attempt = branch.level.attempt
-        with attempt.lease.lock:
+        with self._size_lock:
             is_unobserved = watched.size == 0
             watched.size = max(0, watched.size - 1)
         source = watched.pop_source(item, 0)
@@ -150,7 +153,7 @@ def _put(original: Callable[..., Any], branch: Branch, channel: object, /, item:
         return original(channel, item, *args, **kw)
     except (queue.Full, asyncio.QueueFull):
         # After AnyIO's `WouldBlock`, the item waits for its receiver without another put.
-        queues.undo_put(channel, item, branch)
+        queues.undo_put(channel, item)
         raise
 
 

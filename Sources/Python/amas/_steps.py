@@ -230,6 +230,7 @@ class Steps:
         self.store.reserve(call)
 
     def _admit(self, call: Call) -> None:
+        call.measure_collections()
         self._attempt.admit(call)
         level = call.branch.level
         call.started_seconds = self._attempt.lease.elapsed()
@@ -369,6 +370,7 @@ def pass_turn(call: Call) -> None:
         call.branch.waiting = None
         if call not in call.branch.level.attempt.running:
             call.arguments = None
+            call.shared = []
             call.collections = []
     if call.identity.ticket and call.branch.level.order:
         call.branch.level.order.finish(call.identity.ticket)

@@ -86,6 +86,26 @@ def test_a_branch_that_fails_early_in_a_replay_has_not_emitted_other_items(memor
     assert (task.error, task.stream.values()) == (None, ["work", "a", "b"])
 
 
+def test_a_caught_error_of_an_earlier_branch_does_not_hide_a_changed_stream(memory, serve_in_memory):
+    def agent(ctx):
+        def chat():
+            for number in range(2):
+                ctx.emit(f"prompt {number} of attempt {ctx.attempt}")
+                ctx.receive("user")
+
+        with ThreadPoolExecutor(1) as pool:
+            assert pool.submit(int, "no number").exception()
+        ctx.step("between", int)
+        with ThreadPoolExecutor(1) as pool:
+            pool.submit(chat).result()
+
+    task = memory.submit(serve_in_memory(agent, idle_seconds=0))
+    eventually(lambda: task.status == "waiting", "the suspension")
+    memory.send(task, "user", "a")
+    eventually(lambda: task.error or (task.claims, task.status) == (2, "waiting"), "the second wait")
+    assert "have emitted other items than in an earlier run" in (task.error or "")
+
+
 @pytest.mark.parametrize(("checkpoints", "is_suspended"), [(1, True), (300, False)])
 def test_an_agent_with_a_long_history_stays_in_memory_for_longer(memory, serve_in_memory, checkpoints, is_suspended):
     def agent(ctx):
