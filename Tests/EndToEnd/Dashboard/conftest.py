@@ -31,6 +31,9 @@ def cluster(tmp_path_factory):
         "AMAS_EGRESS_ALLOW_PRIVATE": "127.0.0.1/32",
         # The tests log in more often than people do.
         "AMAS_HTTP_LOGINS_PER_MINUTE": "1000",
+        # A breaker that a test opens stays open until the test resets it.
+        "AMAS_BREAKER_FIRST_WAIT_SECONDS": "3600",
+        "AMAS_BREAKER_LONGEST_WAIT_SECONDS": "3600",
     }
     command = [sys.executable, "-m", "oidc_provider_mock", "--host", "127.0.0.1", "--port", str(port + 81)]
     amas, simulator = Path(os.environ["TEST_AMAS"]), Path(os.environ["TEST_SIMULATOR"])
