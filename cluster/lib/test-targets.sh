@@ -11,6 +11,9 @@ target_packages="$server_packages prometheus pgbouncer"
 # usage: targets_need_amas TARGET...
 targets_need_amas() { [[ " $* " == *" AmasTests "* || " $* " == *" ProcessTests "* ]]; }
 
+# These targets have a virtual clock or none, so they can run at idle priority. usage: target_only_computes TARGET
+target_only_computes() { [[ $1 =~ ^(ClusterState|Integrations|Learning|Raft|RaftSimulation|WriteAheadLog)Tests$ ]]; }
+
 # Installs the Python packages if one of the targets starts a Python program. usage: install_target_python TARGET...
 install_target_python() {
   if grep -rqE 'PythonProgram|ArcadeDBServer|\.build/python' "${@/#/Tests/Swift/}"; then install_test_python; fi
@@ -20,7 +23,7 @@ install_target_python() {
 # that a hanging test cannot hide the other results. usage: run_target TARGET PATTERN [ARGUMENT...]
 run_target() {
   local minutes=30 code=0 tests_per_core=8 log="$test_logs/$1${2:+.filtered}.full.log"
-  [ "$1" != RaftSimulationTests ] || minutes=60
+  ! target_only_computes "$1" || minutes=60
   # One of these tests runs up to three nodes.
   [ "$1" != AmasTests ] || tests_per_core=3
   # Starting all tests at once would make each last as long as the whole target, and servers' timeouts would expire.

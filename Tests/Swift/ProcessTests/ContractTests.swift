@@ -78,7 +78,7 @@ private struct ContractFuzzer {
                     folder + "/openapi.json",
                     "--url", "http://127.0.0.1:\(port)", "--phases", phase, "--no-color",
                     "--report", "json", "--report-json-path", report,
-                ],
+                ] + (TestSize.isFull ? [] : ["--max-examples", "5"]),
                 environment: [
                     "AMAS_TOKEN": try await cluster.logIn(user), "HYPOTHESIS_STORAGE_DIRECTORY": folder + "/hypothesis",
                 ])
