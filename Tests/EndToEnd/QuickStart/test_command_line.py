@@ -142,6 +142,16 @@ def test_commands_have_other_spellings_and_suggestions(amas):
     assert 'did you mean "amas task cancel"?' in amas("task", "cancle", code=2)
 
 
+@pytest.mark.parametrize("command", ["task get", "task cancel", "task resume", "agents show"])
+def test_an_empty_id_is_named_as_the_cause(amas, command):
+    assert "the ID or name is empty" in amas(*command.split(), "", code=1)
+
+
+def test_a_dry_run_says_that_it_has_selected_nothing(amas):
+    output = amas("task", "resume", "--dry-run", "--error", "no such error", stderr=subprocess.STDOUT)
+    assert "no failed task matches" in output
+
+
 def test_the_task_list_has_the_filters_of_the_api(amas):
     submit = ["task", "submit", "--type", "code_analysis", "--parameter", "code=x", "--hold", "--quiet"]
     task = amas(*submit, "--title", "zebra", "--priority", "2", "--deadline", "1h30m").strip()

@@ -16,7 +16,9 @@ enum MissingResource {
     /// Nil if the response is about something else than the path's resource.
     static func message(detail: String, path: String) -> String? {
         guard detail.contains("not found") || detail.hasPrefix("no ") else { return nil }
-        let segments = path.prefix { $0 != "?" }.split(separator: "/")
+        let segments = path.prefix { $0 != "?" }.dropFirst().split(separator: "/", omittingEmptySubsequences: false)
+        // Usually an unset variable in a script.
+        if segments.contains("") { return "the ID or name is empty" }
         for kind in kinds where detail.contains(kind.noun) {
             guard let place = segments.firstIndex(of: kind.segment), place + 1 < segments.count else { continue }
             let value = URLComponents(string: "/\(segments[place + 1])")?.path.dropFirst() ?? segments[place + 1]

@@ -41,6 +41,7 @@ extension TaskCommand {
             let selected = try await selectedIDs(client)
             if dryRun {
                 for id in selected { Terminal.output(id) }
+                if selected.isEmpty { Terminal.error("no failed task matches") }
                 return
             }
             var resumed = 0
