@@ -6,6 +6,7 @@ Whatever it does not recognise counts as work, which only keeps the agent in mem
 
 import asyncio
 import contextlib
+import gc
 import inspect
 import sys
 import threading
@@ -20,6 +21,8 @@ from ._branches import Level, branch_of_context, is_on_event_loop, tick
 
 # How far above a blocked thread's innermost frame the call that blocks it can be.
 JOIN_DEPTH: int = 5
+
+_frames_lock: threading.Lock = threading.Lock()
 
 
 @dataclass(eq=False)
@@ -97,7 +100,7 @@ class Activity:
 
     def positions(self) -> set[object]:
         """Differs from an earlier result if a task or a thread has moved on."""
-        frames = sys._current_frames() if self._threads else {}
+        frames = _current_frames() if self._threads else {}
         awaited = {getattr(task, "_fut_waiter", None) or object() for task in self._live_tasks()}
         running = [frames[work.thread] for work in self._threads.copy() if work.thread in frames]
         return awaited | {(frame, frame.f_lasti) for frame in running}
@@ -113,7 +116,7 @@ class Activity:
     def _are_threads_blocked(self, waiting: Collection[object], tasks: Collection[object]) -> bool:
         threads = self._threads.copy()
         others = [work for work in threads if work.thread not in waiting]
-        frames = sys._current_frames() if others else {}
+        frames = _current_frames() if others else {}
         own = {*tasks, *(work.future for work in threads)}
         started = Counter(work.pool for work in threads if work.thread)
         for work in others:
@@ -123,6 +126,20 @@ class Activity:
             elif not work.pool or started[work.pool] < work.pool._max_workers:
                 return False
         return True
+
+
+def _current_frames() -> dict[int, FrameType]:
+    """On Python 3.11, a garbage collection inside `sys._current_frames` can deadlock the interpreter (gh-106883)."""
+    if sys.version_info[:2] != (3, 11):
+        return sys._current_frames()
+    with _frames_lock:
+        was_enabled = gc.isenabled()
+        gc.disable()
+        try:
+            return sys._current_frames()
+        finally:
+            if was_enabled:
+                gc.enable()
 
 
 def _are_pending_in(futures: list[Any], own: Collection[object]) -> bool:
