@@ -196,6 +196,7 @@ class Matcher:
             if stored and path != call.branch.path and not self._is_running(path, call.branch)
             for entry in stored
             if (may_be_only or not entry.is_pending) and (call.has_key or not entry.was_abandoned)
+            if not self._was_cut_off(entry)
         ]
         if not orphans:
             return self._allocate(call)
@@ -212,8 +213,11 @@ class Matcher:
             return []
         others = (entry for entry in entries if not entry.taken_by and _identity(entry).path != call.branch.path)
         others = (entry for entry in others if self._has_same_data(_identity(entry), call.identity))
+        if call.has_data:
+            return list(others)
+        others = (entry for entry in others if not self._was_cut_off(entry))
         # A name that another branch has reserved and left is no evidence for a call without data.
-        return [entry for entry in others if call.has_data or _has_returned(entry) or self._may_have_moved(entry, call)]
+        return [entry for entry in others if _has_returned(entry) or self._may_have_moved(entry, call)]
 
     def _may_have_moved(self, entry: Entry, call: Call) -> bool:
         """A replay can cancel a branch before it reaches the wait in which its first run was cancelled."""
@@ -233,12 +237,18 @@ class Matcher:
 
     def _is_running(self, path: str, asking: Branch) -> bool:
         """Whether that branch is running, or a branch that will start it and is not an ancestor of the asking one."""
-        if owner := self._level.branches.get(path):
-            return not owner.is_finished
+        branch = self._branch_or_ancestor(path)
+        return not branch.is_finished and (branch.path == path or branch not in asking.lineage())
+
+    def _was_cut_off(self, entry: Entry) -> bool:
+        """Whether its branch has failed or was cancelled before reaching it, and may need it in the next attempt."""
+        return not entry.was_abandoned and self._branch_or_ancestor(_identity(entry).path).has_failed
+
+    def _branch_or_ancestor(self, path: str) -> Branch:
+        """The ancestor stands for a branch that has not started in this attempt."""
         while path and path not in self._level.branches:
             path = path.rpartition(".")[0]
-        ancestor = self._level.branches[path]
-        return not ancestor.is_finished and ancestor not in asking.lineage()
+        return self._level.branches[path]
 
     def _is_contested(self, entry: Entry, call: Call) -> bool:
         """Whether a branch that runs the same code may yet arrive with the entry's arguments, or has arrived."""

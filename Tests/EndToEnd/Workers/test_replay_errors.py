@@ -1,5 +1,6 @@
 """Which errors a replay raises again, and which functions it calls again."""
 
+import asyncio
 import contextlib
 import json
 import sys
@@ -8,7 +9,8 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amas
 import pytest
-from support import TIMEOUT
+from generated_agents import Work, shaped
+from support import TIMEOUT, fail_once
 
 
 def throw(error):
@@ -157,3 +159,68 @@ def test_which_errors_the_next_attempt_tries_again(client, serve, function, fail
     assert [method for attempt, method, _ in calls if attempt == 2] == expected
     first_keys = {method: key for attempt, method, key in calls if attempt == 1}
     assert all(first_keys.get(method, key) == key for attempt, method, key in calls if attempt == 2)
+
+
+def fail_in_replay(ctx):
+    if ctx.attempt == 2:
+        raise amas.RetryLater("busy", seconds=0)
+
+
+def failing_job(ctx, send):
+    def first():
+        send("a")
+        fail_in_replay(ctx)
+        return send("b")
+
+    def second():
+        fail_once(ctx)
+        return send(send("c") + "!")
+
+    with ThreadPoolExecutor(1) as pool:
+        jobs = [pool.submit(first), pool.submit(second)]
+    return [job.result() for job in jobs]
+
+
+def cancelled_task(ctx, send):
+    async def first():
+        send("a")
+        await asyncio.sleep(TIMEOUT if ctx.attempt == 2 else 0)
+        return send("b")
+
+    async def group():
+        task = asyncio.create_task(first())
+        try:
+            await asyncio.sleep(0)
+            fail_in_replay(ctx)
+            return await task
+        finally:
+            task.cancel()
+            await asyncio.wait([task])
+
+    async def second(other):
+        await asyncio.wait([other])
+        fail_once(ctx)
+        return send(send("c") + "!")
+
+    async def main():
+        tasks = [other := asyncio.create_task(group()), asyncio.create_task(second(other))]
+        await asyncio.wait(tasks)
+        return [task.result() for task in tasks]
+
+    return asyncio.run(main())
+
+
+@pytest.mark.parametrize("style", ["argument", "hidden"])
+@pytest.mark.parametrize("function", [failing_job, cancelled_task])
+def test_a_branch_that_an_error_cuts_short_keeps_its_later_checkpoints(run_in_memory, function, style):
+    sent = []
+
+    def effect(work):
+        sent.append(work.label)
+        return work.label
+
+    def agent(ctx):
+        return function(ctx, lambda label: ctx.step("send", *shaped(style, effect, Work(label, ""))))
+
+    task = run_in_memory(agent)
+    assert (task.error, task.data, sent) == (None, ["b", "c!"], ["a", "b", "c", "c!"])
