@@ -60,7 +60,7 @@ extension TestNode {
     private func expectDocumented(_ status: Int, _ method: String, _ path: String) {
         // Where administration has a listener of its own, this one lacks some of the routes.
         guard server.administrationPort == nil, let method = HTTPRequest.Method(method),
-            case .route(let route, _) = RouteTable(server.routes).match(method, path.prefix { $0 != "?" })
+            case .route(let route, _) = routeTable.match(method, path.prefix { $0 != "?" })
         else { return }
         #expect(route.statuses.contains(status), "\(route.operation) answers \(status)")
     }

@@ -1,5 +1,4 @@
 import API
-import APICore
 import Access
 import AgentRuntime
 import Automation
@@ -17,6 +16,8 @@ import Synchronization
 import Telemetry
 import Workers
 
+@testable import APICore
+
 /// A real server on a free port over a `TestCluster`, with a workspace folder of its own.
 final class TestNode: Sendable {
     static let key = "the-key-of-the-tests"
@@ -27,6 +28,7 @@ final class TestNode: Sendable {
     let trail: AuditTrail
     let api: BaseAPI
     let server: APIServer
+    let routeTable: RouteTable
     private let workers: WorkerService
     let router: ProviderRouter
     let registry = MetricsRegistry()
@@ -113,6 +115,7 @@ final class TestNode: Sendable {
                 work, EmitRoute(work, redactor: .ofSecrets),
                 QueueRoutes(context, presence: workers.presence),
             ], health: { [] })
+        routeTable = RouteTable(server.routes)
     }
 
     /// Runs a node for the time of `body`.
