@@ -318,8 +318,9 @@ class Emitter:
             follower = followers.get(segment.branch.level)
             level = segment.branch.level
             # A nested checkpoint can outlive a failed outer one, and then ends its own parts.
-            unfinished = (each for each in segment.branch.enclosing_calls() if each is call or each in running)
-            if next(unfinished, None) is call:
+            enclosing = segment.branch.enclosing_calls()
+            owner = next((each for each in enclosing if each is call or each in running), None)
+            if owner is call:
                 self._end(segment, outbox, [call.name], is_replayed=False)
             elif follower and self._precedes(segment, follower, is_wait):
                 own = [call.name] if follower is call and not is_wait else []
@@ -327,19 +328,23 @@ class Emitter:
                     # The branch has outlived its checkpoint's function, so it shares the fate of that outcome.
                     own = [level.call.name]
                 self._end(segment, outbox, _stored(segment.previous) + own)
-            elif not self._end_if_late(segment, outbox):
+            elif not self._end_if_late(segment, outbox, owner):
                 self._note_overlap(segment, call, outbox)
                 remaining.append(segment)
         self._segments = remaining
         for fork in call.finished_forks:
             self._complete_fork(fork, call, outbox, is_wait)
 
-    def _end_if_late(self, segment: _Segment, outbox: Outbox) -> bool:
-        """Keeps what a branch or a callback has emitted after its checkpoint was stored."""
-        stored = next((each for each in segment.branch.enclosing_calls() if each.is_stored), None)
-        if stored:
-            self._end(segment, outbox, [stored.name], is_replayed=False)
-        return stored is not None
+    def _end_if_late(self, segment: _Segment, outbox: Outbox, running: Call | None = None) -> bool:
+        """Keeps what a branch or a callback has emitted after its checkpoint was stored.
+
+        If `running` lies between that checkpoint and the segment, the segment is left to it.
+        """
+        call = next((each for each in segment.branch.enclosing_calls() if each.is_stored or each is running), None)
+        if not call or not call.is_stored:
+            return False
+        self._end(segment, outbox, [call.name], is_replayed=False)
+        return True
 
     def _note_overlap(self, segment: _Segment, call: Call, outbox: Outbox) -> None:
         """The items may come from the checkpoint. A replay shows that, because it then does not emit them."""

@@ -288,3 +288,23 @@ def test_a_replay_keeps_the_order_of_main_tasks_and_of_threads_with_a_copied_con
     with Environment(agent, interrupt=True) as env:
         run = env.submit("agent")
         assert (run.result(), "".join(run.emitted)) == (None, "<0-><1-><2-><3->")
+
+
+def test_a_checkpoint_that_outlives_a_failed_outer_one_keeps_its_items(run_in_memory):
+    async def agent(ctx):
+        async def talk(text, seconds):
+            ctx.emit(text)
+            await asyncio.sleep(seconds)
+
+        async def fail():
+            await asyncio.sleep(0.05)
+            fail_once(ctx)
+
+        async def outer():
+            # The first is stored after the error of `outer`, and before the second.
+            await asyncio.gather(ctx.astep("first", talk, "a", 0.2), ctx.astep("second", talk, "b", 0.4), fail())
+
+        await ctx.astep("outer", outer)
+
+    task = run_in_memory(agent)
+    assert (task.error, sorted(task.stream.values())) == (None, ["a", "b"])
