@@ -321,6 +321,28 @@ struct MemberChangeTests {
         }
     }
 
+    @Test("a transfer succeeds if its target is ready only after the first attempt", arguments: [true, false])
+    func transferToLateTarget(isAskedAtLeader: Bool) async throws {
+        let log = LogLines()
+        var options = Nodes.Options()
+        options.log = log
+        options.limits.transferMilliseconds = 60_000
+        try await Nodes.run(3, options: options) { nodes in
+            let leader = try await nodes.leader()
+            let others = nodes.others(than: leader)
+            let (asked, target) = (isAskedAtLeader ? leader : others[0], others[1])
+            try await eventually("it knows the leader") { asked.cluster.status?.standing.leader == leader.id }
+            try await nodes.connect(target, .cut)
+            async let isTransferred = asked.cluster.transferLeadership(to: target.id)
+            try await eventually("the first attempt fails") {
+                log.all.contains { $0.contains("a leadership transfer attempt failed") }
+            }
+            try await nodes.connect(target, .open)
+            #expect(await isTransferred)
+            #expect(asked.cluster.status?.standing.leader == target.id)
+        }
+    }
+
     @Test("who has had leadership transferred sees at once who leads")
     func transferIsSeen() async throws {
         try await Nodes.run(3) { nodes in

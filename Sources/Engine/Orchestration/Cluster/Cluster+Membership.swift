@@ -132,27 +132,50 @@ extension Cluster {
         guard let before = server.status?.standing, let leader = before.leader else { return false }
         if target == leader { return true }
         let deadline = ContinuousClock.now + .milliseconds(configuration.limits.transferMilliseconds)
-        if leader == identity.node {
-            _ = await server.transferLeadership(to: target)
-        } else {
-            var bytes: [UInt8] = []
-            bytes.appendLittleEndian(target?.rawValue ?? 0)
-            server.sendEphemeral(EphemeralBus.frame(.transferLeadership, bytes), to: leader)
-        }
+        // An attempt pauses writes, so Raft abandons it after one election timeout, even if the target is about to
+        // catch up. Writes continue for as long again before the next one.
+        let attemptTime = Duration.milliseconds(configuration.server.raft.electionMilliseconds)
+        var nextAttempt: ContinuousClock.Instant? = .now
         // What the status says, and not what the watch has heard, which is earlier: the caller looks there for the new leader.
-        while ContinuousClock.now < deadline {
-            if let standing = server.status?.standing, let now = standing.leader, standing.term > before.term {
+        while let standing = server.status?.standing {
+            if let now = standing.leader, standing.term > before.term {
                 return target.map { $0 == now } ?? (now != leader)
             }
-            guard (try? await Task.sleep(for: .milliseconds(5))) != nil else { return false }
+            guard ContinuousClock.now < deadline else { break }
+            if let due = nextAttempt, due <= .now, standing.term == before.term {
+                // An attempt that outlasted the deadline could succeed after its failure was reported.
+                let next = ContinuousClock.now + attemptTime * 2
+                nextAttempt = next + attemptTime < deadline ? next : nil
+                await requestTransfer(to: target, from: leader)
+            }
+            guard (try? await Task.sleep(for: .milliseconds(5))) != nil else { break }
         }
         return false
+    }
+
+    private func requestTransfer(to target: NodeID?, from leader: NodeID) async {
+        guard leader != identity.node else { return await attemptTransfer(to: target) }
+        var bytes: [UInt8] = []
+        bytes.appendLittleEndian(target?.rawValue ?? 0)
+        server.sendEphemeral(EphemeralBus.frame(.transferLeadership, bytes), to: leader)
     }
 
     func receiveTransferRequest(_ bytes: [UInt8], from node: NodeID) {
         guard node != identity.node, bytes.count == 8 else { return }
         let target = NodeID(bytes[...].littleEndian(at: 0))
-        Task { [server] in _ = await server.transferLeadership(to: target == NodeID(0) ? nil : target) }
+        Task { await attemptTransfer(to: target == NodeID(0) ? nil : target) }
+    }
+
+    private func attemptTransfer(to target: NodeID?) async {
+        let reason: String
+        switch await server.transferLeadership(to: target) {
+        case .completed: return
+        case .noTarget: reason = "the target is unreachable, or this node is no longer the leader"
+        case .timedOut: reason = "the target did not take over within an election timeout"
+        }
+        logger.warning(
+            "a leadership transfer attempt failed",
+            metadata: ["target": "\(target?.description ?? "any voter")", "reason": "\(reason)"])
     }
 }
 
