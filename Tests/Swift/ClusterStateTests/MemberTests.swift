@@ -253,6 +253,18 @@ struct MemberTests {
         #expect(founded.member(2)?.record.drainRequested == false)
     }
 
+    @Test("a removed node is refused as removed, also on the first link that it opened", arguments: [0, 1])
+    func removedNodeIsRefused(generation: UInt16) throws {
+        var founded = try Founded()
+        try founded.remove(3)
+        try founded.configure(.remove([NodeID(3)]))
+        let state = founded.cluster.state
+        let verdict = RegisteredFolders(state, .empty, []).verdict(
+            on: NodeID(3), with: Incarnation(103), isMadeToJoin: false, generation: generation, state,
+            isConfigured: true)
+        #expect(verdict == .removed)
+    }
+
     @Test("members are part of a snapshot")
     func snapshot() throws {
         var founded = try Founded()

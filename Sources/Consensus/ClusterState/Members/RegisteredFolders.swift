@@ -97,7 +97,8 @@ public struct RegisteredFolders: Sendable {
         if generation != 0, generation < self.generation(state), !isMember(node, state) { return .formerGeneration }
         if recognizedAt > state.index, !contradicts(node, folder, recognizedAt, state) { return .accepted }
         if state.hasLeft(node, incarnation: folder.rawValue) {
-            return generation < state.generation ? .formerGeneration : .removed
+            // A link keeps the generation of its handshake, which is 0 for as long as a node's first links last.
+            return generation != 0 && generation < state.generation ? .formerGeneration : .removed
         }
         guard let recorded = self.folder(of: node, state) else {
             if isMadeToJoin, isVoter(node, state) { return .otherFolder(nil) }
