@@ -73,6 +73,7 @@ class Outbox:
         # False while held items fill a whole request, so that what follows them could never be sent.
         self.may_hold: bool = True
         self.progressed: threading.Event = threading.Event()
+        self._ended_parts: set[str] = set()
         with _senders_lock:
             self._sender: _Sender = _senders.get(lease.transport) or _senders.setdefault(lease.transport, _Sender())
 
@@ -95,8 +96,12 @@ class Outbox:
             part.may_continue = False
 
     def end(self, part: Part, checkpoints: list[str], note: str) -> None:
+        """Branches can share an empty part. Its first end counts, and a node refuses a request that has a second."""
         with self._sender.lock:
             part.may_continue = False
+            if part.name in self._ended_parts:
+                return
+            self._ended_parts.add(part.name)
             write = self._open_write(part)
             write.end = checkpoints
             write.note = note

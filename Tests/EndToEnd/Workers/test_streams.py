@@ -193,6 +193,32 @@ def test_a_nested_checkpoint_that_outlives_a_failure_keeps_its_items(run_in_memo
     assert (task.error, task.stream.values()) == (None, ["kept"])
 
 
+def test_tasks_that_run_one_function_can_emit_beside_a_checkpoint(client, serve):
+    async def agent(ctx):
+        has_started, is_stored, have_emitted = asyncio.Event(), asyncio.Event(), asyncio.Barrier(3)
+
+        async def show_progress(text):
+            await has_started.wait()
+            ctx.emit(text)
+            await have_emitted.wait()
+            await is_stored.wait()
+
+        async def slow():
+            has_started.set()
+            await have_emitted.wait()
+
+        async def work():
+            try:
+                await ctx.astep("slow", slow)
+            finally:
+                is_stored.set()
+
+        await asyncio.gather(show_progress("a"), show_progress("b"), work())
+
+    task = client.wait(client.submit(serve(agent)).id, timeout=TIMEOUT)
+    assert (task.error, sorted(client.stream(task.id).values())) == (None, ["a", "b"])
+
+
 def test_a_stream_follows_its_task_through_eviction_resume_rerun_and_deletion(cluster, client, serve, archive):
     runs = itertools.count(1)
     long = "x " * 100_000

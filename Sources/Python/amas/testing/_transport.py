@@ -85,6 +85,7 @@ class MemoryTransport(Transport):
         if path == "/work/heartbeat":
             return self._heartbeat([entry["lease"] for entry in request["leases"]])
         if path == "/work/emit":
+            _check_continuity(request["writes"])
             return {"accepted": [self._emit(write) for write in request["writes"]]}
         if path not in self._calls:
             raise _refusal(f"amas.testing does not serve {path}")
@@ -192,6 +193,18 @@ class MemoryTransport(Transport):
             self.cluster.move(task, "queued")
         else:
             self.cluster.finish(task, "cancelled" if task.is_cancelling else "failed", error["message"])
+
+
+def _check_continuity(writes: list[Json]) -> None:
+    """A node refuses the same requests."""
+    latest: dict[tuple[str, str], Json] = {}
+    for place, write in enumerate(writes):
+        part = write["lease"], write["part"]
+        if previous := latest.get(part):
+            is_next = write["index"] == previous["index"] + len(previous["values"])
+            if not is_next or write.get("version") != previous.get("version") or "end" in previous:
+                raise _refusal(f"writes[{place}]: must continue the previous write of its part")
+        latest[part] = write
 
 
 def _refusal(detail: str) -> APIError:
