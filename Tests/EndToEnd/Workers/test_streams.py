@@ -12,6 +12,8 @@ from pathlib import Path
 
 import amas
 import pytest
+from amas.testing._cluster import MemoryCluster
+from amas.testing._transport import MemoryTransport
 from harness import NODES, eventually, free_port_range, request, running_cluster, unique
 from support import TIMEOUT, approve_until_finished, claim, create_agent, fail_once, node_fault, node_urls, progress
 from websockets.sync.client import connect
@@ -263,6 +265,23 @@ def test_writes_are_deduplicated_checked_and_fenced(cluster, client):
     assert writer.write(0, ["late"], part="other") is None
     assert client.stream(writer.task_id).values() == [1, 2, 3, 4]
     assert cluster.send("GET", f"/api/v1/tasks/{writer.task_id}/stream?from=-1").status == 400
+
+
+@pytest.mark.parametrize(
+    "first, second",
+    [({}, {"index": 0}), ({}, {"index": 2}), ({"end": []}, {"index": 1}), ({}, {"index": 1, "version": 2})],
+    ids=["overlap", "gap", "after the end", "other version"],
+)
+def test_a_node_and_the_cluster_in_memory_refuse_the_same_pairs_of_writes(cluster, client, first, second):
+    writer = Writer(cluster, client)
+    write = {"lease": writer.lease, "part": "p", "index": 0, "values": ["a"]}
+    body = {"writes": [write | first, write | second]}
+    reply = cluster.send("POST", "/api/v1/work/emit", body)
+    writer.complete()
+    assert reply.status == 422 and "must continue the previous write" in str(reply.json)
+    assert client.stream(writer.task_id).values() == []
+    with pytest.raises(amas.APIError, match="must continue the previous write"):
+        MemoryTransport(MemoryCluster()).call("POST", "/work/emit", json.dumps(body).encode())
 
 
 def test_credentials_are_redacted_across_items_calls_and_nodes(cluster, client):
