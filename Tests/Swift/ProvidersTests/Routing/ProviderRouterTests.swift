@@ -6,6 +6,13 @@ import Testing
 
 @Suite("The router, against real servers", .timeLimit(.minutes(2)))
 struct ProviderRouterTests {
+    /// A short budget could end a request before every provider has failed, and the first would then be blamed alone.
+    private var withBriefRetries: RoutingOptions {
+        var options = RoutingOptions(account: account)
+        options.retryTime = .milliseconds(300)
+        return options
+    }
+
     @Test("the next provider answers where one fails, in whatever way, and every attempt is told")
     func fallback() async throws {
         let servers = [
@@ -102,10 +109,11 @@ struct ProviderRouterTests {
         defer { for server in servers { server.stop() } }
         let list = zip(["a", "b", "c"], servers).map { settings($0, at: $1) }
         try await withRouter(list) { router in
-            var options = RoutingOptions(account: account, budget: .milliseconds(300))
+            var options = withBriefRetries
             options.providers = [ProviderID("a"), ProviderID("b")]
             for _ in 0..<6 {
-                await #expect(throws: RoutingError.self) { try await router.complete(question, options) }
+                let failure = await #expect(throws: RoutingError.self) { try await router.complete(question, options) }
+                #expect(failure?.attempts.prefix(2).map(\.outcomeName) == ["server_error", "server_error"])
             }
             #expect(router.trips.isEmpty)
             for _ in 0..<5 { _ = try await router.complete(question, RoutingOptions(account: account)) }
@@ -141,9 +149,7 @@ struct ProviderRouterTests {
         defer { for server in servers { server.stop() } }
         try await withRouter(zip(["a", "b"], servers).map { settings($0, at: $1) }) { router in
             for _ in 0..<5 {
-                await #expect(throws: RoutingError.self) {
-                    try await router.complete(question, RoutingOptions(account: account, budget: .milliseconds(300)))
-                }
+                await #expect(throws: RoutingError.self) { try await router.complete(question, withBriefRetries) }
             }
             let failure = await #expect(throws: RoutingError.self) {
                 try await router.complete(question, RoutingOptions(account: account, budget: .seconds(3_600)))
