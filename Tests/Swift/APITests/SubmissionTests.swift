@@ -29,9 +29,25 @@ struct SubmissionTests {
         let now = start + SubmissionGate.burst
         gate.noteCongestion(at: start)
         gate.noteCongestion(at: now)
-        let flood = (0..<20).map { _ in gate.enter(at: now, user: "ann") { _ in true } }
-        #expect(flood.count { $0 == .backlog } == 19)
-        #expect(gate.enter(at: now, user: "bob") { _ in true } == nil)
+        let flood = (0..<200).map { _ in gate.enterIfSpared("ann", at: now) ? nil : gate.enter(at: now) { _ in true } }
+        #expect(flood.count { $0 == .backlog } == 199)
+        let spared = (0..<40).count { _ in gate.enterIfSpared("bob", at: now) }
+        #expect(spared == 31, "at most twice the limit may wait")
+    }
+
+    @Test("while the state machine is behind its log, a user who submits little is not rejected")
+    func lightUserInCongestion() async throws {
+        try await TestNode.runWithUsers { node async throws in
+            let (heavy, light) = (try await node.newcomer("ann", .user), try await node.newcomer("bob", .user))
+            let flood = Self.batch((0..<100).map { Self.task("task \($0)") })
+            func submit(_ path: String, _ body: String, as token: String) async throws -> HTTPReply {
+                try await node.request("POST", path, body: body, key: token)
+            }
+            node.cluster.behaviour.withLock { $0.isCongested = true }
+            #expect(try await submit("/api/v1/tasks/batch", flood, as: heavy).json["accepted"]?.integer == 0)
+            #expect(try await submit("/api/v1/tasks", Self.task("mine"), as: light).status == 201)
+            #expect(try await submit("/api/v1/tasks", Self.task("more"), as: heavy).status == 503)
+        }
     }
 
     @Test("a batch accepts each valid task once, and reports the others in their places")

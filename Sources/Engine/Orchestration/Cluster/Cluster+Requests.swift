@@ -18,16 +18,18 @@ public enum ReadConsistency: Equatable, Sendable {
 extension Cluster {
     /// Proposes a command and waits until this node has applied it. Held through elections; acts once however often it travels.
     /// - Parameter act: who asked for it, for the audit chain; nil for what nodes do by themselves.
+    /// - Parameter despiteCongestion: accepts new work while the state machine is behind its log. The caller bounds it.
     /// - Throws: `RequestError`; nothing has had any effect after `cutOff`, `overloaded`, `tooLarge` and `diskFull`;
     ///   after `noQuorum`, `timedOut`, `stopped` and `cancelled` the command may still take effect.
     public func propose(
-        _ body: Command.OneOf_Body, tenant: String = Cluster.defaultTenant, act: Act? = nil
+        _ body: Command.OneOf_Body, tenant: String = Cluster.defaultTenant, act: Act? = nil,
+        despiteCongestion: Bool = false
     ) async throws(RequestError) -> Outcome {
         if let halted { throw .stopped(reason: halted.reason) }
         try await waitForSession()
         let command = command(body, askedForBy: act)
         guard !body.bringsWork || hasRoomForWork else { throw .diskFull }
-        guard !body.bringsWork || !server.isCongested else { throw .overloaded }
+        guard !body.bringsWork || despiteCongestion || !server.isCongested else { throw .overloaded }
         guard mayPropose(command) else { return .rejected(.invalid(field: "machine_version")) }
         let current = Telemetry.TraceContext.current
         let span = current?.startSpan("raft.propose", ofKind: .producer, ["amas.command": .string(body.name)])

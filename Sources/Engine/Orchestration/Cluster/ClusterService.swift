@@ -17,7 +17,7 @@ public protocol ClusterService: DutyHost {
     /// effect.
     /// - Parameter act: who asked for it, for the audit chain; left out while the cluster's version keeps none.
     func propose(
-        _ body: Command.OneOf_Body, tenant: String, act: Act?
+        _ body: Command.OneOf_Body, tenant: String, act: Act?, despiteCongestion: Bool
     ) async throws(RequestError) -> Outcome
     /// Returns whether somebody else, the target if one is named, leads.
     func transferLeadership(to target: NodeID?) async -> Bool
@@ -37,3 +37,9 @@ public protocol ClusterService: DutyHost {
 }
 
 extension Cluster: ClusterService {}
+
+extension ClusterService {
+    public func propose(_ body: Command.OneOf_Body, tenant: String, act: Act?) async throws(RequestError) -> Outcome {
+        try await propose(body, tenant: tenant, act: act, despiteCongestion: false)
+    }
+}

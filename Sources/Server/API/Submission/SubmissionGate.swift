@@ -41,22 +41,25 @@ final class SubmissionGate: Sendable {
 
     init(limit: Int) { self.limit = limit }
 
+    /// Counts the submission, and admits it if other users cause most of the load. No overload may then reject it, and
+    /// the log decides about the budget. If true, call `leave`; otherwise `enter` decides.
+    func enterIfSpared(_ user: String, at now: ContinuousClock.Instant = .now) -> Bool {
+        state.withLock { state in
+            guard state.arrivals.recordAndIsLight(user, at: now), state.pending < 2 * limit else { return false }
+            state.pending += 1
+            return true
+        }
+    }
+
     /// Nil admits the submission; call `leave` when it has been accepted or has failed. A submission that is alone always
     /// reaches the log, which decides exactly.
     /// - Parameters:
     ///   - delay: how long the request has waited for its event loop.
     ///   - hasRoom: whether the budget takes this many tasks.
     func enter(
-        at now: ContinuousClock.Instant = .now, after delay: Duration = .zero, user: String = "", hasRoom: (Int) -> Bool
-    )
-        -> Refusal?
-    {
+        at now: ContinuousClock.Instant = .now, after delay: Duration = .zero, hasRoom: (Int) -> Bool
+    ) -> Refusal? {
         state.withLock { state in
-            if state.arrivals.recordAndIsLight(user, at: now), state.pending < 2 * limit {
-                // Other users cause the overload, and the log decides about the budget.
-                state.pending += 1
-                return nil
-            }
             if let until = state.overloadedUntil, now < until {
                 // Under lasting overload a long queue only adds delay, and takes the log from tasks that could finish.
                 if delay >= Self.loopDelay { state.lateUntil = max(state.lateUntil ?? now, now + delay) }

@@ -63,9 +63,10 @@ package final class TaskSubmission: RequestHandler {
         let isGated = idempotency.map { !cluster.state.knows($0, tenant: call.tenant) } ?? true
         let delay = LoopExecutor.current?.delay ?? .zero
         let user = call.caller.name
-        if isGated,
-            let refusal = submissions.enter(
-                after: delay, user: user, hasRoom: { cluster.state.hasRoom(forTasks: $0, of: user) })
+        var call = call
+        call.isSparedInOverload = isGated && submissions.enterIfSpared(user)
+        if isGated, !call.isSparedInOverload,
+            let refusal = submissions.enter(after: delay, hasRoom: { cluster.state.hasRoom(forTasks: $0, of: user) })
         {
             metrics.refusals.with(refusal.rawValue).increment()
             var problem = commands.explained(

@@ -34,6 +34,8 @@ package struct Call: Sendable {
     package var span: NodeSpan?
     /// Set for a route whose body is a stream.
     package var stream: StreamedBody?
+    /// Set for a submission whose user sends few, while others send many.
+    package var isSparedInOverload = false
 
     /// Whoever calls a route that is not open is somebody.
     package var caller: Principal {

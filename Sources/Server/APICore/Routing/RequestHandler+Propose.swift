@@ -8,7 +8,9 @@ extension RequestHandler {
     /// The one way from a request into the log: the command carries who asked for it, so that no write is without its
     /// record in the audit chain.
     package func propose(_ body: Command.OneOf_Body, for call: Call) async throws(RequestError) -> Outcome {
-        try await cluster.propose(body, tenant: call.caller.tenant, act: call.act(body.resource).redacted)
+        try await cluster.propose(
+            body, tenant: call.caller.tenant, act: call.act(body.resource).redacted,
+            despiteCongestion: call.isSparedInOverload)
     }
 
     /// What the client is told of a refusal.

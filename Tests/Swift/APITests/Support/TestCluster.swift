@@ -14,6 +14,8 @@ final class TestCluster: ClusterService {
     struct Behaviour {
         /// Thrown instead of proposing.
         var proposeError: RequestError?
+        /// The state machine is behind its log.
+        var isCongested = false
         /// So many proposals take effect without an answer.
         var lostAnswers = 0
         /// Becomes `proposeError` with the first answer that is lost.
@@ -116,8 +118,9 @@ final class TestCluster: ClusterService {
     func name(of node: NodeID) -> String { "n\(node)" }
 
     func propose(
-        _ body: Command.OneOf_Body, tenant: String, act: Act?
+        _ body: Command.OneOf_Body, tenant: String, act: Act?, despiteCongestion: Bool
     ) async throws(RequestError) -> Outcome {
+        if body.bringsWork, !despiteCongestion, behaviour.withLock({ $0.isCongested }) { throw .overloaded }
         if let error = behaviour.withLock({ $0.proposeError }) { throw error }
         behaviour.withLock { $0.proposals.append(body) }
         let outcome = apply(body, inSession: true, tenant: tenant, act: act)
