@@ -41,8 +41,8 @@ final class SubmissionGate: Sendable {
 
     init(limit: Int) { self.limit = limit }
 
-    /// Counts the submission, and admits it if other users cause most of the load. No overload may then reject it, and
-    /// the log decides about the budget. If true, call `leave`; otherwise `enter` decides.
+    /// Counts the submission, and admits it if other users cause most of the load. Congestion does not reject it then,
+    /// and the log decides about the budget. If true, call `leave`; otherwise `enter` decides.
     func enterIfSpared(_ user: String, at now: ContinuousClock.Instant = .now) -> Bool {
         state.withLock { state in
             guard state.arrivals.recordAndIsLight(user, at: now), state.pending < 2 * limit else { return false }
