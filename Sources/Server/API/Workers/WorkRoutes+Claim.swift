@@ -70,13 +70,13 @@ extension WorkRoutes {
     private func share(
         for request: ClaimWaiters.Request, until deadline: ContinuousClock.Instant, _ call: Call
     ) async -> ClaimWaiters.Share {
-        let share = waiters.reserve(request)
-        guard share.isEmpty else { return share }
         guard ContinuousClock.now < deadline else {
-            // A claim that does not wait still gets a step that was acknowledged by another node.
+            // A claim that does not wait also gets the steps that other nodes have acknowledged.
             _ = try? await cluster.newest()
             return waiters.reserve(request)
         }
+        let share = waiters.reserve(request)
+        guard share.isEmpty else { return share }
         return await context.waits.run(limit: limits.waiters) { [waiters] in
             await waiters.wait(request, until: deadline)
         } ?? [:]
