@@ -31,8 +31,8 @@ public struct CodeLimits: LimitGroup {
 
     // MARK: Child processes
 
-    /// How long `git log` may take.
-    public var gitTime: Duration = .seconds(10)
+    /// How long `git log` may take. A long history needs seconds of CPU, on cores that other tools share.
+    public var gitTime: Duration = .seconds(120)
     /// What `git log` may write, in bytes; what comes after is cut and said so.
     public var gitOutputBytes: Int = 4 * 1024 * 1024
     /// Commits that are read, newest first.

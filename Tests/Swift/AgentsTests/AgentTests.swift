@@ -239,7 +239,8 @@ struct AgentTests {
         let result = try await agent.run(
             AgentInput(target: "Sources"),
             in: AgentContext(workspace: workspace, threads: testThreads, client: testClient))
-        #expect(result.success && result.tools.allSatisfy(\.ok))
+        let failedTools = result.tools.filter { !$0.ok }
+        #expect(result.success && failedTools.isEmpty, "\(failedTools)")
         #expect(result.summary.contains("Swift"))
         let secrets = result.findings.filter { $0.rule.hasPrefix("secret.") }
         #expect(secrets.isEmpty, "\(secrets)")
