@@ -123,6 +123,21 @@ struct PolicyTests {
         }
     }
 
+    @Test("a hidden task's channel is refused also while the cached decision expires")
+    func expiringDenial() async throws {
+        try await run(forbidding: [#""owner":"bob""#]) { node, _ async throws in
+            let ann = try await node.newcomer("ann", .viewer)
+            node.cluster.submit("task_1", by: "bob")
+            let client = try await WebSocketClient.open(try await RawConnection.open(port: node.port), key: ann)
+            // A decision is cached for five seconds.
+            let end = ContinuousClock.now + .seconds(7)
+            repeat {
+                #expect(try await client.subscribe("task:task_1")["code"]?.stringValue == "forbidden")
+                try await Task.sleep(for: .milliseconds(400))
+            } while ContinuousClock.now < end
+        }
+    }
+
     @Test("an event stream ends when it forbids to read on, and a WebSocket when nobody knows whether one may")
     func changes() async throws {
         let changes = Journal<String>()

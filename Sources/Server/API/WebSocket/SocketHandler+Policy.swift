@@ -54,9 +54,12 @@ extension SocketHandler {
     /// Whether the channel is that of a live task which the client may not read.
     func isHidden(_ channel: EventChannel, in state: ClusterState) -> Bool {
         guard visibility != nil, case .task(let id) = channel, let key = TaskKey(tenant: principal.tenant, id: id),
-            let task = state.task(key)
+            state.task(key) != nil
         else { return false }
-        return verdict(on: task.spec.ownership, in: channel) == false
+        // As in `isJudged`, a cached decision that has just expired still counts.
+        return ChannelSnapshot.tasks(
+            of: channel, in: state, tenant: principal.tenant, filter: nil, visibility: visibility, limits: limits
+        ) { $0 == true }.isEmpty
     }
 
     /// Without an answer the client is sent away: it comes back to where it was.
