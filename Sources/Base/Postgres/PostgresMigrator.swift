@@ -5,13 +5,18 @@
 /// SHA-256 of the text, computed by the server.
 public struct PostgresMigrator: Sendable {
     private let migrations: [PostgresMigration]
+    private let beforeCommit: [PostgresStatement]
 
     /// The advisory lock that all nodes take: "amas" in ASCII, and 1 for the schema.
     static let lockKey: Int64 = 0x616D_6173_0000_0001
 
+    /// - Parameter beforeCommit: runs in the transaction of each migration, and once more when none is missing.
     /// - Throws: `PostgresMigrationError.gap` unless the numbers run 1, 2, 3, …
-    public init(_ migrations: [PostgresMigration]) throws(PostgresMigrationError) {
+    public init(
+        _ migrations: [PostgresMigration], beforeCommit: [PostgresStatement] = []
+    ) throws(PostgresMigrationError) {
         self.migrations = try MigrationPlan.ordered(migrations)
+        self.beforeCommit = beforeCommit
     }
 
     /// Applies what is missing. When it returns, the schema is the one of this binary, committed.
@@ -65,6 +70,7 @@ public struct PostgresMigrator: Sendable {
         let next = plan.pending.first { $0.number <= number }
         do throws(PostgresError) {
             if let next { try await apply(next, connection, timeout: timeout) }
+            _ = try await connection.pipeline(beforeCommit, operation: "migration", timeout: timeout)
             _ = try await connection.query("COMMIT", timeout: timeout)
         } catch {
             throw next.map { .failed(number: $0.number, name: $0.name, error) } ?? .postgres(error)

@@ -82,7 +82,7 @@ extension StorageError: PostgresFailure {
             self = .unavailable(reason: error.label)
         case .undefinedTable:
             self = .notMigrated
-        // As between a migration and its grants.
+        // As between a migration by hand and its grants.
         case .insufficientPrivilege(let report):
             self = .unavailable(reason: "\(error.label): \(report.message)")
         case .server(let report):

@@ -52,8 +52,8 @@ extension StorageSchema {
     ) async throws(StorageError) {
         let pool = PostgresPool(configuration: owner, connections: 1, logger: logger)
         do throws(StorageError) {
-            try await migrate(pool, machineVersion: machineVersion)
-            try await grant(pool, to: service)
+            // A migration and its grants commit together, so that the service never sees a table that it cannot use.
+            try await migrate(pool, machineVersion: machineVersion, beforeCommit: grantStatements(for: service))
         } catch {
             await pool.close()
             throw error
@@ -61,14 +61,13 @@ extension StorageSchema {
         await pool.close()
     }
 
-    private static func grant(_ pool: PostgresPool, to service: PostgresPool) async throws(StorageError) {
+    private static func grantStatements(for service: PostgresPool) async throws(StorageError) -> [PostgresStatement] {
         do throws(PostgresError) {
             let role: String = try await service.query("SELECT current_user::text AS role")[0].decode("role")
-            _ = try await pool.pipeline(
-                [
-                    PostgresStatement("SELECT set_config('amas.service_role', $1, true)", [.text(role)]),
-                    PostgresStatement(grants),
-                ], operation: "storage_grant")
+            return [
+                PostgresStatement("SELECT set_config('amas.service_role', $1, true)", [.text(role)]),
+                PostgresStatement(grants),
+            ]
         } catch {
             throw StorageError(error)
         }

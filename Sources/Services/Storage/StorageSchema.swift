@@ -26,16 +26,17 @@ public enum StorageSchema {
     ///
     /// - Parameters:
     ///   - machineVersion: that of the cluster.
+    ///   - beforeCommit: see `PostgresMigrator`.
     ///   - timeout: for the whole, waiting for other nodes included.
     /// - Returns: what this call applied. When it returns, that is committed.
     @discardableResult
     public static func migrate(
         _ pool: PostgresPool, machineVersion: UInt32 = ClusterState.supportedMachineVersion,
-        timeout: Duration = .seconds(600)
+        beforeCommit: [PostgresStatement] = [], timeout: Duration = .seconds(600)
     ) async throws(StorageError) -> [PostgresMigration] {
         try await DatabaseRequirements(of: pool).check()
         do throws(PostgresMigrationError) {
-            return try await PostgresMigrator(migrations)
+            return try await PostgresMigrator(migrations, beforeCommit: beforeCommit)
                 .migrate(pool, through: count(machineVersion: machineVersion), timeout: timeout)
         } catch {
             throw StorageError(error)

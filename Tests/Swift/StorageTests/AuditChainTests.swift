@@ -326,4 +326,22 @@ struct AuditChainTests {
             await service.close()
         }
     }
+
+    @Test("a migration and the grants on its tables commit together")
+    func atomicGrants() async throws {
+        try await Database.with(machineVersion: ClusterState.workersSince) { database in
+            let (role, url) = ("service_\(database.name)", database.server.connectionString(database: database.name))
+            _ = try await database.pool.query("CREATE ROLE \(role)")
+            _ = try await database.writer.query("SET ROLE \(role)")
+            try await StorageSchema.migrate(
+                as: PostgresConfiguration(connectionString: url), for: database.writer, logger: .silent)
+            // A grant rewrites the table's row in pg_class, and xmin is the transaction that wrote a row.
+            let rows = try await database.pool.query(
+                """
+                SELECT c.xmin = m.xmin AND has_table_privilege($1::text, c.oid, 'INSERT')
+                FROM pg_class c, schema_migrations m WHERE c.relname = 'file_objects' AND m.version = 15
+                """, [.text(role)])
+            #expect(try rows[0].decode(at: 0) as Bool)
+        }
+    }
 }
