@@ -1,6 +1,7 @@
 import Access
 import HTTPTypes
 package import JSON
+import Synchronization
 
 /// The OpenAPI 3.1 document, made from the route table.
 struct OpenAPI: Sendable {
@@ -33,8 +34,9 @@ struct OpenAPI: Sendable {
             summary: "Get the API reference as HTML.", responses: [.init(200, "The page.")],
             handler: { _ in .json([]) })
         let all = routes + [own, readable]
-        let answer = Answer.json(document(all)).taggedByContent()
-        own.handler = { _ in answer }
+        // Most nodes are never asked for the document, so it is written at the first request.
+        let cache = AnswerCache()
+        own.handler = { _ in cache.answer { Answer.json(document(all)).taggedByContent() } }
         readable.handler = { _ in page(all) }
         return routes + [own, readable]
     }
@@ -207,5 +209,16 @@ extension JSONWriter {
                 }
             }
         }
+    }
+}
+
+private final class AnswerCache: Sendable {
+    private let cached = Mutex<Answer?>(nil)
+
+    func answer(orCreate create: () -> Answer) -> Answer {
+        if let answer = cached.withLock({ $0 }) { return answer }
+        let answer = create()
+        cached.withLock { $0 = answer }
+        return answer
     }
 }

@@ -209,13 +209,12 @@ struct SettingReader {
     /// The providers that are known without being configured: the shipped ones, or those of the file that is set.
     mutating func catalogue(_ key: String, read: (String) -> String?) -> [ProviderSettings] {
         let path = text(key)
-        guard let yaml = path.isEmpty ? String(decoding: ProviderCatalogue.shippedFile, as: UTF8.self) : read(path)
-        else {
+        guard let decoded = path.isEmpty ? ProviderCatalogue.shipped : read(path).map(ProviderCatalogue.decode) else {
             report(key, "cannot be read: \(path)")
             return []
         }
         do {
-            let known = try YAMLDecoder().decode([ProviderSettings].self, from: yaml)
+            let known = try decoded.get()
             // The keys are not at hand, nor needed, to see whether all else is right.
             _ = try ProviderSettings.validated(known) { reference in
                 // This placeholder is valid both as an API key and as AWS credentials.

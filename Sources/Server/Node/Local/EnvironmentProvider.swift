@@ -1,7 +1,6 @@
 import FoundationEssentials
 import Providers
 import TextEncoding
-import Yams
 
 /// A catalogue provider whose usual key variable, such as `OPENAI_API_KEY`, is set.
 public struct EnvironmentProvider: Sendable {
@@ -25,8 +24,6 @@ public struct EnvironmentProvider: Sendable {
     }
 
     private static func catalogue() throws(CommandFailure) -> [ProviderSettings] {
-        try CommandFailure.reporting {
-            try YAMLDecoder().decode([ProviderSettings].self, from: Data(ProviderCatalogue.shippedFile))
-        }
+        try CommandFailure.reporting { try ProviderCatalogue.shipped.get() }
     }
 }
