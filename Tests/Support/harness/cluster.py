@@ -94,6 +94,8 @@ def running_cluster(amas: Path, simulator: Path | None, port: int, *flags: str, 
         (directory / "password").write_text(PASSWORD)
         inherited = {name: value for name, value in os.environ.items() if not name.startswith("AMAS_")}
         environment = {**inherited, "AMAS_ADMIN_PASSWORD_FILE": str(directory / "password"), **settings}
+        if os.environ.get("TEST_ALL") == "no":
+            environment["AMAS_ACCESS_PASSWORD_COST"] = "10"
         cluster = Cluster(amas, directory, port, environment, flags)
         if simulator:
             process = stack.enter_context(subprocess.Popen([simulator, f"--port={port + 80}"], stdout=subprocess.PIPE))

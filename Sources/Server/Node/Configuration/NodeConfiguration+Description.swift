@@ -102,6 +102,7 @@ extension AccessConfiguration {
             "  login_hours: \(loginSeconds / 3600)", "  fresh_login_minutes: \(freshLoginSeconds / 60)",
             "  failures_per_account: \(failuresPerAccount)",
             "  failures_per_address: \(failuresPerAddress)", "  failure_minutes: \(failureSeconds / 60)",
+            "  password_cost: \(passwordCost.iterationsLog2)",
         ]
     }
 }

@@ -231,6 +231,10 @@ public struct Setting: Sendable {
             key: "access.failure_minutes", kind: .integer(1...1_440), standard: "15",
             meaning: "Duration of a lockout."),
         Setting(
+            key: "access.password_cost", kind: .integer(10...17), standard: "15",
+            meaning: "Cost of hashing a password, as the binary logarithm of scrypt's N. A login renews a hash that has "
+                + "another cost, so use one value on all nodes. Values below 15 are for tests only."),
+        Setting(
             key: "access.oidc.issuer", kind: .text, standard: "",
             meaning:
                 """

@@ -109,6 +109,7 @@ struct SettingReader {
         access.failuresPerAccount = integer("access.failures_per_account")
         access.failuresPerAddress = integer("access.failures_per_address")
         access.failureSeconds = UInt64(integer("access.failure_minutes")) * 60
+        access.passwordCost.iterationsLog2 = UInt64(integer("access.password_cost"))
         return access
     }
 

@@ -71,7 +71,7 @@ final class ClusterProcesses: Sendable {
         let port = try TestPort.reserveBlock().lowerBound
         try await Script.run(
             [script("up"), "--amas", "\(project)/.build/debug/amas", "--no-demo", "--data", folder, "--port", "\(port)"],
-            environment: environment)
+            environment: TestSize.nodeSettings.merging(environment) { $1 })
     }
 
     static let project = Checkout.root
@@ -95,6 +95,7 @@ final class ClusterProcesses: Sendable {
     /// Returns once the process runs; it is ready later.
     /// - Parameter environment: settings for this run of the node.
     func start(_ node: String, environment: [String: String] = [:]) async throws {
+        let environment = TestSize.nodeSettings.merging(environment) { $1 }
         try await Script.run([Self.script("start"), node, "--data", folder], environment: environment)
     }
 
