@@ -50,7 +50,7 @@ is_over() {
 # Whether the process of a pid file runs and is the one that was started: a number is given to another process sooner or later,
 # and a process that nobody has collected has no command line any more. Ours name their configuration.
 alive() {
-  local pid_file=$1 pid configuration arguments _
+  local pid_file=$1 pid="" configuration arguments argument _
   [ -f "$pid_file" ] || return 1
   case $pid_file in
     */haproxy.pid) configuration="${pid_file%/*}/haproxy.cfg" ;;
@@ -58,15 +58,18 @@ alive() {
     */prometheus.pid|*/alertmanager.pid) configuration="${pid_file%.pid}.yml" ;;
     *) configuration="${pid_file%/*}/amas.yaml" ;;
   esac
-  pid=$(cat "$pid_file")
+  read -r pid 2>/dev/null <"$pid_file" || true
   [ -n "$pid" ] || return 1
   # Who becomes another program has no command line for a moment, and neither has who is about to be over.
-  for _ in $(seq 100); do
-    arguments=$(tr '\0' '\n' 2>/dev/null <"/proc/$pid/cmdline") || return 1
-    [ -z "$arguments" ] && ! is_over "$pid" || break
+  for _ in {1..100}; do
+    mapfile -d '' arguments 2>/dev/null <"/proc/$pid/cmdline" || return 1
+    [ ${#arguments[@]} -eq 0 ] && ! is_over "$pid" || break
     sleep 0.02
   done
-  grep -qxF -- "$configuration" <<<"$arguments"
+  for argument in "${arguments[@]}"; do
+    [ "$argument" != "$configuration" ] || return 0
+  done
+  return 1
 }
 
 # Waits for a process that has been killed to be over. It holds its folder until its files are closed: when its command line is
@@ -131,6 +134,7 @@ stop_process() {
       sleep 0.05
     done
     ! alive "$pid_file" || kill -KILL "$(cat "$pid_file")" 2>/dev/null || true
+    await_end "$pid_file"
   fi
   rm -f "$pid_file"
 }
