@@ -18,7 +18,8 @@ run_uv() { "$project/.build/python/uv-$uv_version/bin/uv" --quiet --no-python-do
 # usage: create_environment DIRECTORY
 create_environment() {
   rm -rf "$1"
-  python3 -m venv --without-pip "$1" || fail "cannot create the virtual environment $1"
+  # Debian's build is optimized with profiles. One from pyenv, which may come first in PATH, is not.
+  PATH="/usr/bin:$PATH" python3 -m venv --without-pip "$1" || fail "cannot create the virtual environment $1"
   # Most installed files are never imported, so none is compiled in advance. This line caches the bytecode of imported
   # files inside the environment, also under `python -B`, which is only meant to keep it out of the source tree.
   echo 'import sys; sys.pycache_prefix = sys.prefix + "/bytecode"; sys.dont_write_bytecode = False' \

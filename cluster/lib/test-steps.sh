@@ -8,18 +8,20 @@
 # The suites run copies of the programs, so that a later build cannot relink one that is in use.
 programs="$test_logs/bin"
 
-# usage: build_programs debug|release PRODUCT...
+# SwiftPM takes half a minute to plan a build, so a run plans once. usage: build_programs debug|release PRODUCT...
 build_programs() {
   local product
+  rm -f ".build/$1/description.json"
   for product in "${@:2}"; do
-    swift_build "$1" --product "$product"
+    swift_build "$1" --product "$product" --enable-build-manifest-caching
     cp --remove-destination --reflink=auto ".build/$1/$product" "$programs"
   done
 }
 
 # Builds the targets in AMAS_TEST_TARGETS, or all, with the programs that they depend on.
 # `--build-tests` would also build the tools of the dependencies, which takes minutes.
-build_test_targets() { swift_build debug --product amasPackageTests; }
+# usage: build_test_targets [SWIFTPM_ARGUMENT...]
+build_test_targets() { swift_build debug --product amasPackageTests "$@"; }
 
 # Installs the system packages of all stages in one run of apt.
 install_all_packages() {

@@ -30,7 +30,7 @@ public final class TLSServer {
         make.currentDirectoryURL = URL(fileURLWithPath: folder)
         make.standardError = FileHandle.nullDevice
         try make.start()
-        make.waitUntilExit()
+        make.sleepUntilExit()
         process.executableURL = make.executableURL
         process.arguments =
             ["s_server", "-accept", "127.0.0.1:\(port)", "-cert", "cert.pem", "-key", "key.pem", "-quiet"] + options
@@ -53,6 +53,6 @@ public final class TLSServer {
     public func stop() {
         // Started from a thread that takes no signals, it would not hear a politer one.
         kill(process.processIdentifier, SIGKILL)
-        process.waitUntilExit()
+        process.sleepUntilExit()
     }
 }

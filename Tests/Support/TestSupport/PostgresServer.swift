@@ -151,7 +151,7 @@ private final class PostmasterProcess: @unchecked Sendable {
     }
 
     func waitUntilExit() {
-        lock.withLock { process }?.waitUntilExit()
+        lock.withLock { process }?.sleepUntilExit()
     }
 
     /// The main process and its children.
@@ -251,7 +251,7 @@ private func run(_ arguments: [String]) throws {
     process.standardError = output
     try process.start()
     let text = output.fileHandleForReading.readDataToEndOfFile()
-    process.waitUntilExit()
+    process.sleepUntilExit()
     guard process.terminationStatus == 0 else {
         let words = arguments.joined(separator: " ")
         throw PostgresServer.Failure(description: "\(words): \(String(decoding: text, as: UTF8.self))")

@@ -11,6 +11,11 @@ extension Process {
     public func start() throws {
         try descriptors.withLock { try run() }
     }
+
+    /// Replaces `waitUntilExit`, which keeps a core busy on any thread but the one that started the process.
+    public func sleepUntilExit() {
+        while isRunning { usleep(2_000) }
+    }
 }
 
 extension Pipe {

@@ -42,7 +42,7 @@ public enum PythonProgram {
         return try await withCheckedThrowingContinuation { continuation in
             Thread.detachNewThread {
                 let text = String(decoding: output.fileHandleForReading.readDataToEndOfFile(), as: UTF8.self)
-                process.waitUntilExit()
+                process.sleepUntilExit()
                 guard process.terminationStatus == 0 else {
                     return continuation.resume(throwing: Failure(description: "\(name) fails: \(text)"))
                 }

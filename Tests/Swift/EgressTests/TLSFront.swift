@@ -54,7 +54,7 @@ final class TLSFront {
 
     func stop() {
         if process.isRunning { process.terminate() }
-        process.waitUntilExit()
+        process.sleepUntilExit()
         try? FileManager.default.removeItem(at: folder)
     }
 
@@ -86,7 +86,7 @@ final class TLSFront {
         process.standardError = FileHandle.nullDevice
         process.standardOutput = FileHandle.nullDevice
         try process.start()
-        process.waitUntilExit()
+        process.sleepUntilExit()
         guard process.terminationStatus == 0 else { throw Failed(what: "openssl \(arguments)") }
     }
 

@@ -4,6 +4,7 @@ import Foundation
 import Raft
 import RaftServer
 import SwiftProtobuf
+import TestSupport
 import Testing
 
 @testable import Orchestration
@@ -21,10 +22,10 @@ struct FullDiskTests {
 
     /// Submits tasks until these nodes have noticed that their disks are full.
     private static func use(_ nodes: Nodes, at asked: Member, until members: [Member]) async throws {
+        var random = SeededGenerator(seed: .random(in: .min ... .max))
         for _ in 0..<100 {
             if members.allSatisfy({ $0.cluster.status?.server.logTrouble == .full }) { return }
-            var random = SystemRandomNumberGenerator()
-            let noise = (0..<50_000).map { _ in UInt8.random(in: 0...255, using: &random) }
+            let noise = (0..<50_000 / 8).map { _ in random.next() }.withUnsafeBytes { Array($0) }
             do {
                 _ = try await nodes.submit([("step", [])], at: asked) {
                     $0.autoExecute = false

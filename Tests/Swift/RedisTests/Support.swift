@@ -62,7 +62,7 @@ func certificate(for name: String, in directory: TemporaryFolder) throws -> (cer
     ]
     process.standardError = FileHandle.nullDevice
     try process.start()
-    process.waitUntilExit()
+    process.sleepUntilExit()
     return ("\(base).pem", "\(base).key")
 }
 

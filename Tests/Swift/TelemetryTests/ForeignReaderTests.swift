@@ -23,7 +23,7 @@ struct ForeignReaderTests {
         }
         writer.start()
         let output = outPipe.fileHandleForReading.readDataToEndOfFile()
-        process.waitUntilExit()
+        process.sleepUntilExit()
         return (process.terminationStatus, String(decoding: output, as: UTF8.self))
     }
 

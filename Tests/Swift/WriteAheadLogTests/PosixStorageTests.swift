@@ -105,7 +105,7 @@ struct PosixStorageTests {
         process.executableURL = URL(fileURLWithPath: "/usr/bin/flock")
         process.arguments = ["--nonblock", folder, "true"]
         try process.start()
-        process.waitUntilExit()
+        process.sleepUntilExit()
         return process.terminationStatus == 0
     }
 

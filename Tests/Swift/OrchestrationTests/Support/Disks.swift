@@ -4,6 +4,9 @@ import WriteAheadLog
 @testable import RaftServer
 
 extension RaftServerConfiguration {
+    /// Just above the largest frame, because a node fills its segments with zeros when it starts.
+    mutating func shrinkSegments() { log.segmentBytes = log.maximumFrameBytes + (1 << 20) }
+
     /// The log lies on that disk, in segments that are soon full.
     mutating func lie(on disk: FullDisk) {
         openStorage = { (folder: String) throws(WriteAheadLogError) in try disk.open(folder) }

@@ -218,6 +218,7 @@ final class Nodes: Sendable {
             machineVersionMax: machineVersion(of: member),
             softwareVersion: "test")
         server.makesFolder = true
+        server.shrinkSegments()
         if let disk = options.disks[member.id] { server.lie(on: disk) }
         server.limits = options.serverLimits
         // Requests must not fail because the machine is busy.

@@ -169,7 +169,7 @@ private final class Guardian: Sendable {
         try? pipe.fileHandleForWriting.close()
         await withCheckedContinuation { done in
             Thread.detachNewThread { [process] in
-                process.waitUntilExit()
+                process.sleepUntilExit()
                 done.resume()
             }
         }
