@@ -3,6 +3,7 @@
 import os
 import signal
 
+import pytest
 from harness import NODES
 from harness.provider import Script
 from project import AVERAGE, Run, answer, edit, write
@@ -18,6 +19,7 @@ WRITERS = ["documentation", "test_generation", "deployment"]
 FIXERS = ["code_review", "security_scan", "performance_analysis", "monitoring", "api_review"]
 
 
+@pytest.mark.slow
 def test_a_patch_survives_the_death_of_its_node(cluster, project):
     project.add(FILES)
     tasks = {}

@@ -113,6 +113,7 @@ def test_the_operator_decides_who_gets_source_text(project, settings, reason):
     assert reason is None or reason in run.result["output"]
 
 
+@pytest.mark.slow
 def test_old_results_are_trimmed(project):
     project.add({"long.py": LONG})
     run = project.run("code_review", *[[read("long.py")]] * 8)

@@ -126,6 +126,7 @@ class ClusterTests(unittest.TestCase):
         self.assertNotEqual(complete(self.nodes[1], bob | cached), first)
         self.assertNotEqual(complete(self.nodes[1], ann), first)
 
+    @pytest.mark.slow
     def test_redis_faults_cause_no_failed_or_stale_read(self) -> None:
         with Workload(self.cluster, self.archived_tasks(TASKS), READERS) as load:
 

@@ -7,6 +7,8 @@ import pytest
 from harness import PROJECT
 from servers import execute
 
+pytestmark = pytest.mark.slow
+
 SHARED = PROJECT.parent / "shared"
 ARCHIVES = sorted(SHARED.glob("data/releases/*.tar.xz"))
 

@@ -86,6 +86,7 @@ def test_a_rule_is_checked_tried_and_deleted(page, cluster):
     expect(page.get_by_text("No rules.")).to_be_visible()
 
 
+@pytest.mark.slow
 def test_a_rule_shows_that_its_delivery_has_not_arrived(page, cluster, workflow):
     cluster.api("POST", "/integrations", {"name": "alerts", "platform": "n8n", "config": {"base_url": workflow[0]}})
     action = {"integration": "alerts", "action": "trigger_webhook", "parameters": {"path": "p", "payload": {}}}

@@ -10,6 +10,8 @@ from harness import eventually
 from harness.browser import log_in, wait_until_loaded
 from playwright.sync_api import expect
 
+pytestmark = pytest.mark.slow
+
 # Keeps every text that the connection indicator has shown.
 RECORD_STATES = """() => {
   const element = document.querySelector("[aria-label=Connection]");

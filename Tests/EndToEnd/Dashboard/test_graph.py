@@ -1,10 +1,12 @@
 """The graph page, with PostgreSQL as its source."""
 
+import pytest
 from harness import eventually
 from harness.browser import log_in
 from playwright.sync_api import expect
 
 
+@pytest.mark.slow
 def test_dependencies_are_drawn_and_listed(page, cluster):
     agent = {"agent_id": "partner", "name": "Partner", "prompt": "List the notes.", "tools": ["markers"]}
     cluster.api("POST", "/agents", agent | {"task_types": ["partnership"]})

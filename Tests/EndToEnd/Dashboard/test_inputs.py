@@ -2,10 +2,12 @@
 
 import json
 
+import pytest
 from harness.browser import log_in
 from playwright.sync_api import expect
 
 
+@pytest.mark.slow
 def test_a_dropped_file_is_analysed_and_all_its_findings_are_shown(page):
     log_in(page, "/ui/tasks/new?agent=security_expert", "manager")
     source = "".join(f"eval(text_{number})\n" for number in range(700))

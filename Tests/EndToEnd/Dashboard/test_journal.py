@@ -73,6 +73,7 @@ def test_the_cause_of_a_failure_is_found_and_the_task_is_resumed(page, cluster, 
     assert (invoice_directory / "effects.txt").read_text().splitlines() == ["mail", "booked 2400"]
 
 
+@pytest.mark.slow
 def test_a_long_journal_is_followed_searched_and_resumed_from_a_checkpoint(page, cluster):
     cluster.api("POST", "/agents", {"name": "importer", "queue": "imports"})
     task = cluster.submit("Import", task_type="importer", parameters={})
@@ -110,6 +111,7 @@ def test_a_long_journal_is_followed_searched_and_resumed_from_a_checkpoint(page,
     assert json.loads(download.value.path().read_text()) == rows
 
 
+@pytest.mark.slow
 def test_the_tasks_of_an_error_group_are_resumed_and_failures_are_reported(page, cluster):
     cluster.api("POST", "/agents", {"name": "shipping", "queue": "shipping"})
     worker = Worker(cluster, "shipping", "shipping-1")

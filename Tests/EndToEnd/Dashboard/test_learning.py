@@ -1,9 +1,11 @@
 """Estimates, learned selection, feedback and the models page."""
 
+import pytest
 from harness.browser import log_in
 from playwright.sync_api import expect
 
 
+@pytest.mark.slow
 def test_a_task_is_estimated_selected_scored_and_learned(page, cluster):
     for name in "first_rival", "second_rival":
         agent = {"agent_id": name, "name": name, "prompt": "List the notes.", "tools": ["markers"]}

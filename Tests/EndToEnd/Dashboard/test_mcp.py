@@ -20,6 +20,7 @@ def confirm(page, name):
     expect(page.get_by_role("dialog")).to_have_count(0)
 
 
+@pytest.mark.slow
 def test_a_server_is_registered_reviewed_and_deleted(page, cluster, server):
     log_in(page, "/ui/mcp", "manager")
     page.get_by_role("button", name="Register a server").click()
@@ -77,6 +78,7 @@ def test_a_server_is_registered_reviewed_and_deleted(page, cluster, server):
     assert "submit_task" in [tool["name"] for tool in reply["result"]["tools"]]
 
 
+@pytest.mark.slow
 def test_an_agent_gets_mcp_tools_and_then_a_queue(page, cluster, server):
     cluster.api("POST", "/mcp/servers", {"name": "desk", "url": server.url})
     log_in(page, "/ui/agents/-/new", "manager")

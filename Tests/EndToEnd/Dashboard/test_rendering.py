@@ -99,16 +99,20 @@ def pages(cluster):
     cluster.api("DELETE", "/mcp/servers/hostile")
 
 
-def check(page, name):
+def accessibility_violations(page):
+    if page.evaluate("window.axe === undefined"):
+        page.evaluate(Axe().axe_script)
+    return page.evaluate("axe.run({ resultTypes: ['violations'] })")["violations"]
+
+
+def check(page, name, with_axe=True):
     """Returns what is wrong with the page in the light theme at desktop width, or the dark theme at phone width."""
     problems = []
     for theme, size in ("light", DESKTOP), ("dark", PHONE):
         page.emulate_media(color_scheme=theme)
         page.set_viewport_size(size)
         expect(page.locator("html")).to_have_attribute("data-theme", theme)
-        if page.evaluate("window.axe === undefined"):
-            page.evaluate(Axe().axe_script)
-        for violation in page.evaluate("axe.run({ resultTypes: ['violations'] })")["violations"]:
+        for violation in accessibility_violations(page) if with_axe else []:
             problems.append(f"{name}, {theme}: {violation['id']} at {violation['nodes'][0]['html'][:200]}")
         if page.evaluate("document.documentElement.scrollWidth > innerWidth"):
             problems.append(f"{name}, {theme}: scrolls sideways")
@@ -126,7 +130,8 @@ def open_timeline(page):
     expect(page.locator(".entry-details")).to_have_count(page.locator(".entry").count())
 
 
-def test_every_page_is_accessible_and_shows_hostile_text_as_text(page, pages):
+@pytest.mark.parametrize("with_axe", [False, pytest.param(True, marks=pytest.mark.slow)])
+def test_every_page_is_accessible_and_shows_hostile_text_as_text(page, pages, with_axe):
     page.goto("/ui/login")
     expect(page.get_by_label("Name")).to_be_visible()
     problems = check(page, "login")
@@ -143,7 +148,7 @@ def test_every_page_is_accessible_and_shows_hostile_text_as_text(page, pages):
             open_timeline(page)
         if is_hostile:
             expect(page.locator("main")).to_contain_text(HOSTILE)
-        problems += check(page, path)
+        problems += check(page, path, with_axe)
     assert problems == []
 
 
@@ -162,6 +167,7 @@ def test_markdown_that_the_server_did_not_clean(page, cluster):
     assert check(page, "markdown") == []
 
 
+@pytest.mark.slow
 def test_a_task_is_submitted_with_the_keyboard_alone(page):
     log_in(page, "/ui/tasks/new")
     page.reload()

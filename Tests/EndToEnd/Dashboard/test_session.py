@@ -52,6 +52,7 @@ def test_login_survives_a_reload_is_shared_by_tabs_and_ends_everywhere(page):
     expect(page.get_by_label("Password")).to_be_visible()
 
 
+@pytest.mark.slow
 def test_tabs_share_one_refresh(page):
     page.clock.install()
     log_in(page, "/ui/access")
@@ -86,6 +87,7 @@ def test_a_role_change_and_a_revocation_reach_an_open_page(page, cluster):
     expect(page.get_by_text("Your login has expired or was revoked.")).to_be_visible()
 
 
+@pytest.mark.slow
 def test_an_api_key_is_created_used_and_revoked(page, browser, cluster):
     log_in(page, "/ui/access", "user")
     page.get_by_role("button", name="New key").click()
@@ -187,6 +189,7 @@ def awaiting(cluster):
         ("cluster_admin", ["Predictions", "System", "Access"], {"Drain"}),
     ],
 )
+@pytest.mark.slow
 def test_each_role_sees_only_what_it_may_use(page, awaiting, role, sections, controls):
     denied, seen = [], set()
     page.on("response", lambda got: got.status == 403 and denied.append(got.url))

@@ -1,5 +1,6 @@
 """A task's stream, its message box and its children."""
 
+import pytest
 from harness import request
 from harness.browser import log_in
 from mocks import Worker
@@ -12,6 +13,7 @@ def start(cluster, name, title):
     return cluster.submit(title, task_type=name, parameters={}), worker, worker.claim(protocol=2)
 
 
+@pytest.mark.slow
 def test_a_chat_is_tried_without_a_client(page, cluster):
     task_id, worker, job = start(cluster, "support_chat", "Order support")
 
@@ -55,6 +57,7 @@ def test_a_chat_is_tried_without_a_client(page, cluster):
     expect(page.locator(".entry.wait").first).to_contain_text("For a message on user")
 
 
+@pytest.mark.slow
 def test_children_are_a_tree_with_their_cost(page, cluster):
     task_id, worker, job = start(cluster, "survey", "Market survey")
 

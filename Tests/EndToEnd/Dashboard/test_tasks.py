@@ -4,6 +4,7 @@ import json
 import os
 import subprocess
 
+import pytest
 from harness import eventually, request
 from harness.browser import log_in
 from playwright.sync_api import expect
@@ -37,6 +38,7 @@ def test_an_empty_cluster_leads_to_a_first_report(page):
     expect(page.get_by_role("img", name="Chart: throughput")).to_be_visible()
 
 
+@pytest.mark.slow
 def test_the_shown_commands_submit_the_same_task_as_the_form(page, cluster):
     log_in(page, "/ui/tasks/new")
     page.get_by_label("Title").fill("-it's $(a) `test`")
@@ -64,6 +66,7 @@ def test_the_shown_commands_submit_the_same_task_as_the_form(page, cluster):
     expect(status(page)).to_have_text("completed")
 
 
+@pytest.mark.slow
 def test_the_inbox_explains_waits_and_takes_decisions(page, cluster):
     log_in(page, "/ui/inbox", "manager")
     steps = [
@@ -96,6 +99,7 @@ def test_the_inbox_explains_waits_and_takes_decisions(page, cluster):
     expect(page.get_by_role("img", name="first (completed); second (completed), after first")).to_be_visible()
 
 
+@pytest.mark.slow
 def test_search_counts_and_bulk_actions(page, cluster):
     tasks = [cluster.submit(f"Batch {number}", auto_execute=False) for number in range(3)]
     log_in(page, "/ui/tasks", "analyst")
@@ -121,6 +125,7 @@ def test_search_counts_and_bulk_actions(page, cluster):
     expect(page.get_by_role("heading", level=1)).to_have_text("Batch 0")
 
 
+@pytest.mark.slow
 def test_the_list_has_a_time_filter_and_keeps_its_scroll_position(page, cluster):
     tasks = [cluster.submit(f"Scrolled {number}", auto_execute=False) for number in range(30)]
     log_in(page, "/ui/tasks?q=scrolled&created_after=2999-01-01T00:00:00Z", "analyst")
@@ -148,6 +153,7 @@ def test_charts_are_drawn_and_artifacts_download(page, cluster):
     assert json.loads(download.value.path().read_text())["mark"] == "bar"
 
 
+@pytest.mark.slow
 def test_a_custom_agent_is_created_edited_and_run(page, cluster):
     log_in(page, "/ui/agents", "manager")
     page.get_by_role("link", name="New agent").click()
@@ -178,6 +184,7 @@ def test_a_custom_agent_is_created_edited_and_run(page, cluster):
     expect(page.get_by_role("region", name="Timeline")).to_contain_text("note_finder")
 
 
+@pytest.mark.slow
 def test_providers_and_members_are_controlled(page, cluster):
     log_in(page, "/ui/providers")
     state = page.get_by_role("row").filter(has_text="2. openai").locator(".badge")
@@ -204,6 +211,7 @@ def test_providers_and_members_are_controlled(page, cluster):
     expect(page.get_by_role("region", name="Service levels")).to_contain_text("without a server error")
 
 
+@pytest.mark.slow
 def test_a_provider_test_shows_each_check(page, cluster):
     # The first call takes longer than the load balancer allows a request without Prefer.
     cluster.simulate("groq", latency_ms=7000)

@@ -16,6 +16,7 @@ def go_to(page, section):
     page.get_by_role("navigation", name="Main").get_by_role("link", name=section).click()
 
 
+@pytest.mark.slow
 def test_a_first_worker_is_set_up_and_runs_a_task(page, cluster):
     log_in(page, "/ui/workers", "manager")
     expect(page.get_by_role("region", name="Start a worker")).to_contain_text("amas.Worker(")

@@ -28,6 +28,7 @@ def with_model(amas):
         provider.shutdown()
 
 
+@pytest.mark.slow
 def test_the_recipe_opens_a_pull_request_after_an_approval_of_the_diff(with_model, start, repository):
     amas = with_model
     github = start(GitHubWithGit)

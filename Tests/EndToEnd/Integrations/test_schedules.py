@@ -49,6 +49,7 @@ def test_an_upload_is_kept_while_it_is_named(amas, tmp_path, kind):
     amas.api("DELETE", path)
 
 
+@pytest.mark.slow
 def test_schedules_and_rules_that_cannot_read_their_upload_hold_up_no_other(amas, start, tmp_path):
     n8n = start(N8n)
     source = amas.connect(n8n)

@@ -51,6 +51,7 @@ def test_the_sse_transport_is_named_as_unsupported(amas, server):
     assert "HTTP+SSE" in amas.api("POST", "/mcp/servers", {"name": "old", "url": server.url}, 409)["detail"]
 
 
+@pytest.mark.slow
 def test_too_many_tools_fail_with_a_remedy(amas, server):
     server.tools = [tool(f"tool{number}") for number in range(129)]
     name = amas.register(server)

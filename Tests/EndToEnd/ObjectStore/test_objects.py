@@ -108,6 +108,7 @@ def test_a_damaged_object_is_not_served(cluster, store, fault):
     assert downloader(cluster, upload_id)("node1").json["detail"] == "the stored file is damaged"
 
 
+@pytest.mark.slow
 def test_an_outage_refuses_uploads_and_delays_tasks_values_and_deletions(cluster, store, client, serve):
     computed = []
 
@@ -183,6 +184,7 @@ def test_invalid_settings_are_refused(cluster, store):
     assert run_cli(cluster, "config", "check").returncode == 0
 
 
+@pytest.mark.slow
 def test_the_bucket_is_used_once_version_12_is_active(cluster, store):
     settings = {name: value for name, value in cluster.environment.items() if name.startswith("AMAS_FILES_")}
     settings["AMAS_CLUSTER_COMPAT_VERSION"] = "11"

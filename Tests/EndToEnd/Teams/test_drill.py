@@ -7,7 +7,10 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+import pytest
 from harness import eventually, unique
+
+pytestmark = pytest.mark.slow
 
 IS_FULL = os.environ.get("TEST_ALL") == "yes"
 BUDGET_BYTES = (256 if IS_FULL else 16) << 20

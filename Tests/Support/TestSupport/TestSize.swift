@@ -9,6 +9,6 @@ public enum TestSize {
 
     /// All of a randomized test's seeds, or the first eighth.
     public static func seeds(_ all: ClosedRange<UInt64>) -> [UInt64] {
-        Array(all.prefix(isFull ? all.count : (all.count + 3) / 4))
+        Array(all.prefix(isFull ? all.count : (all.count + 7) / 8))
     }
 }

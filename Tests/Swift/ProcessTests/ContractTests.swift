@@ -18,7 +18,6 @@ extension ProcessTests {
             environment["AMAS_HTTP_LOGINS_PER_MINUTE"] = "0"
             try await ClusterProcesses.run(environment: environment) { cluster in
                 let fuzzer = try await ContractFuzzer(cluster)
-                guard TestSize.isFull else { return try await fuzzer.run("fuzzing", as: "ann", at: cluster.ports[1]) }
                 async let fields: Void = fuzzer.run("coverage", as: "ann", at: cluster.ports[0])
                 async let chance: Void = fuzzer.run("fuzzing", as: "ann", at: cluster.ports[1])
                 async let user: Void = fuzzer.run("fuzzing", as: "bob", at: cluster.ports[2])
@@ -78,7 +77,7 @@ private struct ContractFuzzer {
                     folder + "/openapi.json",
                     "--url", "http://127.0.0.1:\(port)", "--phases", phase, "--no-color",
                     "--report", "json", "--report-json-path", report,
-                ] + (TestSize.isFull ? [] : ["--max-examples", "5"]),
+                ],
                 environment: [
                     "AMAS_TOKEN": try await cluster.logIn(user), "HYPOTHESIS_STORAGE_DIRECTORY": folder + "/hypothesis",
                 ])
