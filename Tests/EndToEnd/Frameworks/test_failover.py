@@ -1,6 +1,5 @@
 """`ctx.base_url` without a load balancer."""
 
-import os
 import threading
 
 import openai
@@ -9,7 +8,6 @@ from harness import NODES, eventually
 from support import TIMEOUT, fail_once, node_fault, node_urls
 
 CHAT = {"model": "auto", "messages": [{"role": "user", "content": "Say something."}]}
-slow = pytest.mark.skipif(os.environ["TEST_ALL"] != "yes", reason="runs with --all")
 
 
 def connect(ctx):
@@ -20,7 +18,7 @@ def node_at(cluster, url):
     return next(node for node in NODES if cluster.node_url(node) == url)
 
 
-@pytest.mark.parametrize("fault", ["kill", pytest.param("pause", marks=slow)])
+@pytest.mark.parametrize("fault", ["kill", pytest.param("pause", marks=pytest.mark.slow)])
 def test_a_running_call_moves_to_another_node(cluster, client, serve, model, fault):
     model.held = 1
     urls = []
@@ -39,7 +37,7 @@ def test_a_running_call_moves_to_another_node(cluster, client, serve, model, fau
     assert seen == [["Sample 2.", "Sample 3."]] * 2
 
 
-@slow
+@pytest.mark.slow
 def test_a_stream_that_loses_its_node_is_an_error_and_the_next_attempt_goes_on(cluster, client, serve, model):
     model.held = 2
     urls = []
