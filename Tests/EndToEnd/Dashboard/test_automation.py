@@ -95,6 +95,9 @@ def test_a_rule_shows_that_its_delivery_has_not_arrived(page, cluster, workflow)
     cluster.submit("Alerting")
     log_in(page, "/ui/rules", "admin")
     expect(page.get_by_role("row", name="alert")).to_contain_text("uncertain")
+    assert cluster.api("GET", "/rules/alert")["last_firing"]["delivery_status"] == "uncertain"
+    expect(page.get_by_role("row", name="task.completed").last).to_contain_text("uncertain")
+    expect(page.get_by_text("queued", exact=True)).to_have_count(0)
     (delivery,) = cluster.api("GET", "/deliveries?status=uncertain")["deliveries"]
     cluster.api("POST", f"/deliveries/{delivery['delivery_id']}/redeliver")
     expect(page.get_by_role("row", name="alert")).to_contain_text("delivered")
@@ -121,6 +124,17 @@ def test_saving_a_rule_in_its_form_changes_nothing(page, cluster):
     cluster.api("DELETE", "/rules/whole")
     assert saved["updated_at"] != created["updated_at"]
     assert {name: saved[name] for name in (*fields, "enabled")} == {**fields, "enabled": False}
+
+
+def test_the_form_of_a_schedule_shows_its_interval_with_a_unit(page, cluster):
+    task = {"title": "T", "task_type": "code_analysis", "parameters": {"code": "x = 1"}}
+    cluster.api("POST", "/schedules", {"name": "often", "every_seconds": 5_400, "task": task})
+    log_in(page, "/ui/schedules", "admin")
+    page.get_by_role("button", name="Edit often").click()
+    expect(page.get_by_label("When")).to_have_value("90m")
+    confirm(page, "Save")
+    assert cluster.api("GET", "/schedules/often")["every_seconds"] == 5_400
+    cluster.api("DELETE", "/schedules/often")
 
 
 def test_a_schedule_is_created_paused_and_run(page):

@@ -181,7 +181,7 @@ struct IntegrationsCommand: ParsableCommand {
         func run() async throws {
             let columns = [
                 ("EVENT", "event_id"), ("TYPE", "type"), ("RECEIVED", "received_at"), ("OUTCOME", "firings.0.outcome"),
-                ("TASK", "firings.0.task_id"), ("ERROR", "firings.0.error"),
+                ("TASK", "firings.0.task_id"), ("ERROR", "firings.0.error"), ("DELIVERY", "firings.0.delivery_status"),
             ]
             let page = try await options.client().request(.get, resource.path(name) + "/events?limit=\(limit)").body
             Resource(name: "events", columns: columns).print(page: page, options)

@@ -13,7 +13,7 @@ struct RulesCommand: ParsableCommand {
         columns: [
             ("NAME", "name"), ("ENABLED", "enabled"), ("SOURCE", "source"), ("EVENTS", "events"), ("OWNER", "owner"),
             ("LAST OUTCOME", "last_firing.outcome"), ("ERROR", "last_firing.error"), ("TEAM", "team"),
-            ("PAUSED BECAUSE", "paused_reason"),
+            ("PAUSED BECAUSE", "paused_reason"), ("DELIVERY", "last_firing.delivery_status"),
         ])
 
     struct List: AsyncParsableCommand {

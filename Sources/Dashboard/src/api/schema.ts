@@ -676,6 +676,7 @@ export interface Schemas {
   };
   "Firing": {
     "delivery_id": string | null;
+    "delivery_status": "pending" | "sending" | "delivered" | "failed" | "uncertain" | null;
     "error": string | null;
     "outcome": "submitted" | "queued" | "duplicate" | "loop" | "failed" | "sent" | "unread";
     "rule_id": string;

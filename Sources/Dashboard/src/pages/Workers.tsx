@@ -172,7 +172,7 @@ worker.run()`;
           for the queue, and set <code>AMAS_TOKEN</code> to it.
         </li>
         <li>
-          Install the package from the AMAS repository: <code>pip install ./Sources/Python</code>
+          Install the Python package: <code>pip install amas-*.whl</code>
         </li>
         <li>
           <p>

@@ -249,7 +249,7 @@ extension Automation {
             return [
                 "event_id": .string(event), "type": .string(entry.type), "data": entry.data,
                 "received_at": entry.receivedWall.json, "processed": .bool(document.record.queue.isEmpty),
-                "firings": .array(firings.map(\.json)),
+                "firings": .array(firings.map { $0.json(in: state) }),
             ]
         }
     }

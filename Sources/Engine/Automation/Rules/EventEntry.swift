@@ -47,10 +47,13 @@ struct Firing: Codable, Sendable {
     var deliveryID: String?
     var error: String?
 
-    var json: JSONValue {
-        [
+    /// The outcome stays `queued`; what became of the delivery is in `delivery_status`.
+    func json(in state: ClusterState) -> JSONValue {
+        let deliveryStatus = deliveryID.flatMap { state.document(.delivery, $0)?.record.tags.first }
+        return [
             "rule_id": .string(ruleID), "time": wall.json, "outcome": .string(outcome.rawValue),
             "task_id": JSONValue(taskID), "delivery_id": JSONValue(deliveryID), "error": JSONValue(error),
+            "delivery_status": JSONValue(deliveryStatus),
         ]
     }
 }

@@ -86,8 +86,8 @@ package struct Rule: Named {
         let last: Firing? = state.document(.status, statusID)?.decoded()
         return JSONValue(pairs: [("rule_id", .string(id))]).appending(owner.showing(shownDefinition(in: state)))
             .appending([
-                "owner": .string(owner.name), "last_firing": last?.json ?? .null, "created_at": createdWall.json,
-                "updated_at": updatedWall.json,
+                "owner": .string(owner.name), "last_firing": last?.json(in: state) ?? .null,
+                "created_at": createdWall.json, "updated_at": updatedWall.json,
             ])
     }
 }

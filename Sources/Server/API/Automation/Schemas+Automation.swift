@@ -98,6 +98,7 @@ extension Schemas {
                 "rule_id": string, "time": time,
                 "outcome": choice(["submitted", "queued", "duplicate", "loop", "failed", "sent", "unread"]),
                 "task_id": optionalText, "delivery_id": optionalText, "error": optionalText,
+                "delivery_status": nullable(deliveryStatus),
             ])
         ),
         (

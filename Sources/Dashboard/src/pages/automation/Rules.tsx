@@ -85,7 +85,7 @@ export function Rules(): ReactElement {
   );
 }
 
-/** A firing only queues its delivery, which may fail later. */
+/** Adds the error of the delivery, for users who may read it. */
 function LastFiring({ firing }: { firing: Schemas["Firing"] }): ReactElement {
   const delivery_id = firing.delivery_id ?? "";
   const delivery = useResource(
@@ -93,7 +93,7 @@ function LastFiring({ firing }: { firing: Schemas["Firing"] }): ReactElement {
     () => api("GET /api/v1/deliveries/{delivery_id}", { path: { delivery_id } }),
     { pollSeconds: 5 },
   ).data;
-  return <Firing firing={{ ...firing, error: delivery?.error ?? firing.error }} status={delivery?.status} />;
+  return <Firing firing={{ ...firing, error: delivery?.error ?? firing.error }} />;
 }
 
 function Actions({ rule, onTrial }: { rule: Rule; onTrial: (trial: Trial) => void }): ReactElement {

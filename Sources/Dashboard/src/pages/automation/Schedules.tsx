@@ -10,7 +10,7 @@ import { Field, type FormValues } from "../../components/Form";
 import { Card, Page } from "../../components/Layout";
 import { Table } from "../../components/Table";
 import { Badge, Time } from "../../components/Values";
-import { count, dateTime, duration, none } from "../../format";
+import { count, dateTime, none } from "../../format";
 import { Link, taskPath } from "../../router";
 import { Owner } from "./Owner";
 import { PauseNotice } from "./shared";
@@ -82,7 +82,7 @@ function Summary({ schedule }: { schedule: Schedule }): ReactElement {
     <details>
       <summary>
         <span className="strong">{name}</span>{" "}
-        <span className="muted small">{cron ? `${cron} (${timezone})` : `every ${duration(every_seconds)}`}</span>
+        <span className="muted small">{cron ? `${cron} (${timezone})` : `every ${interval(every_seconds ?? 0)}`}</span>
       </summary>
       <p className="small">
         {Object.entries(counts)
@@ -143,6 +143,17 @@ function options(labels: Record<string, string>): ReactElement[] {
   ));
 }
 
+/** In the largest unit that leaves a whole number. */
+function interval(seconds: number): string {
+  const fitting = Object.entries(unitSeconds).filter(([, size]) => seconds % size === 0);
+  const [unit, size] = fitting.at(-1) ?? ["s", 1];
+  return `${seconds / size}${unit}`;
+}
+
+function timing({ cron, every_seconds }: Schedule): string {
+  return cron ?? interval(every_seconds ?? 0);
+}
+
 function ScheduleEditor({ schedule }: { schedule?: Schedule }): ReactElement {
   async function save(values: FormValues, idempotencyKey: string): Promise<string> {
     const when = values("when").trim();
@@ -174,7 +185,7 @@ function ScheduleEditor({ schedule }: { schedule?: Schedule }): ReactElement {
         <input name="name" required defaultValue={schedule?.name} />
       </Field>
       <Field label="When" hint="A cron expression such as 0 3 * * mon-fri, or an interval such as 15m. It runs as you.">
-        <input name="when" required defaultValue={schedule?.cron ?? schedule?.every_seconds} spellCheck={false} />
+        <input name="when" required defaultValue={schedule && timing(schedule)} spellCheck={false} />
       </Field>
       <Field label="Time zone">
         <input

@@ -59,10 +59,11 @@ export function PauseNotice(): ReactElement | null {
   );
 }
 
-export function Firing({ firing, status }: { firing: Schemas["Firing"]; status?: string }): ReactElement {
+export function Firing({ firing }: { firing: Schemas["Firing"] }): ReactElement {
   return (
     <span className="block">
-      <Badge status={status ?? firing.outcome} /> {firing.task_id && <Link to={taskPath(firing.task_id)}>Task</Link>}
+      <Badge status={firing.delivery_status ?? firing.outcome} />{" "}
+      {firing.task_id && <Link to={taskPath(firing.task_id)}>Task</Link>}
       {firing.delivery_id && <Link to={`/integrations/-/deliveries/${firing.delivery_id}`}>Delivery</Link>}
       {firing.error && <span className="small error block">{firing.error}</span>}
     </span>

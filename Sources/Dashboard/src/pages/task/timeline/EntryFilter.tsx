@@ -14,13 +14,13 @@ const entriesAboveResult = 12;
 
 export function initialFilter(task: Task, journal: Journal): Filter {
   const isOutline = task.status === "completed" && journal.entries.length > entriesAboveResult;
-  return { view: isOutline ? "Attempts" : "All", text: "" };
+  return { view: isOutline ? "Outline" : "All", text: "" };
 }
 
 const views: Record<string, (entry: Entry) => boolean> = {
   All: () => true,
   Problems: isProblem,
-  Attempts: ({ kind }) => kind === "attempt" || kind === "approval" || kind === "resume",
+  Outline: ({ kind }) => kind === "attempt" || kind === "approval" || kind === "resume",
   Checkpoints: ({ kind }) => kind === "checkpoint",
   "Model calls": ({ kind }) => kind === "model_call",
   "Tool calls": ({ kind }) => kind === "tool_call",
