@@ -298,7 +298,10 @@ class Client:
         if preferences := self._preferences + ([f"wait={wait}"] if wait else []):
             headers["Prefer"] = ", ".join(preferences)
         retry = within(self._retry_seconds + wait)
-        task = Task(self._transport.call(method, path, body, headers, timeout=REQUEST_SECONDS + wait, retry=retry))
+        response = self._transport.call(method, path, body, headers, timeout=REQUEST_SECONDS + wait, retry=retry)
+        if not isinstance(response, dict) or "task_id" not in response:
+            raise Error("the response is not a task; check that the URL is that of an AMAS cluster")
+        task = Task(response)
         if task._has_file:
             task._fetch_data = functools.partial(self.data, task.id)
         return task

@@ -14,25 +14,36 @@ import pytest
 
 AMAS = os.environ["TEST_AMAS"]
 TIMEOUT = 60
+NO_NODE_REACHABLE = 4
 TIMED_OUT = 5
+API_HEADERS = [("X-Request-Id", "1"), ("Cross-Origin-Resource-Policy", "same-origin")]
 
 
 class ModelServer(http.server.BaseHTTPRequestHandler):
-    """Serves one chat completion, echoes a submitted task, and has a web page for everything else."""
+    """Serves one chat completion, echoes a submitted task, and has a web page for everything else.
+
+    Under /json, it responds to every request with JSON that is not the API's.
+    """
 
     def do_GET(self):
+        if self.path.startswith("/json/"):
+            return self.respond("application/json", '{"a": 1}')
         self.respond("text/html", "<p>Welcome</p>")
 
     def do_POST(self):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
+        if self.path.startswith("/json/"):
+            return self.do_GET()
         if self.path == "/api/v1/tasks":
-            return self.respond("application/json", json.dumps({"task_id": "task_1", **request}))
+            return self.respond("application/json", json.dumps({"task_id": "task_1", **request}), API_HEADERS)
         message = {"role": "assistant", "content": f"I am {request['model']}"}
         choice = {"index": 0, "message": message, "finish_reason": "stop"}
         self.respond("application/json", json.dumps({"id": "1", "model": request["model"], "choices": [choice]}))
 
-    def respond(self, kind, text):
+    def respond(self, kind, text, headers=()):
         self.send_response(200)
+        for name, value in headers:
+            self.send_header(name, value)
         self.send_header("Content-Type", kind)
         self.send_header("Content-Length", str(len(text)))
         self.end_headers()
@@ -176,6 +187,32 @@ def test_a_link_to_the_dashboard_names_the_cluster_and_another_server_is_an_erro
         assert "is not the API of AMAS" in problem
 
 
+@pytest.mark.parametrize(
+    "command",
+    ["task approve task_1", "task submit --type echo", "task show task_1", "task list", "doctor", "cluster status"],
+)
+def test_the_json_of_another_server_is_an_error(amas, other_server, command):
+    code = NO_NODE_REACHABLE if command == "cluster status" else 1
+    assert "is not the API of AMAS" in amas(*command.split(), "--url", f"{other_server}/json", code=code)
+
+
+def test_the_python_client_does_not_take_the_json_of_another_server_for_a_task(environment, other_server):
+    done = python(f"import amas; amas.Client('{other_server}/json', 'made-up').approve('task_1')", environment)
+    assert "the response is not a task" in done.stderr
+
+
+def test_a_setting_in_days_takes_a_duration_of_whole_days(amas):
+    settings = json.loads(amas("cluster", "settings", "task_retention_days=2w", "-o", "json"))
+    assert settings["task_retention_days"] == 14
+    assert "whole days" in amas("cluster", "settings", "task_retention_days=6h", code=2)
+    amas("cluster", "settings", "task_retention_days=default")
+
+
+def test_the_doctor_does_not_advise_to_restart_the_members_of_a_single_node(url, environment):
+    done = subprocess.run([AMAS, "doctor"], env=environment, capture_output=True, text=True, timeout=TIMEOUT)
+    assert "one node is enough for development" in done.stdout
+
+
 def test_a_failed_write_fails_the_command(amas):
     with open("/dev/full", "w") as full:
         assert "cannot write the output" in amas("agents", "list", code=1, stdout=full)
@@ -185,7 +222,8 @@ def test_a_failed_write_fails_the_command(amas):
     ("command", "note"),
     [
         ("pii scan -", b"reading from the terminal"),
-        ("task stream TASK", b"waiting for the cluster"),
+        ("task stream TASK", b"waiting for the task's output"),
+        ("task approve TASK --wait", b"waiting for a step to request approval"),
         ("worker", b"NAME"),
     ],
 )
@@ -201,6 +239,20 @@ def test_no_command_waits_in_silence(amas, environment, command, note):
         stack.callback(process.kill)
         assert select.select([ours], [], [], TIMEOUT)[0]
         assert note in os.read(ours, 4_096)
+
+
+@pytest.mark.parametrize("command", ["task stream TASK", "task approve TASK --wait"])
+def test_a_missing_worker_is_reported_to_a_pipe(amas, environment, command):
+    name = f"unserved_{command.split()[1]}"
+    amas("agents", "create", "--name", name, "--queue", name)
+    task = amas("task", "submit", "--type", name, "--quiet").strip()
+    arguments = command.replace("TASK", task).split()
+    with subprocess.Popen([AMAS, *arguments], env=environment, stderr=subprocess.PIPE, text=True) as process:
+        try:
+            assert select.select([process.stderr], [], [], TIMEOUT)[0]
+            assert process.stderr.readline() == f"There is no worker for {name}.\n"
+        finally:
+            process.kill()
 
 
 def test_new_overwrites_nothing_and_refuses_unusable_names(amas, home):

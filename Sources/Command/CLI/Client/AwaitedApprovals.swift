@@ -24,14 +24,16 @@ final class AwaitedApprovals: Sendable {
     /// Names what waits already: its events may be older than the subscription.
     func look() async {
         let progress = await progress()
-        var lines = sentences(in: progress, besides: named.withLock { $0 })
-        // Other waits end by themselves.
-        if let reason = Self.reason(in: progress), reason.hasPrefix("There is no worker"),
+        for line in sentences(in: progress, besides: named.withLock { $0 }) { Terminal.error(line) }
+        noteMissingWorker(in: progress)
+    }
+
+    /// Says once that no worker serves the task's queue. Other waits end by themselves.
+    func noteMissingWorker(in progress: JSONValue?) {
+        guard let reason = Self.reason(in: progress), reason.hasPrefix("There is no worker"),
             named.withLock({ $0.insert(reason).inserted })
-        {
-            lines.append(reason)
-        }
-        for line in lines { Terminal.error(line) }
+        else { return }
+        Terminal.error(reason)
     }
 
     /// What to do for each step that awaits approval, or else what the task waits for.
@@ -41,7 +43,7 @@ final class AwaitedApprovals: Sendable {
         return approvals.isEmpty ? Self.reason(in: progress).map { [$0] } ?? [] : approvals
     }
 
-    private func progress() async -> JSONValue? {
+    func progress() async -> JSONValue? {
         let path = "/api/v1/tasks/\(taskID.percentEncoded)/progress?consistency=strong"
         return try? await client.request(.get, path, patience: Self.patience).body
     }

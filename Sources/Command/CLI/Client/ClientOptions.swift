@@ -36,7 +36,10 @@ struct ClientOptions: ParsableArguments {
         guard Self.timeouts.contains(timeout) else { throw ValidationError("--timeout must be from 1 to 3600 seconds") }
     }
 
-    func client() throws(CommandFailure) -> ClusterClient { try client(of: urlsOrLogin) }
+    /// - Parameter subject: completes the note that a terminal shows while the command is silent.
+    func client(waitingFor subject: String = "the cluster") throws(CommandFailure) -> ClusterClient {
+        try client(of: urlsOrLogin, waitingFor: subject)
+    }
 
     /// A client for each node by itself: those of `--url`, else of `AMAS_NODES`, else wherever the cluster is.
     func nodes() throws(CommandFailure) -> NodeClients {
@@ -57,8 +60,10 @@ struct ClientOptions: ParsableArguments {
     /// Whether the commands go to a cluster other than a running `amas dev`.
     func namesCluster(otherThan dev: DevNode?) -> Bool { !urlsOrLogin.isEmpty && urlsOrLogin != [dev?.url] }
 
-    private func client(of urls: [String]) throws(CommandFailure) -> ClusterClient {
-        Terminal.noteIfSilent("waiting for the cluster; press Ctrl-C to stop")
+    private func client(
+        of urls: [String], waitingFor subject: String = "the cluster"
+    ) throws(CommandFailure) -> ClusterClient {
+        Terminal.noteIfSilent("waiting for \(subject); press Ctrl-C to stop")
         let login = LoginFile.standard?.read()
         if let key = try key() {
             return try ClusterClient(urls: urls, credential: .key(key), timeout: .seconds(timeout))

@@ -19,11 +19,18 @@ struct ClusterClient: Sendable {
         /// Whether its node had applied less of the log than the other's.
         func isOlder(than other: Answer) -> Bool { position.lexicographicallyPrecedes(other.position) }
 
+        /// Every release sends these two with every response.
+        fileprivate var hasAPIHeaders: Bool {
+            headers["x-request-id"] != nil && headers["cross-origin-resource-policy"] != nil
+        }
+
         /// Another server, or a proxy's login page, may respond with a success, a redirect or a 404 of its own.
         fileprivate func isFromAPI(at path: String) -> Bool {
             let type = headers["content-type"] ?? ""
             switch status {
-            case 200..<300: return !path.hasPrefix("/api/") || !(type.hasPrefix("text/html") || type.hasPrefix("text/plain"))
+            case 200..<300:
+                guard hasAPIHeaders else { return false }
+                return !path.hasPrefix("/api/") || !(type.hasPrefix("text/html") || type.hasPrefix("text/plain"))
             case 300..<400: return status == 304
             case 404, 405: return body["title"]?.stringValue != nil
             default: return true
@@ -170,6 +177,11 @@ struct ClusterClient: Sendable {
                     if answer.status < 500 { break }
                     continue
                 }
+                let head = Answer(status: response.status, headers: response.head.headers, body: .null, bytes: [])
+                guard head.hasAPIHeaders else {
+                    last = Self.notTheAPI(endpoint, head)
+                    continue
+                }
                 hasBegun = true
                 for try await piece in response.body { try take(piece) }
                 return
@@ -247,9 +259,12 @@ struct ClusterClient: Sendable {
 
     private static func notTheAPI(_ endpoint: EgressURL, _ answer: Answer) -> CommandFailure {
         let type = answer.headers["content-type"].map { ", \($0)" } ?? ""
-        return CommandFailure(
-            code: .failed,
-            message: "\(endpoint) is not the API of AMAS (HTTP status \(answer.status)\(type)); check --url or AMAS_URL")
+        var message =
+            "\(endpoint) is not the API of AMAS (HTTP status \(answer.status)\(type)); check --url or AMAS_URL"
+        if answer.status < 300, !answer.hasAPIHeaders {
+            message += ". A proxy must pass on the headers X-Request-Id and Cross-Origin-Resource-Policy"
+        }
+        return CommandFailure(code: .failed, message: message)
     }
 
     /// A problem document in a person's words, with the exit code of its kind.

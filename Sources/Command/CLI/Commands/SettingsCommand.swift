@@ -38,7 +38,8 @@ extension ClusterCommand {
                 guard parts.count == 2,
                     let value = parts[1] == "default" ? .null : number(parts[1], for: parts[0]).map(JSONValue.integer)
                 else {
-                    throw CommandFailure(code: .usage, message: "\(change) is not NAME=NUMBER or NAME=default")
+                    let days = change.contains("_days=") ? "; a duration must be whole days" : ""
+                    throw CommandFailure(code: .usage, message: "\(change) is not NAME=NUMBER or NAME=default\(days)")
                 }
                 if parts[0].hasPrefix("type_limits.") {
                     types[String(parts[0].dropFirst("type_limits.".count))] = value
@@ -54,6 +55,8 @@ extension ClusterCommand {
         private static func number(_ text: String, for name: String) -> Int64? {
             let unitsPerSecond: [Substring: Double] = ["milliseconds": 1_000, "ms": 1_000, "seconds": 1]
             guard let span = TimeSpan(argument: text), span.hasUnit else { return Int64(text) }
+            // Rounding would turn 6h into 0 days.
+            if name.hasSuffix("_days") { return Int64(exactly: span.seconds / TimeSpan.day) }
             return name.split(separator: "_").last.flatMap { unitsPerSecond[$0] }.map {
                 Int64((span.seconds * $0).rounded())
             }

@@ -24,7 +24,9 @@ extension TaskCommand {
         var printsFinal = false
 
         func run() async throws {
-            let client = try options.client()
+            let client = try options.client(waitingFor: "the task's output")
+            let approvals = AwaitedApprovals(client: client, taskID: id)
+            var hasOutput = false
             var printer = StreamPrinter(printsJSON: options.output == .json)
             defer { printer.endLine() }
             var cursor = "\(from)"
@@ -38,6 +40,8 @@ extension TaskCommand {
                     guard try printer.flush() else { return }
                 }
                 if page["status"] != nil { return try TaskPrinting.checkSuccess(page) }
+                hasOutput = hasOutput || page["items"]?.arrayValue?.isEmpty == false
+                if !hasOutput { approvals.noteMissingWorker(in: await approvals.progress()) }
                 cursor = page["cursor"]?.stringValue ?? cursor
                 try await Task.sleep(for: Self.pollInterval)
             }

@@ -99,7 +99,8 @@ struct TaskCommand: ParsableCommand {
         @OptionGroup var options: ClientOptions
 
         private func awaitRequest() async throws {
-            let client = try options.client()
+            let client = try options.client(waitingFor: "a step to request approval")
+            let approvals = AwaitedApprovals(client: client, taskID: id)
             let deadline = ContinuousClock.now + client.timeout
             while ContinuousClock.now < deadline {
                 let progress = try await client.request(.get, "/api/v1/tasks/\(id.percentEncoded)/progress").body
@@ -107,6 +108,7 @@ struct TaskCommand: ParsableCommand {
                     $0["approval"]?["state"] == "awaited" && (step == nil || $0["id"]?.stringValue == step)
                 }
                 if isAwaited || TaskFollowing.hasEnded(progress) { return }
+                approvals.noteMissingWorker(in: progress)
                 try await Task.sleep(for: .milliseconds(200))
             }
             throw CommandFailure(code: .timeout, message: "no step has requested approval within \(options.timeout) s")

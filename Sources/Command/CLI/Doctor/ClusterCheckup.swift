@@ -34,10 +34,14 @@ struct ClusterCheckup: Sendable {
                     subject: "cluster", problem: "no quorum: the cluster cannot accept writes",
                     advice: "start the members that are down; amas cluster status lists them"))
         } else if cluster["failure_tolerance"]?.integerValue ?? 0 == 0 {
+            let advice =
+                cluster["members"]?.arrayValue?.count == 1
+                ? "one node is enough for development; in production, run three voters"
+                : "restart the members that are down, or add members: amas cluster add"
             findings.append(
                 Finding(
                     subject: "cluster", problem: "failure tolerance is 0: losing one voter stops the cluster",
-                    advice: "restart the members that are down, or add members: amas cluster add"))
+                    advice: advice))
         }
         return findings
             + (cluster["alarms"]?.arrayValue ?? []).map { alarm in

@@ -14,7 +14,7 @@ struct AuditCommandTests {
 
     private func run(_ arguments: [String], answer: String) async throws -> Binary.Outcome {
         let server = try LoopbackServer { connection, _ in
-            try connection.respond(200, headers: ["Content-Type: application/json"], answer)
+            try connection.respondAsAPI(200, headers: ["Content-Type: application/json"], answer)
             return .keep
         }
         defer { server.stop() }
@@ -48,7 +48,7 @@ struct AuditCommandTests {
     func exportOfGap() async throws {
         let (old, new) = (page(Self.line), page(Self.line.replacing("\"number\":1", with: "\"number\":5000")))
         let server = try LoopbackServer { connection, request in
-            try connection.respond(200, request.target.contains("cursor") ? old : new)
+            try connection.respondAsAPI(200, request.target.contains("cursor") ? old : new)
             return .keep
         }
         defer { server.stop() }
@@ -99,7 +99,7 @@ struct AuditCommandTests {
         let answer = page(Self.line)
         let server = try LoopbackServer { connection, request in
             seen.add(request.target)
-            try connection.respond(200, answer)
+            try connection.respondAsAPI(200, answer)
             return .keep
         }
         defer { server.stop() }

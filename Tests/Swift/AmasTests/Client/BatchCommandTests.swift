@@ -17,7 +17,7 @@ struct BatchCommandTests {
                     : #"{"task_id":"\#(request["idempotency-key"] ?? "")/\#(position)","error":null}"#
             }
             requests.add(count)
-            try connection.respond(
+            try connection.respondAsAPI(
                 headers: ["Content-Type: application/json"], #"{"tasks":[\#(outcomes.joined(separator: ","))]}"#)
             return .keep
         }

@@ -11,7 +11,7 @@ struct CommandTests {
     /// Runs a command against a server that always answers so.
     private func run(_ arguments: [String], status: Int, _ body: String) async throws -> Binary.Outcome {
         let server = try LoopbackServer { connection, _ in
-            try connection.respond(status, headers: ["Content-Type: application/json"], body)
+            try connection.respondAsAPI(status, headers: ["Content-Type: application/json"], body)
             return .keep
         }
         defer { server.stop() }
@@ -34,7 +34,7 @@ struct CommandTests {
     @Test("a change of the members without a quorum is exit code 4, also where the other nodes do not answer")
     func changeWithoutQuorum() async throws {
         let server = try LoopbackServer { connection, _ in
-            try connection.respond(
+            try connection.respondAsAPI(
                 503, headers: ["Content-Type: application/json"], problem("No majority", "no_quorum"))
             return .keep
         }
@@ -126,7 +126,7 @@ struct CommandTests {
                 request.target == "/api/v1/cluster"
                 ? #"{"changing":[\#(changing ? "4" : "")],"members":[{"member_id":4,"role":"\#(role)","waits_for":"\#(waitsFor)"}]}"#
                 : #"{"member_ids":[4],"done":false,"voters":3,"tolerance_before":1,"tolerance":1,"waits_for":null}"#
-            try connection.respond(200, headers: ["Content-Type: application/json"], body)
+            try connection.respondAsAPI(200, headers: ["Content-Type: application/json"], body)
             return .keep
         }
         defer { server.stop() }
@@ -160,7 +160,7 @@ struct CommandTests {
         let seen = Journal<String>()
         let server = try LoopbackServer { connection, request in
             seen.add(request["prefer"] ?? "none")
-            try connection.respond(200, #"{"done":true}"#)
+            try connection.respondAsAPI(200, #"{"done":true}"#)
             return .keep
         }
         defer { server.stop() }
@@ -173,11 +173,11 @@ struct CommandTests {
     func bestView() async throws {
         let (cut, whole) = (cluster(quorum: false, ["available"]), cluster(quorum: true, ["available"]))
         let first = try LoopbackServer { connection, _ in
-            try connection.respond(200, cut)
+            try connection.respondAsAPI(200, cut)
             return .keep
         }
         let second = try LoopbackServer { connection, _ in
-            try connection.respond(200, whole)
+            try connection.respondAsAPI(200, whole)
             return .keep
         }
         defer { first.stop(); second.stop() }
@@ -202,7 +202,7 @@ struct CommandTests {
         let results = #"{"look":{"output":"Two faults.\n"}}"#
         let task = #"{"task_id":"t1","status":"waiting_approval","agent_results":\#(results)}"#
         let server = try LoopbackServer { connection, request in
-            try connection.respond(200, request.target.contains("/progress") ? progress : task)
+            try connection.respondAsAPI(200, request.target.contains("/progress") ? progress : task)
             return .keep
         }
         defer { server.stop() }
@@ -241,12 +241,12 @@ struct CommandTests {
         }
         let good = try LoopbackServer { connection, request in
             keys.add("good \(request["idempotency-key"] ?? "none")")
-            try connection.respond(201, "{\"task_id\":\"t1\"}")
+            try connection.respondAsAPI(201, "{\"task_id\":\"t1\"}")
             return .keep
         }
         let unused = try LoopbackServer { connection, _ in
             keys.add("unused")
-            try connection.respond(201, "{}")
+            try connection.respondAsAPI(201, "{}")
             return .keep
         }
         defer { for server in [broken, overloaded, good, unused] { server.stop() } }
@@ -267,7 +267,7 @@ struct CommandTests {
             return .keep
         }
         let other = try LoopbackServer { connection, _ in
-            try connection.respond(201, "{}")
+            try connection.respondAsAPI(201, "{}")
             return .keep
         }
         defer { refusing.stop(); other.stop() }
@@ -288,7 +288,7 @@ struct CommandTests {
         let alone = try await Binary.run("task", "get", "t", "--url", hanging.url(""), "--timeout", "1")
         #expect(alone.code == 5)
         let good = try LoopbackServer { connection, _ in
-            try connection.respond(200, "{\"task_id\":\"t\"}")
+            try connection.respondAsAPI(200, "{\"task_id\":\"t\"}")
             return .keep
         }
         defer { good.stop() }
@@ -322,7 +322,7 @@ struct CommandTests {
         let seen = Journal<String>()
         let server = try LoopbackServer { connection, request in
             seen.add(request.target)
-            try connection.respond(200, "{\"tasks\":[],\"total\":0}")
+            try connection.respondAsAPI(200, "{\"tasks\":[],\"total\":0}")
             return .keep
         }
         defer { server.stop() }

@@ -16,7 +16,7 @@ struct FollowedTaskTests {
         let server = try LoopbackServer { connection, request in
             let path = request.target.split(separator: "?")[0]
             if path.hasSuffix("/progress") {
-                try connection.respond(200, #"{"steps":[\#(steps)]}"#)
+                try connection.respondAsAPI(200, #"{"steps":[\#(steps)]}"#)
                 return .keep
             }
             guard path.hasSuffix("/t1") else {
@@ -27,7 +27,7 @@ struct FollowedTaskTests {
             let (journal, all) = isStrong ? (strongReads, strong) : (reads, statuses)
             let status = all[min(journal.events.count, all.count - 1)]
             journal.add(status)
-            try connection.respond(200, #"{"task_id":"t1","status":"\#(status)"}"#)
+            try connection.respondAsAPI(200, #"{"task_id":"t1","status":"\#(status)"}"#)
             return .keep
         }
         defer { server.stop() }

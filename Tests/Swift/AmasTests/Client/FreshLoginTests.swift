@@ -34,15 +34,15 @@ struct FreshLoginTests {
                 logins.add(request.text)
                 let number = logins.events.count
                 let tokens = #""access_token":"a\#(number)","refresh_token":"r","expires_in":900"#
-                try connection.respond(200, #"{\#(tokens),"user":{"name":"ann"}}"#)
+                try connection.respondAsAPI(200, #"{\#(tokens),"user":{"name":"ann"}}"#)
             } else if request.target == "/api/v1/auth/logout" {
                 logouts.add(request["authorization"] ?? "")
-                try connection.respond(204)
+                try connection.respondAsAPI(204)
             } else if request["authorization"] == "Bearer a1" {
                 let problem = #"{"type":"/problems/login_too_old","title":"A newer login is needed","status":401}"#
                 try connection.respond(401, problem)
             } else {
-                try connection.respond(201, #"{"key":"amas_the_key","key_id":"k"}"#)
+                try connection.respondAsAPI(201, #"{"key":"amas_the_key","key_id":"k"}"#)
             }
             return .keep
         }

@@ -23,7 +23,7 @@ struct LoginTests {
                     ? #"{"access_token":"a\#(number)","token_type":"Bearer","expires_in":\#(tokenSeconds),"#
                         + #""refresh_token":"r\#(number)","user":{"name":"ann"}}"#
                     : #"{"tasks":[],"total":0}"#
-                try connection.respond(200, headers: ["Content-Type: application/json"], body)
+                try connection.respondAsAPI(200, headers: ["Content-Type: application/json"], body)
                 return .keep
             }
         }

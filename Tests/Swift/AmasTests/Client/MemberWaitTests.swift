@@ -13,7 +13,7 @@ struct MemberWaitTests {
         let balancer = try LoopbackServer { connection, request in
             let (index, body) = answers[min(asked.events.count, answers.count - 1)]
             asked.add(request.method)
-            try connection.respond(200, headers: ["X-Amas-Index: \(index)"], body)
+            try connection.respondAsAPI(200, headers: ["X-Amas-Index: \(index)"], body)
             return .keep
         }
         defer { balancer.stop() }

@@ -57,7 +57,7 @@ struct OperatorTerminalTests {
         let asked = Journal<String>()
         let server = try LoopbackServer { connection, request in
             asked.add(request.target)
-            try connection.respond(asked.events.count == 1 ? 200 : 401, "{}")
+            try connection.respondAsAPI(asked.events.count == 1 ? 200 : 401, "{}")
             return .keep
         }
         defer { server.stop() }

@@ -16,7 +16,7 @@ struct SettingsCommandTests {
         let seen = Journal<String>()
         let server = try LoopbackServer { connection, request in
             seen.add("\(request.method) \(request.target) \(request.text)")
-            try connection.respond(200, #"{"tasks_per_user":20,"type_limits":{"research":4}}"#)
+            try connection.respondAsAPI(200, #"{"tasks_per_user":20,"type_limits":{"research":4}}"#)
             return .keep
         }
         defer { server.stop() }

@@ -13,11 +13,11 @@ struct SubmissionTests {
         let server = try LoopbackServer { connection, request in
             guard request.target != "/api/v1/agents" else {
                 let parameter = #"{"name":"resources","schema":{"type":"string"}}"#
-                try connection.respond(200, #"{"agents":[{"task_types":["x"],"parameters":[\#(parameter)]}]}"#)
+                try connection.respondAsAPI(200, #"{"agents":[{"task_types":["x"],"parameters":[\#(parameter)]}]}"#)
                 return .keep
             }
             seen.add("\(request.target) \(request.text)")
-            try connection.respond(201, #"{"task_id":"t1"}"#)
+            try connection.respondAsAPI(201, #"{"task_id":"t1"}"#)
             return .keep
         }
         defer { server.stop() }

@@ -18,7 +18,7 @@ struct TaskArtifactTests {
     func written() async throws {
         let body = String(decoding: try AgentJSON.encode(task(["openapi.yaml", "../../secret"])), as: UTF8.self)
         let server = try LoopbackServer { connection, _ in
-            try connection.respond(200, body)
+            try connection.respondAsAPI(200, body)
             return .keep
         }
         defer { server.stop() }

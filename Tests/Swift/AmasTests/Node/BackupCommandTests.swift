@@ -40,7 +40,7 @@ struct BackupCommandTests {
     @Test("a backup that ends too early leaves no file")
     func truncated() async throws {
         let server = try LoopbackServer { connection, _ in
-            try connection.respond(200, headers: [], "AMAS backup 1\n")
+            try connection.respondAsAPI(200, headers: [], "AMAS backup 1\n")
             return .keep
         }
         defer { server.stop() }
