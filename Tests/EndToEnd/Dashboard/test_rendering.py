@@ -152,6 +152,15 @@ def test_every_page_is_accessible_and_shows_hostile_text_as_text(page, pages, wi
     assert problems == []
 
 
+def test_a_chart_that_has_not_been_resized_yet_does_not_widen_the_page(page, pages):
+    log_in(page, "/ui/predictions")
+    page.set_viewport_size(PHONE)
+    overflow = page.get_by_role("img", name="Chart: calibration").evaluate(
+        "canvas => { canvas.style.width = '1000px'; return document.documentElement.scrollWidth - innerWidth; }"
+    )
+    assert overflow <= 0
+
+
 def test_markdown_that_the_server_did_not_clean(page, cluster):
     task = cluster.wait_for(cluster.submit("Markdown"))
     page.route(f"**/api/v1/tasks/{task['task_id']}?*", lambda route: route.fulfill(json=task | {"output": MARKDOWN}))
