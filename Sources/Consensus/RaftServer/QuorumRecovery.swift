@@ -96,7 +96,7 @@ public struct QuorumRecovery: Sendable {
             term = restored.hardState.term
             report = QuorumRecovery(
                 membership: latest.flatMap { try? Membership(decoding: $0.data) } ?? restored.snapshot.membership,
-                last: restored.entries.last.map { LogPosition(index: $0.index, term: $0.term) } ?? restored.base)
+                last: recovery.lastPosition)
         }
     }
 }

@@ -12,6 +12,8 @@ public import WriteAheadLog
 public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
     public let configuration: RaftServerConfiguration
     public let identity: ServerIdentity
+    /// The last entry of the log that was recovered from the disk.
+    public let recoveredPosition: LogPosition
     /// What the state names and does not hold.
     public let payloads: PayloadStore
     private let callbacks: RaftServerCallbacks
@@ -48,6 +50,7 @@ public final class RaftServer<Machine: ReplicatedStateMachine>: Sendable {
         self.callbacks = callbacks
         self.logger = logger
         identity = recovery.identity
+        recoveredPosition = recovery.lastPosition
         let limits = configuration.limits
         proposals = PendingProposals(limits: limits)
         reads = PendingReads(limits: limits, boot: recovery.identity.boot)

@@ -28,6 +28,10 @@ struct ServerRecovery {
     var restored: Raft.Restored
     var crashes: CrashGuard
 
+    var lastPosition: LogPosition {
+        restored.entries.last.map { LogPosition(index: $0.index, term: $0.term) } ?? restored.base
+    }
+
     static func run(
         _ configuration: RaftServerConfiguration, machine: some ReplicatedStateMachine
     ) throws(ServerStartError) -> ServerRecovery {

@@ -1,4 +1,4 @@
-"""Every writing agent finishes its patch after the nodes were killed in the middle of it."""
+"""Agents finish their work after all nodes were killed in the middle of it."""
 
 import os
 import signal
@@ -19,6 +19,15 @@ WRITERS = ["documentation", "test_generation", "deployment"]
 FIXERS = ["code_review", "security_scan", "performance_analysis", "monitoring", "api_review"]
 
 
+def crash_and_restart(cluster):
+    # All stop first, because a task that moves from one dying node to the next counts as the cause of their deaths.
+    for node in NODES:
+        os.kill(cluster.pid(node), signal.SIGSTOP)
+    for node in NODES:
+        cluster.script("kill", node, "KILL")
+    cluster.up()
+
+
 @pytest.mark.slow
 def test_a_patch_survives_the_death_of_its_node(cluster, project):
     project.add(FILES)
@@ -28,15 +37,38 @@ def test_a_patch_survives_the_death_of_its_node(cluster, project):
         script = Script(turns, held_turn=2)
         tasks[kind] = project.submit(kind, script, parameters={"fix": True} if kind in FIXERS else None), script
         assert script.held.wait(60), kind
-    # All stop first, because a task that moves from one dying node to the next counts as the cause of their deaths.
-    for node in NODES:
-        os.kill(cluster.pid(node), signal.SIGSTOP)
-    for node in NODES:
-        cluster.script("kill", node, "KILL")
-    cluster.up()
+    crash_and_restart(cluster)
     for kind, (task_id, script) in tasks.items():
         script.released.set()
         run = Run(script, cluster.wait_for(task_id))
-        assert script.requested_turns[:4] == [1, 2, 2, 3] and "The patch adds" in run.result["output"], kind
+        assert "The patch adds" in run.result["output"], kind
+        assert script.requested_turns[:4] == [1, 2, 2, 3], kind
         project.git_apply(run.patch)
         assert project.files[f"{kind}.md"] == b"first, second\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("busy_node", NODES)
+def test_a_crash_of_all_nodes_fails_no_task_as_poison(cluster, project, busy_node):
+    """One node has all tasks. If it restarts first, some of them move to nodes that are still down."""
+    project.add(FILES)
+    submitted = {}
+    for _ in range(3 * len(NODES)):
+        script = Script([[write("a.md", "first\n")], answer(), answer()], held_turn=2)
+        submitted[project.submit("documentation", script)] = script
+        assert script.held.wait(60)
+    running = []
+    for task_id in submitted:
+        if cluster.api("GET", f"/tasks/{task_id}?consistency=strong")["execution_metadata"]["node"] == busy_node:
+            running.append(task_id)
+        else:
+            cluster.api("POST", f"/tasks/{task_id}/cancel")
+            cluster.wait_for(task_id)
+    assert running
+
+    crash_and_restart(cluster)
+    for script in submitted.values():
+        script.released.set()
+    for task_id in running:
+        task = cluster.wait_for(task_id)
+        assert task["status"] == "completed", task["error_details"]

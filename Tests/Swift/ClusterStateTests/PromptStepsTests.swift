@@ -128,4 +128,24 @@ struct PromptStepsTests {
         #expect(try cluster.status("seen") == .failed)
         #expect(try cluster.status("unseen") == .executing)
     }
+
+    @Test("a crash of all nodes counts once, although the task moves to a node that has not restarted yet")
+    func crashOfAllNodes() throws {
+        let version = ClusterState.restartIndexSince
+        var cluster = try Cluster(nodes: 2, version: version)
+        try cluster.submit("a")
+        let first = try #require(try cluster.task("a").assignment).node.rawValue
+        let second = 3 - first
+        let beforeCrash = cluster.state.index
+
+        try cluster.join(first, boot: 2, slots: 1, version: version, lastSeen: beforeCrash)
+        #expect(try cluster.task("a").assignment?.node.rawValue == second)
+        try cluster.join(second, boot: 2, version: version, lastSeen: beforeCrash)
+        #expect(try cluster.status("a") == .executing)
+        #expect(try cluster.task("a").record.nodeDeaths == 1)
+
+        // A crash of the node that really runs it is the second one.
+        try cluster.join(second, boot: 3, version: version, lastSeen: cluster.state.index)
+        #expect(try cluster.status("a") == .failed)
+    }
 }

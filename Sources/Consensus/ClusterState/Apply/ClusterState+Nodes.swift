@@ -2,6 +2,9 @@ import Raft
 
 /// Nodes come, pause and go (`design/state.md` 15).
 extension ClusterState {
+    /// The machine version from which a restarted node reports the last entry that its previous boot saw.
+    public static var restartIndexSince: UInt32 { 12 }
+
     mutating func apply(_ command: NodeAvailable) -> Outcome {
         if let field = problem(with: command) { return .rejected(.invalid(field: field)) }
         let id = NodeID(command.nodeID)
@@ -14,7 +17,7 @@ extension ClusterState {
             return .rejected(.invalid(field: "node_id"))
         }
         if let rejection = admit(command, boot) { return .rejected(rejection) }
-        if let known, command.bootID > known.bootID { retire(known, of: id) }
+        if let known, command.bootID > known.bootID { retire(known, of: id, lastSeen: command.lastSeenIndex) }
         var record = NodeRecord()
         record.bootID = command.bootID
         record.incarnation = command.incarnation
@@ -44,11 +47,11 @@ extension ClusterState {
     }
 
     /// A younger boot has come: the older one is dead, whether or not anybody noticed.
-    private mutating func retire(_ record: NodeRecord, of id: NodeID) {
+    private mutating func retire(_ record: NodeRecord, of id: NodeID, lastSeen: UInt64) {
         let boot = SessionKey(node: id, boot: BootID(record.bootID))
         _ = endSession(boot)
         // One that was taken for silent has no tasks any more that could count this death.
-        if record.status != .left { releaseTasks(of: boot, nodeDied: true) }
+        if record.status != .left { releaseTasks(of: boot, nodeDied: true, lastSeen: lastSeen) }
     }
 
     mutating func apply(_ command: NodeSuspended) -> Outcome {

@@ -52,6 +52,7 @@ extension Command {
         case .executeTask(let command) where command.archive.spec.hasConditions: ClusterState.learningSince
         case .settingsChanged(let command) where command.settings.learnedSelection > 0: ClusterState.learningSince
         case .stepCompleted(let command) where command.sparesAttempt: ClusterState.promptStepsSince
+        case .nodeAvailable(let command) where command.lastSeenIndex > 0: ClusterState.restartIndexSince
         case .nodeLeft(let command) where command.lastSeenIndex > 0: ClusterState.promptStepsSince
         case .stepCompleted(let command) where command.outcomeCode == .retry || command.retryMilliseconds > 0:
             ClusterState.waitingSince

@@ -1145,6 +1145,9 @@ public nonisolated struct NodeAvailable: Sendable {
 
   public var softwareVersion: String = String()
 
+  /// The previous boot saw no later entry, so it never began a task assigned there. 0 if unknown (since 12).
+  public var lastSeenIndex: UInt64 = 0
+
   public var unknownFields = SwiftProtobuf.UnknownStorage()
 
   public init() {}
@@ -3921,7 +3924,7 @@ nonisolated extension ClusterCreated: SwiftProtobuf.Message, SwiftProtobuf._Mess
 
 nonisolated extension NodeAvailable: SwiftProtobuf.Message, SwiftProtobuf._MessageImplementationBase, SwiftProtobuf._ProtoNameProviding {
   public static let protoMessageName: String = _protobuf_package + ".NodeAvailable"
-  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{3}boot_id\0\u{1}incarnation\0\u{1}name\0\u{1}slots\0\u{3}machine_version_max\0\u{3}peer_address\0\u{3}http_address\0\u{3}software_version\0")
+  public static let _protobuf_nameMap = SwiftProtobuf._NameMap(bytecode: "\0\u{3}node_id\0\u{3}boot_id\0\u{1}incarnation\0\u{1}name\0\u{1}slots\0\u{3}machine_version_max\0\u{3}peer_address\0\u{3}http_address\0\u{3}software_version\0\u{3}last_seen_index\0")
 
   public mutating func decodeMessage<D: SwiftProtobuf.Decoder>(decoder: inout D) throws {
     while let fieldNumber = try decoder.nextFieldNumber() {
@@ -3938,6 +3941,7 @@ nonisolated extension NodeAvailable: SwiftProtobuf.Message, SwiftProtobuf._Messa
       case 7: try { try decoder.decodeSingularStringField(value: &self.peerAddress) }()
       case 8: try { try decoder.decodeSingularStringField(value: &self.httpAddress) }()
       case 9: try { try decoder.decodeSingularStringField(value: &self.softwareVersion) }()
+      case 10: try { try decoder.decodeSingularUInt64Field(value: &self.lastSeenIndex) }()
       default: break
       }
     }
@@ -3971,6 +3975,9 @@ nonisolated extension NodeAvailable: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if !self.softwareVersion.isEmpty {
       try visitor.visitSingularStringField(value: self.softwareVersion, fieldNumber: 9)
     }
+    if self.lastSeenIndex != 0 {
+      try visitor.visitSingularUInt64Field(value: self.lastSeenIndex, fieldNumber: 10)
+    }
     try unknownFields.traverse(visitor: &visitor)
   }
 
@@ -3984,6 +3991,7 @@ nonisolated extension NodeAvailable: SwiftProtobuf.Message, SwiftProtobuf._Messa
     if lhs.peerAddress != rhs.peerAddress {return false}
     if lhs.httpAddress != rhs.httpAddress {return false}
     if lhs.softwareVersion != rhs.softwareVersion {return false}
+    if lhs.lastSeenIndex != rhs.lastSeenIndex {return false}
     if lhs.unknownFields != rhs.unknownFields {return false}
     return true
   }

@@ -72,6 +72,8 @@ extension Cluster {
         guard !isDraining, !state.shallLeave(identity.node),
             state.members.isEmpty || state.member(identity.node) != nil
         else { return }
+        // `previousBootLastSeenIndex` needs the first entry of the current term.
+        guard state.term == status.standing.term else { return }
         repeatUntilSeen(
             .available,
             .nodeAvailable(
@@ -85,7 +87,18 @@ extension Cluster {
                     $0.peerAddress = "\(configuration.server.advertised ?? configuration.server.listen)"
                     $0.httpAddress = configuration.httpAddress
                     $0.softwareVersion = configuration.server.softwareVersion
+                    $0.lastSeenIndex = previousBootLastSeenIndex(state)
                 }))
+    }
+
+    /// After several nodes crash at once, the tasks of the first to restart may be assigned to another one's dead boot.
+    /// This index keeps that from counting as a second crash of those tasks. 0 if unknown.
+    private func previousBootLastSeenIndex(_ state: ClusterState) -> UInt64 {
+        guard state.machineVersion >= ClusterState.restartIndexSince else { return 0 }
+        let recovered = server.recoveredPosition
+        guard state.term > recovered.term, state.termBegan > .zero else { return recovered.index.rawValue }
+        // The new leader may have overwritten uncommitted entries at the end of the recovered log.
+        return min(recovered.index.rawValue, state.termBegan.rawValue - 1)
     }
 
     /// Why this node shall get no new tasks; nil if it may.
@@ -190,6 +203,8 @@ extension Cluster {
         let interval = configuration.limits.detectionMilliseconds
         let watched = watch.look(
             at: .now - .milliseconds(status.millisecondsOld), pause: .milliseconds(interval / 2))
+        // `lastSeenIndex` needs the first entry of the current term.
+        guard state.term == status.standing.term else { return }
         let hadTime = watched >= .milliseconds(interval)
         let heard = status.peers.filter { $0.millisecondsSinceContact < interval }.map(\.id)
         let inContact = Set(heard).union([identity.node])

@@ -81,7 +81,8 @@ struct Cluster {
 
     @discardableResult
     mutating func join(
-        _ node: UInt64, boot: UInt64 = 1, slots: UInt32 = 4, incarnation: UInt64? = nil, version: UInt32 = 1
+        _ node: UInt64, boot: UInt64 = 1, slots: UInt32 = 4, incarnation: UInt64? = nil, version: UInt32 = 1,
+        lastSeen: LogIndex = .zero
     ) throws -> Applied {
         try propose(
             .nodeAvailable(
@@ -92,6 +93,7 @@ struct Cluster {
                     $0.name = "node-\(node)"
                     $0.slots = slots
                     $0.machineVersionMax = version
+                    $0.lastSeenIndex = lastSeen.rawValue
                 }))
     }
 
