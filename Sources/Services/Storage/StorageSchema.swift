@@ -19,7 +19,7 @@ public enum StorageSchema {
         if machineVersion >= ClusterState.documentsSince { return 8 }
         if machineVersion >= ClusterState.learningSince { return 7 }
         if machineVersion >= ClusterState.accessSince { return 5 }
-        return machineVersion >= Command.evidenceSince ? 3 : 2
+        return machineVersion >= ClusterState.evidenceSince ? 3 : 2
     }
 
     /// Brings the database's schema up to what a cluster of this machine version uses. Any number of nodes may do so at once.

@@ -77,7 +77,7 @@ struct EvidenceTests {
 
     @Test("until the cluster has risen, an older node can go on with the database; rows of that time give no archive")
     func earlierVersion() async throws {
-        let before = Command.evidenceSince - 1
+        let before = ClusterState.evidenceSince - 1
         var log = try LoggedState(machineVersion: before)
         try log.submit("a")
         try log.run("a")

@@ -2,9 +2,6 @@ import Raft
 
 /// Agents that clients have made. Whether their tools exist is for the proposer to say: a build knows its own.
 extension ClusterState {
-    /// The machine version that knows them.
-    public static var agentsSince: UInt32 { 6 }
-
     mutating func apply(_ command: AgentDefined) -> Outcome {
         if let field = problem(with: command) { return .rejected(.invalid(field: field)) }
         let key = BytesKey([entry.tenant.utf8, command.agentID.utf8])

@@ -2,8 +2,6 @@ import Raft
 
 /// Deleting tasks, on request and by age (`design/state.md` 29).
 extension ClusterState {
-    public static var deletionSince: UInt32 { 10 }
-
     mutating func apply(_ command: TaskDeleted) -> Outcome {
         guard let key = TaskKey(tenant: entry.tenant, id: command.taskID), !isDeleted(key) else {
             return .rejected(.unknownTask)

@@ -4,8 +4,6 @@ import SwiftProtobuf
 
 /// Transactions on documents (`design/state.md` 28).
 extension ClusterState {
-    public static var documentsSince: UInt32 { 9 }
-
     mutating func apply(_ command: DocumentsChanged) -> Outcome {
         if let rejection = rejection(of: command) { return .rejected(rejection) }
         // These come first, because only they can still be rejected. A command has at most one of them.

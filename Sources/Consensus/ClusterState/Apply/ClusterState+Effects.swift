@@ -4,9 +4,6 @@ import SwiftProtobuf
 /// What steps do outside the cluster: announced before it happens and confirmed after, so that whoever runs the step next knows
 /// of it (`design/state.md` 18).
 extension ClusterState {
-    /// The machine version that knows them.
-    public static var effectsSince: UInt32 { 6 }
-
     mutating func apply(_ command: EffectIntended) -> Outcome {
         switch claim(command.taskID, epoch: command.epoch) {
         case .refused(let outcome): return outcome

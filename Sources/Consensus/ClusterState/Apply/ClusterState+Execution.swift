@@ -57,10 +57,6 @@ extension ClusterState {
         }
     }
 
-    /// The machine version that begins a step with what lets it begin: the assignment of its task, or the end of what it needed.
-    /// Executors of older ones commit each beginning themselves, and still those that the bounds of an entry left out.
-    public static var promptStepsSince: UInt32 { 7 }
-
     /// Begins what was assigned in this entry. So the log knows what may run on a node before the node does, and a task that
     /// kills whoever begins it is found out however quick it is.
     mutating func beginAssigned() {

@@ -2,11 +2,8 @@ import SwiftProtobuf
 
 /// The part of a task's journal that apply writes: attempts, decisions and retried errors (`design/state.md` 32).
 extension ClusterState {
-    public static var journalSince: UInt32 { 12 }
     /// Finished tasks keep their journal for PostgreSQL while unwritten tasks take less than this part of the admission limit.
     private static var journalShare: UInt64 { 8 }
-
-    public var keepsJournal: Bool { machineVersion >= Self.journalSince }
 
     /// The claims of a worker's step, and otherwise the task's attempt.
     func attempt(ofStep step: UInt32, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec) -> UInt32 {

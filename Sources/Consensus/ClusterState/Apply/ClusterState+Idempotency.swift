@@ -3,9 +3,6 @@ import Raft
 /// Idempotency keys of clients (`design/state.md` 11): the same request under the same key acts once, on whatever node
 /// and in whatever session it arrives.
 extension ClusterState {
-    /// The machine version that knows keys of requests which make something other than a task.
-    public static var keyedCreationSince: UInt32 { 7 }
-
     /// A key that has not been used, with the digest to keep.
     struct IdempotencySlot {
         let key: BytesKey

@@ -4,8 +4,6 @@ import SwiftProtobuf
 
 /// Named secrets, and the commits that tasks read git repositories at.
 extension ClusterState {
-    public static var inputsSince: UInt32 { 8 }
-
     mutating func apply(_ command: SecretChanged) -> Outcome {
         if let rejection = rejection(of: command) { return .rejected(rejection) }
         let key = BytesKey([entry.tenant.utf8, command.name.utf8])

@@ -4,8 +4,6 @@ import SwiftProtobuf
 
 /// The examples that models learn from. They are numbered, so every node learns each once and in the same order.
 extension ClusterState {
-    public static var learningSince: UInt32 { 8 }
-
     /// Records a step that has just completed or failed.
     mutating func recordExample(
         _ step: StepRecord, ordinal: UInt32, _ key: TaskKey, _ record: TaskRecord, _ spec: TaskSpec

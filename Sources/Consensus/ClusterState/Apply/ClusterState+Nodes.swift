@@ -2,9 +2,6 @@ import Raft
 
 /// Nodes come, pause and go (`design/state.md` 15).
 extension ClusterState {
-    /// The machine version from which a restarted node reports the last entry that its previous boot saw.
-    public static var restartIndexSince: UInt32 { 12 }
-
     mutating func apply(_ command: NodeAvailable) -> Outcome {
         if let field = problem(with: command) { return .rejected(.invalid(field: field)) }
         let id = NodeID(command.nodeID)

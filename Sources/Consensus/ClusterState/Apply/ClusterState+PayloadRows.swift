@@ -5,9 +5,6 @@ import SwiftProtobuf
 /// Rows that name payloads. What they name lies beside the state if it is large (since 4); the rows, and so the chain's hash,
 /// the snapshot and every count of bytes, have the reference.
 extension ClusterState {
-    /// The machine version from which on large payloads lie beside the state.
-    public static let payloadsBesideSince: UInt32 = 4
-
     // MARK: Keeping
 
     /// What the state keeps of a payload that a command has brought: the bytes if they are few, else where they are.

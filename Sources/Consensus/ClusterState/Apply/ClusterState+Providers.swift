@@ -64,9 +64,6 @@ extension ClusterState {
         }
     }
 
-    /// From this version on, `KeyDisabled` without a problem enables the key again.
-    public static var keyRecoverySince: UInt32 { 12 }
-
     mutating func apply(_ command: KeyDisabled) -> Outcome {
         if let field = problem(withProvider: command.providerID, command.message) {
             return .rejected(.invalid(field: field))

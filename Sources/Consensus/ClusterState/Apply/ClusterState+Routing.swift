@@ -4,8 +4,6 @@ import SwiftProtobuf
 /// Moves a task between nodes and worker queues (`design/state.md` 30). A step for workers becomes a job when its turn
 /// comes, wherever the task is. The task needs a node only for other steps, to skip steps, and to combine results.
 extension ClusterState {
-    public static var workersSince: UInt32 { 11 }
-
     /// Starts the runnable tasks that need no slot.
     mutating func sendToWorkers() {
         while entry.movesLeft > 0, let key = indexes.toWorkers.first?.task {

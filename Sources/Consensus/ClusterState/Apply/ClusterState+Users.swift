@@ -2,8 +2,6 @@ import Raft
 
 /// Who may use the cluster. What a role allows is for others to say; only that somebody can administer it is kept here.
 extension ClusterState {
-    /// The machine version that knows users, their credentials and the audit chain.
-    public static var accessSince: UInt32 { 7 }
     /// The role that the last user who has it cannot lose.
     public static var administratorRole: String { "admin" }
 

@@ -3,11 +3,6 @@ import SwiftProtobuf
 
 /// Tasks that wait without a node: for their next attempt, or for a person's word.
 extension ClusterState {
-    /// The machine version that lets a task give its slot back and come again.
-    public static var waitingSince: UInt32 { 6 }
-    /// The machine version that tells in an event who has approved a step.
-    static var approvalEventsSince: UInt32 { 7 }
-
     mutating func apply(_ command: TaskParked) -> Outcome {
         switch claim(command.taskID, epoch: command.epoch) {
         case .refused(let outcome): return outcome

@@ -29,7 +29,7 @@ extension TaskSpec {
             return .invalid(field: "concurrency_key")
         }
         if steps.contains(where: { over($0.queue, limits.identifierBytes) }) { return .invalid(field: "steps.queue") }
-        if hasLineage, version < ClusterState.journalSince || !lineage.isValid(limits) {
+        if hasLineage, version < ClusterState.suspensionsSince || !lineage.isValid(limits) {
             return .invalid(field: "lineage")
         }
         if hasAutomation, !automation.isBounded(limits) { return .invalid(field: "automation") }

@@ -22,21 +22,19 @@ extension Command {
         self.body = body
     }
 
-    /// Since when commands carry what PostgreSQL knows of tasks that have left the state.
-    public static let evidenceSince: UInt32 = 3
-
     /// The machine version that introduced the command, or what it carries.
     public var machineVersion: UInt32 { hasAct ? max(ClusterState.accessSince, bodyVersion) : bodyVersion }
 
     private var bodyVersion: UInt32 {
         switch body {
-        case .modelResponseSaved, .modelResponseTaken: ClusterState.journalSince
-        case .streamsWritten: ClusterState.journalSince
+        case .modelResponseSaved, .modelResponseTaken: ClusterState.modelReplaySince
+        case .streamsWritten: ClusterState.streamsSince
         case .heldTasksDecided, .queueLimited: ClusterState.teamsSince
         case _ where body?.hasTeamFields == true: ClusterState.teamsSince
-        case .budgetReserved, .checkpointsRestored: ClusterState.journalSince
+        case .budgetReserved: ClusterState.reservationsSince
+        case .checkpointsRestored: ClusterState.journalSince
         case _ where body?.hasJournalFields == true: ClusterState.journalSince
-        case .waitRequested, .stepSuspended, .childSpawned, .messageSent: ClusterState.journalSince
+        case .waitRequested, .stepSuspended, .childSpawned, .messageSent: ClusterState.suspensionsSince
         case .jobsClaimed, .jobReported, .leasesExpired, .checkpointSaved, .approvalRequested: ClusterState.workersSince
         case _ where body?.hasWorkerFields == true: ClusterState.workersSince
         case .taskDeleted, .retentionAdvanced, .tasksExpired: ClusterState.deletionSince
@@ -59,8 +57,8 @@ extension Command {
         case .executeTask(let command) where command.onlyDeadLetter: ClusterState.waitingSince
         case .settingsChanged(let command) where command.hasObserved || command.settings.limitsConcurrency:
             ClusterState.waitingSince
-        case .submitTask(let command) where !command.evidence.isEmpty: Self.evidenceSince
-        case .executeTask(let command) where !command.evidence.isEmpty || command.hasArchive: Self.evidenceSince
+        case .submitTask(let command) where !command.evidence.isEmpty: ClusterState.evidenceSince
+        case .executeTask(let command) where !command.evidence.isEmpty || command.hasArchive: ClusterState.evidenceSince
         case .nodeLeft(let command) where command.departureCode == .silent: ClusterState.silenceSince
         case .persisted(let command) where command.throughAudit > 0: ClusterState.accessSince
         case .agentDefined(let command) where command.hasIdempotency: ClusterState.keyedCreationSince

@@ -49,11 +49,6 @@ extension ClusterState {
         case queue
     }
 
-    /// The state machine version that has teams, revocation and fair admission.
-    public static var teamsSince: UInt32 { 12 }
-
-    public var supportsTeams: Bool { machineVersion >= Self.teamsSince }
-
     /// The number of tasks that a revocation holds.
     public var revokedTaskCount: Int { indexes.revokedCount }
 

@@ -38,11 +38,6 @@ public struct ProviderView: Sendable {
 }
 
 extension ClusterState {
-    /// The machine version that knows breakers, keys and spending.
-    public static var providersSince: UInt32 { 6 }
-    /// The machine version that tells a silent node from a dead one.
-    public static var silenceSince: UInt32 { 6 }
-
     /// Those of which something is known, in the order of their ids.
     public var providers: [ProviderView] {
         tables.providers.rows.map { ProviderView(id: $0.key.text, record: $0.value.record) }

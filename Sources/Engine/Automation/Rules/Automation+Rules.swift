@@ -102,7 +102,7 @@ extension Automation {
         }
         if isOnTasks { _ = try await owners.principal(rule.owner, needing: .readTasks, path: "/api/v1/tasks") }
         if let message = definition["message"] {
-            guard state.keepsJournal else {
+            guard state.supportsSuspensions else {
                 throw .conflict(
                     "message needs state machine version 12, which starts once all nodes have been upgraded")
             }

@@ -4,9 +4,6 @@ import RaftServer
 import SwiftProtobuf
 
 extension Automation {
-    /// From this state machine version, an `ExecuteTask` that a start document requests only releases a held task.
-    private static let releaseWithEvidenceSince: UInt32 = 12
-
     /// Starts a task whose `run_at` has come.
     func start(_ document: StoredDocument, intake: any TaskIntake) async throws(AutomationError) -> Dispatcher.Progress
     {
@@ -25,7 +22,7 @@ extension Automation {
 
     /// Reads from PostgreSQL how the dependencies have ended that are no longer in the live state.
     private func releaseWithEvidence(_ id: String, _ intake: any TaskIntake) async throws(AutomationError) {
-        guard log.state.machineVersion >= Self.releaseWithEvidenceSince else {
+        guard log.state.machineVersion >= ClusterState.releaseWithEvidenceSince else {
             throw .unavailable("the task starts once all nodes have been upgraded")
         }
         guard let key = TaskKey(tenant: tenant, id: id), let task = log.state.task(key) else { return }

@@ -47,7 +47,9 @@ struct MeteredReasoner: Reasoner {
     /// Whether calls through other nodes may spend the task's budget too: those of its relatives or of its workers.
     private var isBudgetShared: Bool {
         let state = run.cluster.state
-        guard state.keepsJournal, let spec = state.task(run.key)?.spec, spec.budgetMicroUsd > 0 else { return false }
+        guard state.supportsReservations, let spec = state.task(run.key)?.spec, spec.budgetMicroUsd > 0 else {
+            return false
+        }
         return spec.hasLineage || spec.hasWorkerSteps
     }
 

@@ -72,7 +72,7 @@ extension TaskRun {
             resultLimitBytes: view.record.resultLimitBytes,
             deadline: deadline(of: view),
             inputs: runner.inputs.map { StepInputs(run: self, spec: view.spec, services: $0) }, journal: journal,
-            stream: state.keepsJournal ? StepStream(run: self, ordinal: ordinal) : nil
+            stream: state.keepsStreams ? StepStream(run: self, ordinal: ordinal) : nil
         ) { [self] progress in
             let done = cluster.state.task(key)?.progressPercent ?? 0
             reporter.tell(

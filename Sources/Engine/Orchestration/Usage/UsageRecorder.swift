@@ -80,8 +80,7 @@ public struct UsageRecorder: Sendable {
     }
 
     private func write(_ backlog: inout Backlog, to store: UsageStore) async {
-        // The tables come with the same state machine version as the journal's.
-        while let batch = backlog.batches.first, state().keepsJournal, let cluster = ClusterIdentity(state()) {
+        while let batch = backlog.batches.first, state().keepsUsage, let cluster = ClusterIdentity(state()) {
             do throws(StorageError) {
                 try await store.write(batch, of: cluster)
             } catch {

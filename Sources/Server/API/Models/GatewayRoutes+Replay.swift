@@ -20,7 +20,7 @@ extension GatewayRoutes {
         }
         let agent = state.agent(tenant: key.tenant, id: task.spec.steps[Int(step)].agent)
         // The running steps of a deleted agent may rely on it.
-        guard agent?.record.spec.replayModelCalls ?? state.keepsJournal else { return try await respond(nil) }
+        guard agent?.record.spec.replayModelCalls ?? state.supportsModelReplay else { return try await respond(nil) }
         // The step may have got another lease while the body arrived.
         guard let holder = LeaseToken(authorization: call.modelCredential)?.holder,
             holder.leaseSha256 == job.lease.sha256

@@ -73,7 +73,7 @@ package struct EmitRoute: RouteGroup, RequestHandler {
 
     private func emit(_ call: Call) async throws(Problem) -> Answer {
         let writes = try writes(of: call)
-        try cluster.state.require(version: ClusterState.journalSince, for: "a stream")
+        try cluster.state.require(version: ClusterState.streamsSince, for: "a stream")
         let groups = try await groups(of: writes, call)
         let commands: [StreamWrite?]
         if let prepared = try? prepare(writes, groups, in: cluster.state) {

@@ -107,7 +107,7 @@ struct StreamReader: RequestHandler {
         let task = try await tasks.document(key, state, isStrong: false)
         // A task that has entered this node's state meanwhile is read from there next time.
         guard task.status.isTerminal, cluster.state.task(key)?.record.hasRestore ?? true else { return page }
-        guard state.keepsJournal, let store, let identity = ClusterIdentity(state) else {
+        guard state.keepsStreams, let store, let identity = ClusterIdentity(state) else {
             page.status = task.status
             return page
         }

@@ -21,7 +21,7 @@ extension TaskCommands {
             guard let store = tasks.store, let identity = ClusterIdentity(state), command.lacksEvidence(rejection) else {
                 throw explained(refusal(rejection), to: call)
             }
-            guard state.machineVersion >= Command.evidenceSince else {
+            guard state.machineVersion >= ClusterState.evidenceSince else {
                 throw try await refusalWithoutEvidence(rejection, command, call)
             }
             guard read < limits.evidenceReads else { break }

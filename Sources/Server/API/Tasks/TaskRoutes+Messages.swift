@@ -28,8 +28,8 @@ extension TaskRoutes {
         let topic = fields.requiredText("topic", 1...Limits.version1.topicBytes)
         try fields.check()
         guard let value = body["value"] else { throw .invalid("value", "is required") }
-        if !cluster.state.keepsJournal {
-            try await newest().require(version: ClusterState.journalSince, for: "a message")
+        if !cluster.state.supportsSuspensions {
+            try await newest().require(version: ClusterState.suspensionsSince, for: "a message")
         }
         var command = MessageSent(json: Array(call.body[value.range]), on: topic, to: key.id, from: call.caller.name)
         if let idempotency = try idempotency(call) { command.idempotency = idempotency }

@@ -157,10 +157,10 @@ struct UsageRoutes: RouteGroup, RequestHandler {
         for attribute in UsageAttribute.allCases {
             if let value = try filter(attribute.rawValue, call) { query.filters.append((attribute, value)) }
         }
-        guard cluster.state.keepsJournal else {
+        guard cluster.state.keepsUsage else {
             throw Problem(
                 .notReady,
-                "the usage ledger needs state machine version \(ClusterState.journalSince), which starts once all nodes have been upgraded"
+                "the usage ledger needs state machine version \(ClusterState.usageSince), which starts once all nodes have been upgraded"
             )
         }
         if !call.caller.seesAllUsage { query.scope = TeamScope(user: call.caller.name, teams: call.caller.teams) }

@@ -61,7 +61,7 @@ struct TaskMeter: Sendable {
             holder.leaseSha256 = job.lease.sha256
         }
         guard var left = cluster.state.remainingBudget(of: key)?.left else { return }
-        if cluster.state.keepsJournal {
+        if cluster.state.supportsReservations {
             let allowed = costs(options).filter { $0.expected <= options.maximumCost ?? $0.expected }
             left = try await reserve(oneOf: allowed, for: options.budget)
         }

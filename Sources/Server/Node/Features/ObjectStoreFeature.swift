@@ -46,8 +46,8 @@ struct ObjectStoreFeature: NodeFeature {
             return [ComponentHealth(name: "object_store", status: .degraded, detail: failure.description)]
         }
         var detail: String?
-        if cluster.state.machineVersion < ClusterState.journalSince {
-            detail = "files go to PostgreSQL until state machine version \(ClusterState.journalSince) is active"
+        if cluster.state.machineVersion < ClusterState.objectStoreSince {
+            detail = "files go to PostgreSQL until state machine version \(ClusterState.objectStoreSince) is active"
         } else if !store.settings.writes {
             detail = "new files go to PostgreSQL, because files.s3.write is false"
         }

@@ -75,7 +75,7 @@ struct UsageFeature: NodeFeature {
             name: "delete expired usage in PostgreSQL", wakesOn: LeaderDuty.timeOnly,
             timing: .paced(by: cleanupInterval)
         ) { _ in
-            guard let store, cluster.state.keepsJournal, let identity = ClusterIdentity(cluster.state) else {
+            guard let store, cluster.state.keepsUsage, let identity = ClusterIdentity(cluster.state) else {
                 return .idle
             }
             var cutoff = WallTime.system()

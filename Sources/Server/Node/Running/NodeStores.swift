@@ -50,7 +50,7 @@ struct NodeStores {
         directory = DirectoryTables(pool: reading)
         maintenance = Maintenance(pool: reading)
         files = PostgresFiles(pool: reading) { ClusterIdentity(cluster.state) }
-            .using(objects) { cluster.state.machineVersion >= ClusterState.journalSince }
+            .using(objects) { cluster.state.machineVersion >= ClusterState.objectStoreSince }
     }
 
     private static func settings(_ url: String) throws(CommandFailure) -> PostgresConfiguration {

@@ -32,7 +32,7 @@ struct BatchPlan {
             zip(items, items.dropFirst()).allSatisfy { $0.revision <= $1.revision },
             "the watermark claims everything before the last item, so items come in the outbox's order")
         through = items.first?.revision.predecessor ?? .zero
-        let keepsArchives = state.machineVersion >= Command.evidenceSince
+        let keepsArchives = state.machineVersion >= ClusterState.evidenceSince
         var statements = 0
         for item in items {
             // A task that has gone meanwhile was persisted before: there is nothing to write.

@@ -266,7 +266,7 @@ struct CommandGenerator {
             }
             submission.spec.dependsOn = random.chance(95) ? others : others + ["nobody"]
         }
-        if state.machineVersion >= Command.evidenceSince, random.chance(10) {
+        if state.machineVersion >= ClusterState.evidenceSince, random.chance(10) {
             let ended = (0...random.below(3)).compactMap { _ in archived.randomElement(using: &random) }
             submission.spec.dependsOn += ended.map(\.key.id)
             for view in ended { submission.evidence.append(evidence(on: view, state)) }
@@ -360,7 +360,7 @@ struct CommandGenerator {
     mutating func execution(_ state: ClusterState) -> ExecuteTask {
         var command = ExecuteTask()
         command.taskID = taskID(anyTask(state) { $0.isTerminal || $0 == .pending })
-        let mayProve = state.machineVersion >= Command.evidenceSince || random.chance(2)
+        let mayProve = state.machineVersion >= ClusterState.evidenceSince || random.chance(2)
         let gone = mayProve && random.chance(50) ? archived.filter { state.task($0.key) == nil } : []
         if mayProve, random.chance(70),
             let view = gone.randomElement(using: &random) ?? archived.randomElement(using: &random)

@@ -1,0 +1,109 @@
+/// What each state machine version added (`design/state.md` 1). Each constant is the first version with that behaviour.
+/// The numbers are part of the stored format and never change.
+extension ClusterState {
+    /// The newest state machine version that this build can apply.
+    public static let supportedMachineVersion: UInt32 = 12
+
+    // MARK: Version 2
+
+    /// Commands record the desired members.
+    public static let membersSince: UInt32 = 2
+
+    // MARK: Version 3
+
+    /// Commands carry what PostgreSQL knows of evicted tasks.
+    public static let evidenceSince: UInt32 = 3
+
+    // MARK: Version 4
+
+    /// Large payloads are stored outside the state, and large results arrive in chunks.
+    public static let payloadsBesideSince: UInt32 = 4
+
+    // MARK: Version 5
+
+    /// A member that has lost its disk is replaced before any other membership change.
+    public static let lostFoldersFirstSince: UInt32 = 5
+    /// The address of a joining member can be corrected.
+    public static let addressCorrectedSince: UInt32 = 5
+
+    // MARK: Version 6
+
+    /// Circuit breakers, provider keys and spending.
+    public static let providersSince: UInt32 = 6
+    /// A silent node is distinguished from a dead one.
+    public static let silenceSince: UInt32 = 6
+    /// A task releases its slot while it waits for a retry or an approval. Dead letters and concurrency limits.
+    public static let waitingSince: UInt32 = 6
+    /// External effects are announced and confirmed.
+    public static let effectsSince: UInt32 = 6
+    /// Custom agents.
+    public static let agentsSince: UInt32 = 6
+
+    // MARK: Version 7
+
+    /// Users, credentials and the audit chain.
+    public static let accessSince: UInt32 = 7
+    /// A step starts in the entry that assigns its task or completes the steps that it needs.
+    public static let promptStepsSince: UInt32 = 7
+    /// Idempotency keys for requests that create something other than a task.
+    public static let keyedCreationSince: UInt32 = 7
+    /// An event names the user who approved a step.
+    static let approvalEventsSince: UInt32 = 7
+
+    // MARK: Version 8
+
+    /// Training examples, feedback and saved models.
+    public static let learningSince: UInt32 = 8
+    /// Named secrets, uploads and pinned commits.
+    public static let inputsSince: UInt32 = 8
+
+    // MARK: Version 9
+
+    /// Integrations, rules, schedules and deliveries.
+    public static let documentsSince: UInt32 = 9
+
+    // MARK: Version 10
+
+    /// Deletion and retention of tasks.
+    public static let deletionSince: UInt32 = 10
+
+    // MARK: Version 11
+
+    /// Jobs, leases and checkpoints.
+    public static let workersSince: UInt32 = 11
+
+    // MARK: Version 12
+
+    /// The journal, resuming, large checkpoints and worker protocol 2.
+    public static let journalSince: UInt32 = 12
+    /// Task streams.
+    public static let streamsSince: UInt32 = 12
+    /// The usage ledger in PostgreSQL.
+    public static let usageSince: UInt32 = 12
+    /// A step suspends itself until a timer, a message or a child task is ready.
+    public static let suspensionsSince: UInt32 = 12
+    /// A model call reserves its cost in the task's budget.
+    public static let reservationsSince: UInt32 = 12
+    /// Model responses are stored and replayed.
+    public static let modelReplaySince: UInt32 = 12
+    /// New files can go to the object store.
+    public static let objectStoreSince: UInt32 = 12
+    /// Teams, revocation and fair admission.
+    public static let teamsSince: UInt32 = 12
+    /// `KeyDisabled` without a problem code enables the provider key again.
+    public static let keyRecoverySince: UInt32 = 12
+    /// A restarted node reports the last entry that its previous boot saw.
+    public static let restartIndexSince: UInt32 = 12
+    /// An `ExecuteTask` that a start document requests only releases a held task.
+    public static let releaseWithEvidenceSince: UInt32 = 12
+
+    // MARK: Active features
+
+    public var keepsJournal: Bool { machineVersion >= Self.journalSince }
+    public var keepsStreams: Bool { machineVersion >= Self.streamsSince }
+    public var keepsUsage: Bool { machineVersion >= Self.usageSince }
+    public var supportsSuspensions: Bool { machineVersion >= Self.suspensionsSince }
+    public var supportsReservations: Bool { machineVersion >= Self.reservationsSince }
+    public var supportsModelReplay: Bool { machineVersion >= Self.modelReplaySince }
+    public var supportsTeams: Bool { machineVersion >= Self.teamsSince }
+}
