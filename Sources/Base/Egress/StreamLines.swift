@@ -22,7 +22,7 @@ struct StreamLines: Sendable {
     }
 
     /// The next whole line without its end, nil until more has come.
-    mutating func next() throws(ProviderFailure) -> ArraySlice<UInt8>? {
+    mutating func next() throws(StreamMessages.TooLong) -> ArraySlice<UInt8>? {
         if hasCarriageReturn, start < buffer.count {
             hasCarriageReturn = false
             if buffer[start] == UInt8(ascii: "\n") { start += 1 }
@@ -30,7 +30,7 @@ struct StreamLines: Sendable {
         }
         let end = endOfLine()
         guard (end ?? buffer.count) - start <= limitBytes else {
-            throw .retryable(.tooLarge, "a line of the stream is longer than \(limitBytes) bytes")
+            throw StreamMessages.TooLong(reason: "a line of the stream is longer than \(limitBytes) bytes")
         }
         scanned = end ?? buffer.count
         guard let end else { return nil }

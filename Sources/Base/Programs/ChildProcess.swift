@@ -1,4 +1,3 @@
-import CPlatform
 import FoundationEssentials
 public import Glibc
 import Synchronization
@@ -28,7 +27,7 @@ public final class ChildProcess: Sendable {
         try await withCheckedThrowingContinuation { started in
             // One thread starts it and waits for it: a parent-death signal is bound to the thread, not to the process.
             let hasThread = DedicatedThread.start("child") {
-                let child = Result { ChildProcess(pid: try spawn(arguments, environment, [1: output, 2: errors])) }
+                let child = Result { ChildProcess(pid: try spawn(arguments, environment, output: output, errors: errors)) }
                 started.resume(with: child)
                 try? child.get().collect()
             }
@@ -70,36 +69,18 @@ public final class ChildProcess: Sendable {
     }
 
     private static func spawn(
-        _ arguments: [String], _ environment: [String: String], _ files: [Int32: String?]
+        _ arguments: [String], _ environment: [String: String], output: String?, errors: String?
     ) throws -> pid_t {
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
-        for case (let descriptor, let path?) in files {
-            posix_spawn_file_actions_addopen(&actions, descriptor, path, O_WRONLY | O_CREAT | O_APPEND, 0o600)
-        }
-        amas_spawn_close_from(&actions, 3)
-
-        // Blocked and ignored signals would be inherited.
-        var (attributes, none, all) = (posix_spawnattr_t(), sigset_t(), sigset_t())
-        posix_spawnattr_init(&attributes)
-        defer { posix_spawnattr_destroy(&attributes) }
-        sigemptyset(&none)
-        sigfillset(&all)
-        posix_spawnattr_setsigmask(&attributes, &none)
-        posix_spawnattr_setsigdefault(&attributes, &all)
-        posix_spawnattr_setflags(
-            &attributes, Int16(POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF) | amas_spawn_set_session())
-
         let variables = ProcessInfo.processInfo.environment.merging(environment) { $1 }.map { "\($0)=\($1)" }
-        let (argv, envp) = (arguments.map { strdup($0) }, variables.map { strdup($0) })
-        defer { for pointer in argv + envp { free(pointer) } }
-        var pid: pid_t = 0
-        let code = posix_spawnp(&pid, arguments[0], &actions, &attributes, argv + [nil], envp + [nil])
-        guard code == 0 else {
-            throw Script.Failure(description: "\(arguments[0]): \(String(cString: strerror(code)))")
+        var launch = Launch(arguments, environment: variables)
+        launch.output = output.map { .appending(toFile: $0) } ?? .inherited
+        launch.errors = errors.map { .appending(toFile: $0) } ?? .inherited
+        launch.leadsSession = true
+        launch.searchesPath = true
+        do throws(Launch.Failure) {
+            return try launch.start()
+        } catch {
+            throw Script.Failure(description: "\(arguments[0]): \(String(cString: strerror(error.code)))")
         }
-        return pid
     }
 }

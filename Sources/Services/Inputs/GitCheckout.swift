@@ -108,10 +108,10 @@ struct GitCheckout: Sendable {
     private func git(_ arguments: [String], _ interrupt: Interrupt, limit: Int = messageBytes) throws(AgentError)
         -> String
     {
-        guard let program = ChildProcess.git else {
+        guard let program = ToolProgram.git else {
             throw .childProcess(program: "git", reason: "is not installed on this node")
         }
-        let output = try ChildProcess.run(
+        let output = try ToolProgram.run(
             program, ["-C", directory] + arguments, environment: environment, timeLimit: limits.time,
             outputLimit: limit,
             interrupt: interrupt, mergesErrors: true

@@ -10,8 +10,8 @@ import Testing
 struct ChildProcessTests {
     private func run(
         _ arguments: [String], time: Duration = .seconds(30), output: Int = 10_000, interrupt: Interrupt = Interrupt()
-    ) throws -> ChildProcess.Output {
-        try ChildProcess.run(
+    ) throws -> ToolProgram.Output {
+        try ToolProgram.run(
             "/bin/sh", ["-c"] + arguments, environment: ["A=1"], timeLimit: time, outputLimit: output,
             interrupt: interrupt)
     }
@@ -56,7 +56,7 @@ struct ChildProcessTests {
     @Test("a program that does not exist is named")
     func missing() {
         #expect(throws: AgentError.childProcess(program: "x", reason: "No such file or directory")) {
-            try ChildProcess.run(
+            try ToolProgram.run(
                 "/nonexistent/x", [], environment: [], timeLimit: .seconds(1), outputLimit: 1, interrupt: Interrupt())
         }
     }
@@ -75,7 +75,7 @@ struct ChurnTests {
             done
             git rm -q gone.py && GIT_COMMITTER_DATE='2024-03-01T00:00:00+0000' git commit -qm gone
             """
-        let output = try ChildProcess.run(
+        let output = try ToolProgram.run(
             "/bin/sh", ["-c", script], environment: ["PATH=/usr/bin:/bin", "HOME=\(folder.path)"],
             timeLimit: .seconds(60), outputLimit: 10_000, interrupt: Interrupt())
         guard output.status == 0 else { throw TestFailure("git ended with \(output.status ?? -1)") }
@@ -83,7 +83,7 @@ struct ChurnTests {
 
     @Test(
         "the file that changes most is a hot-spot, files that are gone are not shown",
-        .enabled(if: ChildProcess.git != nil))
+        .enabled(if: ToolProgram.git != nil))
     func hotSpot() async throws {
         let folder = try TemporaryFolder()
         try repository(folder)
@@ -100,7 +100,7 @@ struct ChurnTests {
         #expect(part.metric("commits") == 1)
     }
 
-    @Test("paths are those of the root, also where the work tree lies below it", .enabled(if: ChildProcess.git != nil))
+    @Test("paths are those of the root, also where the work tree lies below it", .enabled(if: ToolProgram.git != nil))
     func nested() async throws {
         let folder = try TemporaryFolder()
         try folder.makeFolders(["code"])
@@ -111,7 +111,7 @@ struct ChurnTests {
             ])
     }
 
-    @Test("a repository's own configuration starts no program", .enabled(if: ChildProcess.git != nil))
+    @Test("a repository's own configuration starts no program", .enabled(if: ToolProgram.git != nil))
     func hostileConfiguration() async throws {
         let folder = try TemporaryFolder()
         try repository(folder)
@@ -126,7 +126,7 @@ struct ChurnTests {
         ]
         try folder.write(".gitattributes", "*.py diff=x\n")
         let script = "printf '%s\\n' \"$SETTINGS\" >> '\(folder.path)/.git/config'"
-        let output = try ChildProcess.run(
+        let output = try ToolProgram.run(
             "/bin/sh", ["-c", script], environment: ["SETTINGS=\(settings.joined(separator: "\n"))"],
             timeLimit: .seconds(60), outputLimit: 100, interrupt: Interrupt())
         #expect(output.status == 0)
@@ -148,11 +148,11 @@ struct ChurnTests {
 
     @Test(
         "a repository without commits has no history, a broken one is this tool's failure",
-        .enabled(if: ChildProcess.git != nil))
+        .enabled(if: ToolProgram.git != nil))
     func emptyRepository() async throws {
         let folder = try TemporaryFolder()
         try folder.write("a.py", "x = 1\n")
-        _ = try ChildProcess.run(
+        _ = try ToolProgram.run(
             "/bin/sh", ["-c", "git init -q '\(folder.path)'"], environment: ["PATH=/usr/bin:/bin"],
             timeLimit: .seconds(60), outputLimit: 100, interrupt: Interrupt())
         let evidence = try await run(ChurnTool(), in: folder)

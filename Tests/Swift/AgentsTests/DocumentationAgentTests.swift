@@ -16,7 +16,7 @@ struct DocumentationAgentTests {
 
     /// Runs shell commands in a folder, with git as a person would have it.
     static func shell(_ script: String, in folder: TemporaryFolder) throws {
-        let output = try ChildProcess.run(
+        let output = try ToolProgram.run(
             "/bin/sh", ["-c", GitScript.text(script, in: folder.path)],
             environment: ["PATH=/usr/bin:/bin", "HOME=\(folder.path)"],
             timeLimit: .seconds(60), outputLimit: 100_000, interrupt: Interrupt())
@@ -25,7 +25,7 @@ struct DocumentationAgentTests {
 
     @Test(
         "every planted fault is found where it stands, and nothing else is called one",
-        .enabled(if: ChildProcess.git != nil))
+        .enabled(if: ToolProgram.git != nil))
     func planted() async throws {
         let folder = try TemporaryFolder()
         let planted = try folder.write(DocumentationFaults.cart)

@@ -135,7 +135,7 @@ struct MarkdownTests {
 struct ChangelogTests {
     @Test(
         "commits are grouped by the version that first had them, merges included, and by kind of change",
-        .enabled(if: ChildProcess.git != nil))
+        .enabled(if: ToolProgram.git != nil))
     func changelog() async throws {
         let folder = try TemporaryFolder()
         try DocumentationAgentTests.shell(

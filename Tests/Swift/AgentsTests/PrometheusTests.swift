@@ -25,7 +25,7 @@ struct PrometheusTests {
     /// Runs a program to its end; its words where it fails.
     private static func complaint(_ arguments: [String]) async throws -> String? {
         let output = try await testThreads.run { interrupt throws(AgentError) in
-            try ChildProcess.run(
+            try ToolProgram.run(
                 "/bin/sh", ["-c", "exec \"$@\" 2>&1", "sh"] + arguments, environment: ["HOME=/nonexistent"],
                 timeLimit: .seconds(60), outputLimit: 64 * 1024, interrupt: interrupt)
         }
@@ -46,7 +46,7 @@ struct PrometheusTests {
         let threads = ToolThreads(threads: 1)
         let server = Task {
             try await threads.run { interrupt throws(AgentError) in
-                try ChildProcess.run(
+                try ToolProgram.run(
                     program,
                     PrometheusSetup.arguments(in: path, port: port), environment: ["HOME=\(path)"],
                     timeLimit: .seconds(300), outputLimit: 1 << 20,

@@ -23,7 +23,7 @@ struct TestDraftTests {
     private func check(_ text: String, named name: String, with program: String, _ arguments: [String]) throws {
         let folder = try TemporaryFolder()
         try folder.write(name, text)
-        let output = try ChildProcess.run(
+        let output = try ToolProgram.run(
             "/bin/sh", ["-c", "cd '\(folder.path)' && '\(program)' \(arguments.joined(separator: " ")) \(name) 2>&1"],
             environment: ["PATH=/usr/bin:/bin", "HOME=\(folder.path)"], timeLimit: .seconds(60), outputLimit: 10_000,
             interrupt: Interrupt())

@@ -90,7 +90,7 @@ struct TestingAgentTests {
 
     @Test(
         "a project without tests is told so once; the tests of a part are found in the rest of its work tree",
-        .enabled(if: ChildProcess.git != nil))
+        .enabled(if: ToolProgram.git != nil))
     func elsewhere() async throws {
         let folder = try TemporaryFolder()
         try folder.write("go.mod", "module example.org/a\n")

@@ -1,3 +1,4 @@
+import Egress
 import JSON
 import Testing
 
@@ -6,14 +7,19 @@ import Testing
 @Suite("MCP formats and tool acceptance")
 struct MCPTests {
     @Test("events are the same however the stream is cut", arguments: ["\n", "\r\n", "\r"])
-    func events(newline: String) {
+    func events(newline: String) throws {
         let lines = [
             ": comment", "event: message", "data: {\"a\":", "data:1}", "", "id: 4", "", "data: [2]", "", "data: cut",
         ]
         let bytes = Array(lines.joined(separator: newline).utf8)
         for cut in bytes.indices {
-            var reader = EventStreamReader()
-            let events = reader.read(Array(bytes[..<cut])) + reader.read(Array(bytes[cut...]))
+            var reader = StreamMessages(.strictEvents, limitBytes: 100)
+            var events: [[UInt8]] = []
+            for piece in [bytes[..<cut], bytes[cut...]] {
+                reader.append(Array(piece))
+                while let event = try reader.next() { events.append(event) }
+            }
+            #expect(reader.lastEventID == "4")
             #expect(events.map(JSONValue.read) == [["a": 1], [2]])
         }
     }

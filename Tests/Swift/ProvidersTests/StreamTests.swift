@@ -1,3 +1,4 @@
+import Egress
 import JSON
 import TestSupport
 import Testing
@@ -36,10 +37,10 @@ struct StreamTests {
         let line = "data: " + String(repeating: "a", count: 94)
         #expect(try messages(line + "\n\n").count == 1)
         for text in [line + "a\n\n", line + "a"] {
-            #expect(throws: ProviderFailure.self) { try messages(text) }
+            #expect(throws: StreamMessages.TooLong.self) { try messages(text) }
         }
         #expect(try messages("data: aaa\ndata: aaaa\ndata:a\n\n", limitBytes: 10) == ["aaa\naaaa\na"])
-        #expect(throws: ProviderFailure.self) { try messages("data: aaa\ndata: aaaa\ndata:aa\n\n", limitBytes: 10) }
+        #expect(throws: StreamMessages.TooLong.self) { try messages("data: aaa\ndata: aaaa\ndata:aa\n\n", limitBytes: 10) }
     }
 
     @Test("a stream at the limits of its bytes and tool calls is taken, one past them is not")

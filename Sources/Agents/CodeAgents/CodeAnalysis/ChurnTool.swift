@@ -20,7 +20,7 @@ struct ChurnTool: SourceTool {
             }
             return evidence
         }
-        guard let program = ChildProcess.git else {
+        guard let program = ToolProgram.git else {
             evidence.uncheckedParts = ["change history (git is not installed)"]
             return evidence
         }

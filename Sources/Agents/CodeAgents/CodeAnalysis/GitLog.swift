@@ -38,7 +38,7 @@ struct GitLog {
     static func read(
         top: String, path: String, program: String, limits: Limits, interrupt: Interrupt
     ) throws(AgentError) -> GitLog {
-        func git(_ command: [String]) throws(AgentError) -> ChildProcess.Output {
+        func git(_ command: [String]) throws(AgentError) -> ToolProgram.Output {
             try run(command, top: top, program: program, limits: limits, interrupt: interrupt)
         }
         let output = try git([
@@ -59,8 +59,8 @@ struct GitLog {
     /// Runs one git command that reads. Blocks.
     static func run(
         _ command: [String], top: String, program: String, limits: Limits, interrupt: Interrupt
-    ) throws(AgentError) -> ChildProcess.Output {
-        try ChildProcess.run(
+    ) throws(AgentError) -> ToolProgram.Output {
+        try ToolProgram.run(
             program, arguments(top: top) + command, environment: environment, timeLimit: limits.code.gitTime,
             outputLimit: limits.code.gitOutputBytes, interrupt: interrupt)
     }

@@ -13,7 +13,7 @@ struct ChangelogTool: SourceTool {
 
     func examine(_ sources: Sources) throws(AgentError) -> Evidence {
         var evidence = Evidence(tool: name, headline: "", coverage: Coverage(examined: 0, seen: 0))
-        guard let path = sources.tree.path, let top = GitLog.workTree(of: path), let program = ChildProcess.git else {
+        guard let path = sources.tree.path, let top = GitLog.workTree(of: path), let program = ToolProgram.git else {
             evidence.uncheckedParts = [
                 "the changelog (there is no git history to compare it with or to write one from)"
             ]

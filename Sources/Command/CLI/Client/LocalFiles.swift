@@ -68,7 +68,7 @@ struct LocalFiles {
                 message: "uploading a directory needs git to apply .gitignore; install it, or upload an archive")
         }
         let output = try CommandFailure.reporting {
-            try ChildProcess.run(
+            try ToolProgram.run(
                 program, ["-c", "core.fsmonitor=false"] + arguments, environment: environment.map { "\($0)=\($1)" },
                 timeLimit: .seconds(600), outputLimit: listingBytes, interrupt: Interrupt())
         }

@@ -83,7 +83,7 @@ public final class Sandbox: Sendable {
         }
         let defaults = ["PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": "/tmp", "LANG": "C.UTF-8"]
         var monitor = SandboxMonitor(command: command.name, limits: limits)
-        let output = try ChildProcess.run(
+        let output = try ToolProgram.run(
             program, options(for: command, on: directory) + ["/bin/sh", "-c", script(for: command), "sh"] + arguments,
             environment: defaults.merging(command.environment) { $1 }.map { "\($0)=\($1)" },
             timeLimit: .seconds(limits.seconds) + Self.exitTime, outputLimit: limits.outputMegabytes << 20,

@@ -1,12 +1,12 @@
 public import AnalysisKit
-import CPlatform
 import Glibc
+import Programs
 
 /// Runs a program to its end with a bound on its time and output. Blocks: for tool threads only.
 ///
 /// The child gets exactly the given environment, no input, no descriptor but its output, and a process group of its
 /// own, which is killed whole when a bound is reached or the work is interrupted.
-public enum ChildProcess {
+public enum ToolProgram {
     /// The path of git, if it is installed. `PATH` is not searched.
     public static var git: String? { ["/usr/bin/git", "/usr/local/bin/git", "/bin/git"].first { access($0, X_OK) == 0 } }
 
@@ -68,44 +68,16 @@ public enum ChildProcess {
         _ program: String, _ arguments: [String], environment: [String], input: Int32?, output: Int32,
         keepsErrors: Bool = false, mergesErrors: Bool = false, leadsSession: Bool = false
     ) throws(AgentError) -> Int32 {
-        var actions = posix_spawn_file_actions_t()
-        posix_spawn_file_actions_init(&actions)
-        defer { posix_spawn_file_actions_destroy(&actions) }
-        if let input {
-            posix_spawn_file_actions_adddup2(&actions, input, 0)
-        } else {
-            posix_spawn_file_actions_addopen(&actions, 0, "/dev/null", O_RDONLY, 0)
+        var launch = Launch([program] + arguments, environment: environment)
+        launch.input = input.map { .descriptor($0) } ?? .null
+        launch.output = .descriptor(output)
+        launch.errors = mergesErrors ? .descriptor(output) : keepsErrors ? .inherited : .null
+        launch.leadsSession = leadsSession
+        do throws(Launch.Failure) {
+            return try launch.start()
+        } catch {
+            throw failure(program, SystemError.message(error.code))
         }
-        posix_spawn_file_actions_adddup2(&actions, output, 1)
-        if mergesErrors {
-            posix_spawn_file_actions_adddup2(&actions, output, 2)
-        } else if !keepsErrors {
-            posix_spawn_file_actions_addopen(&actions, 2, "/dev/null", O_WRONLY, 0)
-        }
-        // Other rooms' sockets and log files are not the child's business.
-        amas_spawn_close_from(&actions, 3)
-
-        var attributes = posix_spawnattr_t()
-        posix_spawnattr_init(&attributes)
-        defer { posix_spawnattr_destroy(&attributes) }
-        posix_spawnattr_setpgroup(&attributes, 0)
-        var none = sigset_t()
-        sigemptyset(&none)
-        posix_spawnattr_setsigmask(&attributes, &none)
-        var all = sigset_t()
-        sigfillset(&all)
-        posix_spawnattr_setsigdefault(&attributes, &all)
-        // The leader of a session leads a process group too.
-        let group = leadsSession ? Int32(amas_spawn_set_session()) : POSIX_SPAWN_SETPGROUP
-        posix_spawnattr_setflags(&attributes, Int16(group | POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF))
-
-        var argumentPointers = ([program] + arguments).map { strdup($0) } + [nil]
-        var environmentPointers = environment.map { strdup($0) } + [nil]
-        defer { for pointer in argumentPointers + environmentPointers { free(pointer) } }
-        var child: pid_t = 0
-        let status = posix_spawn(&child, program, &actions, &attributes, &argumentPointers, &environmentPointers)
-        guard status == 0 else { throw failure(program, SystemError.message(status)) }
-        return child
     }
 
     /// True where the output ended by itself, false where it reached the limit.

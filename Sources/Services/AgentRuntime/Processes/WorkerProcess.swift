@@ -45,7 +45,7 @@ final class WorkerProcess: Sendable {
         let input = try Pipe()
         let output = try Pipe()
         // What it says on the standard error when it fails belongs into the node's log.
-        child = try ChildProcess.spawn(
+        child = try ToolProgram.spawn(
             program.path, program.arguments, environment: program.environment, input: input.readingEnd.number,
             output: output.writingEnd.number, keepsErrors: true,
             leadsSession: true)

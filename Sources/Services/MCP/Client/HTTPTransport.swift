@@ -80,9 +80,12 @@ final class HTTPTransport: MCPTransport {
         var lastEventID: String?
         var delay = Self.defaultResumeDelay
         while true {
-            var reader = EventStreamReader()
+            var reader = StreamMessages(.strictEvents, limitBytes: JSONValue.longestMessageBytes)
             for try await chunk in stream.body {
-                for event in reader.read(chunk).compactMap(JSONValue.read) {
+                reader.append(chunk)
+                // The request's `maximumResponseBytes` ends the body before a message can exceed the reader's limit.
+                while let data = try? reader.next() {
+                    guard let event = JSONValue.read(data) else { continue }
                     if event.isResponse(to: message) { return .success(event) }
                     if let reply = event.replyToServer {
                         _ = try? await send(reply, headers: headers, timeout: .seconds(5))

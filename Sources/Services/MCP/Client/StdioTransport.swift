@@ -29,7 +29,7 @@ final class StdioTransport: MCPTransport {
             defer { Glibc.close(ends[1]) }
             do throws(AgentError) {
                 // `env` searches PATH.
-                let process = try ChildProcess.spawn(
+                let process = try ToolProgram.spawn(
                     "/usr/bin/env", ["--", server.command] + server.arguments, environment: server.variables,
                     input: ends[1],
                     output: ends[1])

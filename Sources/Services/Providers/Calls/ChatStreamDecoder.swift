@@ -57,7 +57,7 @@ public struct ChatStreamDecoder: Sendable {
         }
         messages.append(try bedrock?.events(from: bytes) ?? bytes)
         var events: [ChatEvent] = []
-        while !isComplete, let message = try messages.next() { try read(message, into: &events) }
+        while !isComplete, let message = try nextMessage(isLast: false) { try read(message, into: &events) }
         return stops.filter(events)
     }
 
@@ -66,7 +66,7 @@ public struct ChatStreamDecoder: Sendable {
     public mutating func end() throws(ProviderFailure) -> [ChatEvent] {
         var events: [ChatEvent] = []
         // What the end of the body has cut in two is no message.
-        if !isComplete, let message = try messages.rest(),
+        if !isComplete, let message = try nextMessage(isLast: true),
             message == ChatStreamDecoder.endMark || JSONValue.read(message) != nil
         {
             try read(message, into: &events)
@@ -85,6 +85,15 @@ public struct ChatStreamDecoder: Sendable {
         defer { callsWithoutArguments = [] }
         return finish == .length
             ? [] : callsWithoutArguments.map { .toolCall(index: $0, id: nil, name: nil, arguments: "{}") }
+    }
+
+    /// - Parameter isLast: whether the body has ended.
+    private mutating func nextMessage(isLast: Bool) throws(ProviderFailure) -> [UInt8]? {
+        do throws(StreamMessages.TooLong) {
+            return isLast ? try messages.rest() : try messages.next()
+        } catch {
+            throw .retryable(.tooLarge, error.reason)
+        }
     }
 
     private mutating func read(_ message: [UInt8], into events: inout [ChatEvent]) throws(ProviderFailure) {

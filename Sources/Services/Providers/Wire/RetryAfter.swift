@@ -1,6 +1,5 @@
 public import Egress
 import FoundationEssentials
-import Glibc
 
 /// How long a provider asks to be left alone, in the forms that they use.
 public enum RetryAfter {
@@ -15,16 +14,14 @@ public enum RetryAfter {
     /// `Date`, so that a wrong clock on either side does no harm. Nil where nothing usable is said; never negative,
     /// never above the limit.
     static func parse(_ headers: [HTTPHeader], _ error: VendorError, now: Date, limits: ProviderLimits) -> Duration? {
-        let clock = headers["date"].flatMap { date($0, now: now) } ?? now
+        let clock = headers.serverTime(now: now)
         for name in ["retry-after-ms", "x-ms-retry-after-ms"] {
             if let value = headers[name], let milliseconds = Double(value) {
                 return bounded(milliseconds / 1_000, limits)
             }
         }
-        if let value = headers["retry-after"] {
-            if let wait = duration(value, limits) { return wait }
-            if let end = date(value, now: now) { return bounded(end.timeIntervalSince(clock), limits) }
-        }
+        if let seconds = headers.retryAfterSeconds(now: now), let wait = bounded(seconds, limits) { return wait }
+        if let value = headers["retry-after"], let wait = duration(value, limits) { return wait }
         return error.retryAfter.flatMap { duration($0, limits) } ?? reset(headers, limits, clock)
     }
 
@@ -69,33 +66,5 @@ public enum RetryAfter {
         guard !seconds.isNaN else { return nil }
         let longest = Double(limits.longestRetryAfter.components.seconds)
         return .milliseconds(Int64((min(max(seconds, 0), longest) * 1_000).rounded()))
-    }
-
-    private static let months = ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"]
-
-    /// The three forms that recipients must read (RFC 9110, section 5.6.7): `Sun, 06 Nov 1994 08:49:37 GMT`,
-    /// `Sunday, 06-Nov-94 08:49:37 GMT` and `Sun Nov  6 08:49:37 1994`.
-    private static func date(_ text: String, now: Date) -> Date? {
-        var parts = text.split { " ,:-".contains($0) }.map(String.init)
-        if parts.count == 7 { parts = [parts[0], parts[2], parts[1], parts[6], parts[3], parts[4], parts[5], "GMT"] }
-        guard parts.count == 8, parts[7] == "GMT", let month = months.firstIndex(of: parts[2]) else { return nil }
-        var numbers = [parts[1], parts[3], parts[4], parts[5], parts[6]].compactMap { Int32($0) }
-        guard numbers.count == 5 else { return nil }
-        if parts[3].utf8.count == 2 { numbers[1] = fullYear(numbers[1], now: now) }
-        guard (1970...9999).contains(numbers[1]) else { return nil }
-        var time = tm()
-        time.tm_mday = numbers[0]
-        time.tm_mon = Int32(month)
-        time.tm_year = numbers[1] - 1900
-        (time.tm_hour, time.tm_min, time.tm_sec) = (numbers[2], numbers[3], numbers[4])
-        return Date(timeIntervalSince1970: Double(timegm(&time)))
-    }
-
-    /// Of two digits: never more than 50 years ahead.
-    private static func fullYear(_ digits: Int32, now: Date) -> Int32 {
-        var (seconds, today) = (time_t(now.timeIntervalSince1970), tm())
-        gmtime_r(&seconds, &today)
-        let year = 2000 + digits
-        return year > today.tm_year + 1900 + 50 ? year - 100 : year
     }
 }
