@@ -44,7 +44,9 @@ public struct ProviderReasoner: Reasoner {
     public var acceptsSourceText: Bool { !router.providersOfOpaqueContent(options).isEmpty }
 
     public func reason(_ request: ReasoningRequest) async -> ReasoningOutcome {
+        let bill = Bill()
         var options = options
+        options.bill = bill
         if request.hasSourceText { options.providers = router.providersOfOpaqueContent(options) }
         options.maximumCost = request.maximumCostMicroUSD.map { MicroUSD($0) }
         options.hardCostLimit = options.maximumCost
@@ -60,16 +62,14 @@ public struct ProviderReasoner: Reasoner {
             var outcome = ReasoningOutcome(
                 answer: answer.value.refusal == nil ? reply : nil,
                 attempts: Self.attempts(answer.attempts),
-                tokens: TokenCount(input: answer.usage.input, output: answer.usage.output),
-                costMicroUSD: answer.cost.amount)
+                tokens: TokenCount(input: bill.usage.input, output: bill.usage.output),
+                costMicroUSD: bill.cost.amount)
             outcome.refusal = answer.value.refusal.map { "\(answer.provider): the model refused: \($0.prefix(300))" }
             return outcome
         } catch {
-            let cost = error.attempts.reduce(MicroUSD.zero) { $0 + $1.cost }
-            let usage = error.attempts.compactMap(\.usage).reduce(TokenUsage(input: 0, output: 0), +)
             var outcome = ReasoningOutcome(
                 answer: nil, attempts: Self.attempts(error.attempts),
-                tokens: TokenCount(input: usage.input, output: usage.output), costMicroUSD: cost.amount)
+                tokens: TokenCount(input: bill.usage.input, output: bill.usage.output), costMicroUSD: bill.cost.amount)
             switch error {
             case .invalidRequest(let text), .spendingLimit(let text): outcome.refusal = text
             case .quota(let refusal): outcome.refusal = refusal.message

@@ -12,8 +12,8 @@ package struct ModelCall: Sendable {
     package var status = Status.completed
     package var provider = ""
     package var model = ""
-    package var usage = TokenUsage(input: 0, output: 0)
-    package var cost = MicroUSD.zero
+    package let usage: TokenUsage
+    package let cost: MicroUSD
     package var error: String?
     package var response: ChatMessage?
     /// The call got a stored response.
@@ -21,9 +21,11 @@ package struct ModelCall: Sendable {
     /// An earlier attempt made a different request at this point.
     package var isChanged = false
 
-    package init(_ attempts: [Providers.ProviderAttempt], since start: ContinuousClock.Instant) {
+    package init(_ attempts: [Providers.ProviderAttempt], bill: Bill, since start: ContinuousClock.Instant) {
         duration = ContinuousClock.now - start
         self.attempts = ProviderReasoner.attempts(attempts)
+        usage = bill.usage
+        cost = bill.cost
     }
 
     init(_ outcome: ReasoningOutcome, since start: ContinuousClock.Instant) {

@@ -34,15 +34,12 @@ struct AttemptLog: Sendable {
         }
     }
 
-    mutating func end(
-        _ provider: ProviderConfiguration, _ pass: ProviderGate.Pass, _ outcome: ProviderAttempt.Outcome,
-        _ usage: TokenUsage?
-    ) {
+    mutating func end(_ provider: ProviderConfiguration, _ outcome: ProviderAttempt.Outcome, _ record: UsageRecord) {
         if awaited?.provider == provider.id { awaited = nil }
         if case .failed(.refused(let cause, let text)) = outcome, cause != .accountLimit { lastRefusal = (cause, text) }
         var attempt = ProviderAttempt(
-            provider: provider.id, model: provider.model, outcome: outcome, elapsed: .now - pass.start, usage: usage,
-            cost: usage.map(provider.price(of: pass.kind).cost) ?? .zero)
+            provider: provider.id, model: provider.model, outcome: outcome, elapsed: record.latency,
+            usage: record.usage, cost: record.cost)
         if case .failed(.limited(_, let wait?, _)) = outcome { attempt.availableAt = ContinuousClock.now + wait }
         attempts.append(attempt)
     }

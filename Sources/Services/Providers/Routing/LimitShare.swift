@@ -13,11 +13,8 @@ struct LimitShare: Sendable {
     /// Requests that found no place since the last look, and before it.
     private var turnedAway = 0
     private var turnedAwayBefore = 0
-
-    struct Refusal: Sendable, Equatable {
-        var reason: Unavailability
-        var until: ContinuousClock.Instant?
-    }
+    /// As of the last report.
+    private(set) var demand = Demand()
 
     init(_ limits: ProviderRateLimits, at now: ContinuousClock.Instant) {
         self.limits = limits
@@ -29,16 +26,16 @@ struct LimitShare: Sendable {
     }
 
     /// Why another request must not go out; nil if it may.
-    mutating func refusal(inFlight: Int, tokens amount: Int, at now: ContinuousClock.Instant) -> Refusal? {
+    mutating func refusal(inFlight: Int, tokens amount: Int, at now: ContinuousClock.Instant) -> CallRefusal? {
         if let concurrentRequests, inFlight >= concurrentRequests {
             turnedAway += 1
-            return Refusal(reason: .concurrency, until: nil)
+            return CallRefusal(reason: .concurrency, until: nil)
         }
         let wait = max(requests?.wait(for: 1, at: now) ?? .zero, tokens?.wait(for: amount, at: now) ?? .zero)
         guard wait > .zero else { return nil }
         requestRate.add(1, at: now)
         tokenRate.add(amount, at: now)
-        return Refusal(reason: .rate, until: now + wait)
+        return CallRefusal(reason: .rate, until: now + wait)
     }
 
     mutating func use(tokens amount: Int, at now: ContinuousClock.Instant) {
@@ -54,9 +51,9 @@ struct LimitShare: Sendable {
     }
 
     /// What this node would use, since it was last asked.
-    mutating func takeDemand(inFlight: Int, at now: ContinuousClock.Instant) -> Demand {
+    mutating func measureDemand(inFlight: Int, at now: ContinuousClock.Instant) {
         defer { (turnedAway, turnedAwayBefore) = (0, turnedAway) }
-        return Demand(
+        demand = Demand(
             concurrentRequests: limits.concurrentRequests == nil ? 0 : inFlight + max(turnedAway, turnedAwayBefore),
             inFlight: limits.concurrentRequests == nil ? 0 : inFlight,
             requestsPerMinute: requests == nil ? 0 : requestRate.rate(at: now),

@@ -38,7 +38,7 @@ struct ProviderBoard: Sendable {
         self.providers = providers
         let known = Dictionary(uniqueKeysWithValues: gates.map { ($0.provider.id, $0) })
         gates = providers.map { provider in
-            if let gate = known[provider.id], gate.provider == provider, gate.policy == policy { return gate }
+            if let gate = known[provider.id], gate.provider == provider, gate.breaker.policy == policy { return gate }
             return known[provider.id]?.configured(as: provider, policy, at: now)
                 ?? ProviderGate(provider, policy: policy, run: run, at: now)
         }
@@ -78,7 +78,7 @@ struct ProviderBoard: Sendable {
     }
 
     mutating func disable(key: UInt64, of provider: ProviderID, at now: ContinuousClock.Instant) {
-        if let position = positions[provider] { gates[position].disable(key: key, at: now) }
+        if let position = positions[provider] { gates[position].keys.disable(key: key, at: now) }
     }
 
     mutating func takeKeysToProbe(at now: ContinuousClock.Instant) -> [(ProviderConfiguration, ProviderKey?)] {
@@ -105,7 +105,7 @@ struct ProviderBoard: Sendable {
         at now: ContinuousClock.Instant
     ) -> [ProviderNotice] {
         guard let position = positions[pass.provider] else { return [] }
-        gates[position].book(usage, cost)
+        gates[position].latency.add(usage, cost)
         return gates[position].ended(pass, ending, usage: usage, at: now)
     }
 
@@ -114,9 +114,9 @@ struct ProviderBoard: Sendable {
         positions[pass.provider].map { gates[$0].blame(pass, at: now) } ?? []
     }
 
-    /// See ``ProviderGate/hangs(_:at:)``.
+    /// See ``LatencyTracker/hangs(since:at:)``.
     func hangs(_ pass: ProviderGate.Pass, at now: ContinuousClock.Instant) -> Bool {
-        positions[pass.provider].map { gates[$0].hangs(pass, at: now) } ?? false
+        positions[pass.provider].map { gates[$0].latency.hangs(since: pass.start, at: now) } ?? false
     }
 
     // MARK: Between nodes
@@ -126,7 +126,7 @@ struct ProviderBoard: Sendable {
     mutating func report(turn: Int, at now: ContinuousClock.Instant) -> ProviderReport {
         if now - lastRotation >= Self.latencyWindow {
             lastRotation = now
-            for position in gates.indices { gates[position].rotateWindows() }
+            for position in gates.indices { gates[position].latency.rotateWindows() }
         }
         var sightings: [ProviderSighting] = []
         for position in gates.indices {
@@ -145,8 +145,8 @@ struct ProviderBoard: Sendable {
         peers[node] = Peer(boot: report.boot, sightings: sightings)
         for sighting in report.sightings {
             guard let position = positions[sighting.provider] else { continue }
-            gates[position].othersFigures = othersFigures(of: sighting.provider)
-            gates[position].receive(
+            gates[position].latency.others = othersFigures(of: sighting.provider)
+            gates[position].breaker.receive(
                 sighting.counts, of: sighting.epoch, from: NodeRun(node: node, boot: report.boot), at: now)
         }
     }
@@ -156,9 +156,9 @@ struct ProviderBoard: Sendable {
         for position in gates.indices {
             let id = gates[position].provider.id
             let demands = nodes.map { node in
-                node == run.node ? gates[position].demand : peers[node]?.sightings[id]?.demand ?? Demand()
+                node == run.node ? gates[position].limits.demand : peers[node]?.sightings[id]?.demand ?? Demand()
             }
-            gates[position].share(demands, own: own, turn: turn, at: now)
+            gates[position].limits.divide(demands, own: own, turn: turn, at: now)
         }
     }
 
@@ -166,14 +166,14 @@ struct ProviderBoard: Sendable {
 
     func trips(at now: ContinuousClock.Instant) -> [BreakerTrip] {
         gates.compactMap { gate in
-            gate.verdict(at: now).map { BreakerTrip(provider: gate.provider.id, epoch: gate.standing.epoch, cause: $0) }
+            gate.breaker.verdict(at: now).map { BreakerTrip(provider: gate.provider.id, epoch: gate.standing.epoch, cause: $0) }
         }
     }
 
     /// Of all nodes that take part and have been heard.
     func figures(of position: Int) -> ProviderFigures {
-        var sum = gates[position].figures
-        sum.add(gates[position].othersFigures)
+        var sum = gates[position].latency.own
+        sum.add(gates[position].latency.others)
         return sum
     }
 

@@ -45,9 +45,9 @@ extension ProviderRouter {
             let cost = provider.price(of: call.kind).cost(of: call.estimate)
             return Candidate(
                 id: id, modelName: name, weight: provider.weight, isAllowed: call.isAllowed(at: provider),
-                measure: RoutingMeasure(rank: rank, expectedTime: gate.expectedTime(call.kind), cost: cost),
+                measure: RoutingMeasure(rank: rank, expectedTime: gate.latency.expectedTime(call.kind), cost: cost),
                 plan: CallPlan.Candidate(
-                    contextTokens: provider.contextTokens, hedgeAfter: gate.hedgeAfter(call.kind),
+                    contextTokens: provider.contextTokens, hedgeAfter: gate.latency.hedgeAfter(call.kind),
                     keys: provider.keys.count,
                     isAvailable: !gate.standing.isDisabled && gate.standing.breaker == .closed))
         }

@@ -58,7 +58,7 @@ extension ProviderRouter {
             part.attempts = error.attempts
             return part
         }
-        finish(won, .succeeded, won.usage, for: options.account)
+        finish(won, .succeeded, won.record, options)
         // A response that one caller's budget has cut is not the response for the next.
         if won.value.finish != .length || options.hardCostLimit == nil {
             slot?.write(
@@ -77,12 +77,13 @@ extension ProviderRouter {
             await self.open(self.affordable(request, at: provider, options), provider, key, deadlines, until: call.end)
         }
         state.withLock { $0.board.received(won.pass, at: .now) }
+        // The stream may last for minutes, so it keeps no reference to the prompt.
+        let streamed = RoutedCall(options: options, kind: .stream, estimate: call.estimate)
         return RoutedStream(
             provider: won.provider.id, model: won.provider.model, attempts: won.attempts,
-            changes: won.changes, estimatedInput: call.estimate.input, stream: won.value,
-            price: won.provider.price(of: .stream).cost
+            changes: won.changes, estimatedInput: call.estimate.input, stream: won.value
         ) { [weak self] ending, usage in
-            self?.finish(won, ending, usage, for: options.account)
+            self?.finish(won, ending, streamed.record(of: won.asked, ending, usage), options)
             var outcome = ProviderAttempt.Outcome.completed
             if case .failed(let failure) = ending {
                 outcome = .failed(failure)
@@ -106,10 +107,10 @@ extension ProviderRouter {
 
     /// An answer is over for which its request has waited.
     func finish<Value>(
-        _ won: Won<Value>, _ ending: ProviderGate.Ending, _ usage: TokenUsage?, for account: SpendingAccount
+        _ won: Won<Value>, _ ending: ProviderGate.Ending, _ record: UsageRecord, _ options: RoutingOptions
     ) {
-        finish(won.pass, ending, usage, of: won.provider, for: account)
-        release(won.reserved, of: account)
+        finish(won.pass, ending, record, on: options.bill)
+        release(won.reserved, of: options.account)
     }
 
     // MARK: Before the calls

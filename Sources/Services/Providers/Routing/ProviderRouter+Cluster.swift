@@ -59,7 +59,7 @@ extension ProviderRouter {
             return state.order(positions, state.settings.strategy, .unary, estimate).map { position in
                 let gate = state.board.gates[position]
                 return Overview(
-                    configuration: gate.provider, standing: gate.standing, own: gate.figures,
+                    configuration: gate.provider, standing: gate.standing, own: gate.latency.own,
                     figures: state.board.figures(of: position))
             }
         }

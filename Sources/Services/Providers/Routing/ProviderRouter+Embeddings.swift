@@ -48,7 +48,7 @@ extension ProviderRouter {
         let won = try await route(call) { provider, key, deadlines in
             await self.ask(batch, provider, key, deadlines)
         }
-        finish(won, .succeeded, won.usage, for: options.account)
+        finish(won, .succeeded, won.record, options)
         return RoutedAnswer(value: won.value, provider: won.provider.id, attempts: won.attempts, changes: won.changes)
     }
 

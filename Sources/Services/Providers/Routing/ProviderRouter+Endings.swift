@@ -11,15 +11,14 @@ extension ProviderRouter {
         let (provider, pass, answer) = (answered.asked.provider, answered.asked.pass, answered.answer)
         switch answer.result {
         case .success(let value):
-            log.end(provider, pass, .completed, answer.usage)
+            let record = call.record(of: answered.asked, .succeeded, answer.usage)
+            log.end(provider, .completed, record)
             return .success(
-                Won(
-                    value: value, usage: answer.usage, provider: provider, pass: pass, attempts: log.attempts,
-                    changes: answer.changes))
+                Won(value: value, asked: answered.asked, record: record, attempts: log.attempts, changes: answer.changes))
         case .failure(let failure):
-            let usage = billedUsage(of: answer, failure, call)
-            if close(answered.asked, failure, usage, for: call) { blame.add(pass, failure) }
-            log.end(provider, pass, .failed(failure), usage)
+            let closed = close(answered, failure, for: call, on: call.options.bill)
+            if closed.isFault { blame.add(pass, failure) }
+            log.end(provider, .failed(failure), closed.record)
             logger.info(
                 "provider failed",
                 metadata: ["provider": "\(provider.id)", "outcome": "\(failure.kind)", "error": "\(failure.detail)"])
@@ -28,34 +27,35 @@ extension ProviderRouter {
     }
 
     /// A call has ended whose request was answered without it, or whose client has left.
+    /// The request's bill has an estimate of it already.
     func closeUnheard<Value>(_ answered: Answered<Value>, for call: RoutedCall) {
         let (asked, answer) = (answered.asked, answered.answer)
         switch answer.result {
         case .success:
             if call.kind == .stream { state.withLock { $0.board.received(asked.pass, at: .now) } }
-            finish(
-                asked.pass, .succeeded, answer.usage ?? presumedUsage(of: call), of: asked.provider,
-                for: call.options.account)
+            let record = call.record(of: asked, .succeeded, answer.usage ?? presumedUsage(of: call))
+            finish(asked.pass, .succeeded, record, on: nil)
         case .failure(let failure):
-            if close(asked, failure, billedUsage(of: answer, failure, call), for: call) { count([asked.pass]) }
+            if close(answered, failure, for: call, on: nil).isFault { count([asked.pass]) }
         }
     }
 
     /// Gives back the pass of a call that brought no answer.
     /// - Returns: whether the provider may be to blame. Who gives it little time must not close it to those who have more.
-    private func close(
-        _ asked: AskedProvider, _ failure: ProviderFailure, _ usage: TokenUsage?, for call: RoutedCall
-    ) -> Bool {
+    private func close<Value>(
+        _ answered: Answered<Value>, _ failure: ProviderFailure, for call: RoutedCall, on bill: Bill?
+    ) -> (record: UsageRecord, isFault: Bool) {
+        let asked = answered.asked
         var isTimeUp = false
         if case .retryable(.timeout, _) = failure { isTimeUp = call.end - .now < Self.timerSlack }
         let isFault =
             failure.isFaultOfProvider
             && (!isTimeUp || state.withLock { $0.board.hangs(asked.pass, at: .now) })
         let isGivenUp = failure == .cancelled || (isTimeUp && !isFault)
-        finish(
-            asked.pass, isGivenUp ? .givenUp : .failed(failure),
-            usage, of: asked.provider, for: call.options.account)
-        return isFault
+        let ending = isGivenUp ? ProviderGate.Ending.givenUp : .failed(failure)
+        let record = call.record(of: asked, ending, billedUsage(of: answered.answer, failure, call))
+        finish(asked.pass, ending, record, on: bill)
+        return (record, isFault)
     }
 
     /// By which a deadline may be early or late.
@@ -88,17 +88,9 @@ extension ProviderRouter {
     }
 
     /// Gives a pass back, and tells the other nodes what they should know.
-    func finish(
-        _ pass: ProviderGate.Pass, _ ending: ProviderGate.Ending, _ usage: TokenUsage?,
-        of provider: ProviderConfiguration, for account: SpendingAccount
-    ) {
-        let now = ContinuousClock.now
-        let record = UsageRecord(ending, usage, of: provider, kind: pass.kind, latency: now - pass.start, for: account)
-        let notices = state.withLock { state in
-            state.book(record)
-            return state.board.ended(pass, ending, usage: usage, cost: record.cost, at: .now)
-        }
-        tell(notices)
+    func finish(_ pass: ProviderGate.Pass, _ ending: ProviderGate.Ending, _ record: UsageRecord, on bill: Bill?) {
+        book(record, on: bill)
+        tell(state.withLock { $0.board.ended(pass, ending, usage: record.usage, cost: record.cost, at: .now) })
     }
 
     private func tell(_ notices: [ProviderNotice]) {

@@ -40,13 +40,16 @@ struct Answered<Value: Sendable>: Sendable {
 /// A call that a provider has answered. Its gate wants the pass back when the answer is over.
 struct Won<Value: Sendable>: Sendable {
     var value: Value
-    var usage: TokenUsage?
-    var provider: ProviderConfiguration
-    var pass: ProviderGate.Pass
+    var asked: AskedProvider
+    /// Not booked yet. A stream gets another record at its end.
+    var record: UsageRecord
     var attempts: [ProviderAttempt]
     var changes: RequestChanges
     /// To be given back as well, see ``ProviderRouter/release(_:of:)``.
     var reserved: Spending?
+
+    var provider: ProviderConfiguration { asked.provider }
+    var pass: ProviderGate.Pass { asked.pass }
 }
 
 extension ProviderRouter {
@@ -119,7 +122,11 @@ extension ProviderRouter {
         }
         count(blame.judge(isAnswered: won != nil))
         calls.leave(cancelling: won == nil)
-        for slower in asked { log.end(slower.provider, slower.pass, .overtaken, presumedUsage(of: call)) }
+        for slower in asked {
+            let estimate = call.record(of: slower, .givenUp, presumedUsage(of: call))
+            log.end(slower.provider, .overtaken, estimate)
+            call.options.bill?.add(estimate)
+        }
         for attempt in log.attempts where call.kind != .stream || attempt.outcome != .completed {
             hooks.observe(.attempt(attempt))
         }
@@ -211,7 +218,7 @@ extension ProviderRouter.State {
         if strategy == .qualityFirst { return positions }
         let measures = positions.map { position in
             RoutingMeasure(
-                rank: position, expectedTime: board.gates[position].expectedTime(kind),
+                rank: position, expectedTime: board.gates[position].latency.expectedTime(kind),
                 cost: board.gates[position].provider.price(of: kind).cost(of: estimate))
         }
         return strategy.order(measures).map { positions[$0] }

@@ -14,7 +14,7 @@ public final class ProviderRouter: Sendable {
         var cache: ResponseCache
         var learned: [DeploymentID: LearnedQuirks] = [:]
         var ledger = SpendingLedger()
-        var usage = UsageBuffer()
+        var usageObserver: (@Sendable (UsageRecord) -> Void)?
         var tokenBuckets: [Quota.Holder: TokenBucket] = [:]
         var hedges = HedgeAllowance()
         /// Requests one after the other to which nobody had an answer. When providers fail alike no circuit opens, so that requests must

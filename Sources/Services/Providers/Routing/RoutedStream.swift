@@ -14,7 +14,6 @@ public final class RoutedStream: AsyncSequence, Sendable {
     public let attempts: [ProviderAttempt]
     public let changes: RequestChanges
     private let estimatedInput: Int
-    private let price: @Sendable (TokenUsage) -> MicroUSD
 
     private struct State: Sendable {
         var usage: TokenUsage?
@@ -29,8 +28,7 @@ public final class RoutedStream: AsyncSequence, Sendable {
 
     init(
         provider: ProviderID, model: String, attempts: [ProviderAttempt], changes: RequestChanges, estimatedInput: Int,
-        stream: OpenStream, price: @escaping @Sendable (TokenUsage) -> MicroUSD,
-        end: @escaping @Sendable (ProviderGate.Ending, TokenUsage) -> Void
+        stream: OpenStream, end: @escaping @Sendable (ProviderGate.Ending, TokenUsage) -> Void
     ) {
         self.provider = provider
         self.model = model
@@ -38,7 +36,6 @@ public final class RoutedStream: AsyncSequence, Sendable {
         self.changes = changes
         self.estimatedInput = estimatedInput
         self.stream = stream
-        self.price = price
         self.end = end
     }
 
@@ -54,10 +51,10 @@ public final class RoutedStream: AsyncSequence, Sendable {
         }
     }
 
-    /// Of the response so far, and of the attempts before it.
-    public var cost: MicroUSD { attempts.reduce(price(usage)) { $0 + $1.cost } }
+    /// Books the call at what has arrived, unless it has ended already. No further events are returned.
+    public func close() { settle(.succeeded) }
 
-    deinit { settle(.succeeded) }
+    deinit { close() }
 
     public struct AsyncIterator: AsyncIteratorProtocol {
         let answer: RoutedStream

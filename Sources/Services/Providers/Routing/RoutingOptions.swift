@@ -1,6 +1,8 @@
 /// What one request asks of the router.
 public struct RoutingOptions: Sendable {
     public var account: SpendingAccount
+    /// Receives the record of every provider call that the request causes.
+    public var bill: Bill?
     /// For all attempts together.
     public var budget: Duration
     /// Nil: as configured.

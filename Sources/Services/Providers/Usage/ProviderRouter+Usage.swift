@@ -2,13 +2,22 @@ import Synchronization
 
 /// Books calls for the budgets and for the usage ledger.
 extension ProviderRouter {
-    /// Keeps a record of every call from now on, and at most so many between two calls of `takeUsage`.
-    public func recordUsage(capacity: Int) { state.withLock { $0.usage.capacity = capacity } }
+    /// Passes the record of every call to the observer from now on. The observer must not wait.
+    public func observeUsage(_ observer: @escaping @Sendable (UsageRecord) -> Void) {
+        state.withLock { $0.usageObserver = observer }
+    }
 
-    public func takeUsage() -> [UsageRecord] { state.withLock { $0.usage.take() } }
-
-    /// `dropped` counts from the router's start.
-    public var usageBufferCounts: (waiting: Int, dropped: Int) { state.withLock { ($0.usage.count, $0.usage.dropped) } }
+    /// The only place where a call is booked: for the spending limits, the usage ledger and the request's bill.
+    func book(_ record: UsageRecord, on bill: Bill?) {
+        let observer = state.withLock { state in
+            if let usage = record.usage {
+                state.ledger.book(Spending(usage, cost: record.cost), to: Payer(record.account))
+            }
+            return state.usageObserver
+        }
+        observer?(record)
+        bill?.add(record)
+    }
 
     /// Books a call that was made outside the routing of a request.
     func book(
@@ -17,7 +26,7 @@ extension ProviderRouter {
     ) {
         let ending = failure.map(ProviderGate.Ending.failed) ?? .succeeded
         let record = UsageRecord(ending, usage, of: provider, kind: kind, latency: .now - start, for: account)
-        state.withLock { $0.book(record) }
+        book(record, on: nil)
     }
 
     /// For a caller who has left the model open: replaces each model that it may not use by the provider's first that it may.
@@ -41,14 +50,7 @@ extension ProviderRouter {
         let record = UsageRecord(
             account: options.account, provider: response.provider, model: configured ?? response.completion.model,
             status: "cached", usage: nil, cost: .zero, latency: .zero)
-        state.withLock { $0.book(record) }
-    }
-}
-
-extension ProviderRouter.State {
-    mutating func book(_ record: UsageRecord) {
-        if let tokens = record.usage { ledger.book(Spending(tokens, cost: record.cost), to: Payer(record.account)) }
-        usage.append(record)
+        book(record, on: options.bill)
     }
 }
 
@@ -72,5 +74,13 @@ extension UsageRecord {
 extension ProviderConfiguration {
     func model(of kind: ProviderGate.CallKind) -> String {
         kind == .embeddings ? self.embeddingModel ?? self.model : self.model
+    }
+}
+
+extension RoutedCall {
+    /// The record of one of this request's provider calls that ends now.
+    func record(of asked: AskedProvider, _ ending: ProviderGate.Ending, _ usage: TokenUsage?) -> UsageRecord {
+        UsageRecord(
+            ending, usage, of: asked.provider, kind: kind, latency: .now - asked.pass.start, for: options.account)
     }
 }

@@ -85,7 +85,7 @@ struct ProviderBoardTests {
             boards.exchange()
             trips = boards.boards[0].trips(at: boards.now)
         }
-        #expect(trips.first?.cause == .failuresInRow(max(5, boards.boards[0].gates[0].failuresInRow)))
+        #expect(trips.first?.cause == .failuresInRow(max(5, boards.boards[0].gates[0].breaker.failuresInRow)))
         #expect(boards.refusals() == [.breakerOpen, .breakerOpen, .breakerOpen])
         // What began within the tenth of a second in which nobody could know, and two from each node after that.
         #expect(calls <= 3 * (11 + 2), "\(calls) calls")
