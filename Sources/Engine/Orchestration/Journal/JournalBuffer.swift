@@ -2,7 +2,9 @@ import ClusterState
 import Storage
 
 /// The journal entries that a node has recorded and PostgreSQL does not have yet.
-struct JournalBuffer: Sendable {
+struct JournalBuffer: WriteBuffer {
+    private static let batchBytes = 4 << 20
+
     struct Item: Sendable {
         /// Rises in the order of recording.
         let number: UInt64
@@ -20,6 +22,11 @@ struct JournalBuffer: Sendable {
     init(limitBytes: Int) { self.limitBytes = limitBytes }
 
     var isEmpty: Bool { tasks.isEmpty }
+    var count: Int { tasks.values.reduce(0) { $0 + $1.count } }
+    var oldestBatch: [Item] { oldest(bytes: Self.batchBytes) }
+
+    /// Each entry is written at most once, so a retry may use another batch.
+    func closeBatch() {}
 
     func entries(of task: TaskKey) -> [JournalEntry] { tasks[task]?.map(\.entry) ?? [] }
 

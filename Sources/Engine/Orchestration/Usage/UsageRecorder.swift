@@ -6,101 +6,47 @@ public import Telemetry
 
 /// Takes this node's model calls to the usage ledger in PostgreSQL, in batches and never through the log.
 public struct UsageRecorder: Sendable {
-    private static let batchCalls = 5_000
     private static let batchInterval = Duration.milliseconds(250)
-    private static let retryInterval = Duration.seconds(1)
 
-    /// The calls that were taken from the router and are not written yet.
-    private struct Backlog {
-        /// A batch never changes, so that a repeated write counts once.
-        var batches: [UsageBatch] = []
-        /// Starts at random, so that nodes need not agree on IDs.
-        var nextID = Int64.random(in: 0..<1 << 62)
-
-        var count: Int { batches.reduce(0) { $0 + $1.count } }
-    }
-
-    private let router: ProviderRouter
+    private let writer: BufferedWriter<UsageBuffer>
     private let store: UsageStore?
     private let state: @Sendable () -> ClusterState
     private let written: Counter
-    private let dropped: Counter
-    private let buffered: Gauge
-    private let logger: Logger
 
     /// - Parameter store: nil without PostgreSQL.
     public init(
         router: ProviderRouter, store: UsageStore?, bufferCalls: Int, state: @escaping @Sendable () -> ClusterState,
         registry: MetricsRegistry, logger: Logger
     ) {
-        self.router = router
         self.store = store
         self.state = state
-        self.logger = logger
         written = registry.counter(
             "amas_usage_written_total", help: "Model calls that this node has written to the usage ledger.")
-        dropped = registry.counter(
+        let dropped = registry.counter(
             "amas_usage_dropped_total",
             help: "Model calls that are missing from the usage ledger because this node's buffer was full.")
-        buffered = registry.gauge(
-            "amas_usage_buffered_calls", help: "Model calls that this node has not written to the usage ledger yet.")
-        if store != nil { router.recordUsage(capacity: bufferCalls) }
+        let writer = BufferedWriter(
+            UsageBuffer(capacity: bufferCalls),
+            settings: .init(rows: "model calls", destination: "the usage ledger", batchInterval: Self.batchInterval),
+            dropped: dropped, logger: logger)
+        self.writer = writer
+        registry.gauge(
+            "amas_usage_buffered_calls", help: "Model calls that this node has not written to the usage ledger yet.",
+            sampledBy: { Double(writer.read(\.count)) })
+        guard store != nil else { return }
+        router.observeUsage { record in writer.add { $0.add(record) } }
     }
 
     /// Writes until it is cancelled, and then once more.
     public func run() async {
         guard let store else { return }
-        var backlog = Backlog()
-        while !Task.isCancelled {
-            try? await Task.sleep(for: backlog.batches.isEmpty ? Self.batchInterval : Self.retryInterval)
-            if backlog.batches.isEmpty { take(into: &backlog) }
-            await write(&backlog, to: store)
-            report(backlog)
-        }
-        // In a task of its own, because this one is cancelled.
-        await Task { [backlog] in
-            var rest = backlog
-            take(into: &rest)
-            await write(&rest, to: store)
-            guard rest.count > 0 else { return }
-            logger.warning("model calls are missing from the usage ledger", metadata: ["calls": "\(rest.count)"])
-        }.value
-    }
-
-    private func take(into backlog: inout Backlog) {
-        let records = router.takeUsage()
-        for start in stride(from: 0, to: records.count, by: Self.batchCalls) {
+        await writer.run { calls throws(StorageError) in
+            guard state().keepsUsage, let cluster = ClusterIdentity(state()) else { throw .notMigrated }
             var batch = UsageBatch()
-            for record in records[start...].prefix(Self.batchCalls) {
-                batch.append(UsageCall(record, id: backlog.nextID))
-                backlog.nextID += 1
-            }
-            backlog.batches.append(batch)
-        }
-    }
-
-    private func write(_ backlog: inout Backlog, to store: UsageStore) async {
-        while let batch = backlog.batches.first, state().keepsUsage, let cluster = ClusterIdentity(state()) {
-            do throws(StorageError) {
-                try await store.write(batch, of: cluster)
-            } catch {
-                // The projector reports an outage.
-                let level: Logger.Level = if case .failed = error { .warning } else { .debug }
-                logger.log(level: level, "cannot write the usage ledger to PostgreSQL", metadata: ["error": "\(error)"])
-                return
-            }
-            backlog.batches.removeFirst()
+            for call in calls { batch.append(UsageCall(call.record, id: call.id)) }
+            try await store.write(batch, of: cluster)
             written.increment(by: batch.count)
         }
-    }
-
-    private func report(_ backlog: Backlog) {
-        let buffer = router.usageBufferCounts
-        buffered.set(backlog.count + buffer.waiting)
-        let lost = buffer.dropped - Int(dropped.total)
-        guard lost > 0 else { return }
-        dropped.increment(by: lost)
-        logger.warning("model calls are missing from the usage ledger", metadata: ["calls": "\(lost)"])
     }
 }
 
