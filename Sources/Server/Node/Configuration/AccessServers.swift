@@ -11,9 +11,6 @@ public struct AccessServers: Sendable {
     var clientSecretFile = ""
     /// Nil: the roles alone decide.
     var policy: PolicySettings?
-    var policyServer = ""
-    var policyPath = ""
-    var policyMilliseconds = 0
     /// Empty for an agent that asks for none.
     var policyTokenFile = ""
 
@@ -29,15 +26,15 @@ extension SettingReader {
         var servers = AccessServers()
         servers.clientSecretFile = text("access.oidc.client_secret_file")
         servers.identityProvider = identityProvider(secret: secret("access.oidc.client_secret_file", read))
-        servers.policyServer = text("access.opa.url")
-        servers.policyPath = text("access.opa.path")
+        let policyServer = text("access.opa.url")
+        let policyPath = text("access.opa.path")
         servers.policyTokenFile = text("access.opa.token_file")
-        servers.policyMilliseconds = integer("access.opa.timeout_ms")
+        let policyMilliseconds = integer("access.opa.timeout_ms")
         let token = secret("access.opa.token_file", read)
-        if servers.policyServer.isEmpty { return servers }
+        if policyServer.isEmpty { return servers }
         do throws(PolicyDenial) {
-            let url = try EgressURL(servers.policyServer).appending(path: servers.policyPath)
-            let timeout = Duration.milliseconds(servers.policyMilliseconds)
+            let url = try EgressURL(policyServer).appending(path: policyPath)
+            let timeout = Duration.milliseconds(policyMilliseconds)
             servers.policy = PolicySettings(url: url, timeout: timeout, token: token)
         } catch {
             report("access.opa.url", "does not form a valid URL with access.opa.path: \(error)")
@@ -118,25 +115,5 @@ extension SettingReader {
         if let role = Role(rawValue: text) { return role }
         report(key, "must be one of \(Role.allCases.map(\.rawValue).joined(separator: ", ")), not \(text)")
         return nil
-    }
-}
-
-extension AccessServers {
-    /// As lines of YAML within `access`.
-    public var description: [String] {
-        func quoted(_ texts: [String]) -> String { texts.map { "\"\($0)\"" }.joined(separator: ", ") }
-        let provider = identityProvider
-        return [
-            "  oidc:", "    issuer: \"\(provider?.issuer ?? "")\"", "    client_id: \"\(provider?.clientID ?? "")\"",
-            "    client_secret_file: \"\(clientSecretFile)\"", "    scopes: [\(quoted(provider?.scopes ?? []))]",
-            "    audience: \"\(provider?.audience ?? "")\"",
-            "    redirect_url: \"\(provider?.redirectURL ?? "")\"",
-            "    roles_claim: \"\(provider?.rolesClaim ?? "")\"",
-            "    role_map: [\(quoted((provider?.roleMap ?? []).map { "\($0.group)=\($0.role.rawValue)" }))]",
-            "    team_map: [\(quoted((provider?.teamMap ?? []).map { "\($0.group)=\($0.team)" }))]",
-            "    default_roles: [\(quoted((provider?.defaultRoles ?? []).map(\.rawValue)))]",
-            "  opa:", "    url: \"\(policyServer)\"", "    path: \"\(policyPath)\"",
-            "    timeout_ms: \(policyMilliseconds)", "    token_file: \"\(policyTokenFile)\"",
-        ]
     }
 }

@@ -96,23 +96,3 @@ extension SettingReader {
         return origins
     }
 }
-
-extension HTTPSettings {
-    /// As lines of YAML within `http`.
-    public var description: [String] {
-        [
-            "  admin_listen: \"\(administration.map { "\($0)" } ?? "")\"",
-            "  tls:", "    certificate: \"\(tls?.certificate ?? "")\"", "    key: \"\(tls?.privateKey ?? "")\"",
-            "  trusted_proxies: [\(trustedProxies.map { "\"\($0)\"" }.joined(separator: ", "))]",
-            "  trusted_header: \(forwardingHeader.rawValue)",
-            "  allowed_origins: [\(allowedOrigins.map { "\"\($0)\"" }.joined(separator: ", "))]",
-            "  reads_per_minute: \(rates.reads)", "  writes_per_minute: \(rates.writes)",
-            "  models_per_minute: \(rates.models)", "  model_body_megabytes: \(modelBodyBytes >> 20)",
-            "  model_in_flight_megabytes: \(modelBytesInFlight >> 20)",
-            "  logins_per_minute: \(rates.logins)",
-            "  route_limits: [\(routeLimits.map { "\"\($0)\"" }.joined(separator: ", "))]",
-        ]
-    }
-
-    private var routeLimits: [String] { rates.routes.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" } }
-}

@@ -74,9 +74,7 @@ extension NodeConfiguration {
         features = sources.features
         let settingFiles = SettingFiles(canRead: canRead, read: read)
         featureSettings = sources.features.map { $0.settingGroup.init(&reader, files: settingFiles) }
-        providersCatalogue = reader.text("providers_catalogue")
         let catalogue = reader.catalogue("providers_catalogue", read: read)
-        providersPrices = reader.text("providers_prices")
         let prices = reader.priceList("providers_prices", read: read)
         var keyFiles: Set<String> = []
         providers = reader.providers("providers", filledFrom: catalogue, prices: prices) { reference in
@@ -111,6 +109,9 @@ extension NodeConfiguration {
         }
         for root in workspaceRoots where !canRead(root) { reader.report("workspace.roots", "cannot be read: \(root)") }
         guard reader.problems.isEmpty else { throw ConfigurationError(problems: reader.problems) }
+        reader.show("cluster.members", as: shownMembers)
+        reader.show("providers", as: shownProviders)
+        effectiveSettings = reader.effective
     }
 
     private func check(_ reader: inout SettingReader) {

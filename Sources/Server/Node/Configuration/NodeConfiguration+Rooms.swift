@@ -1,4 +1,4 @@
-import API
+import GatewayAPI
 import APICore
 import Egress
 import Orchestration

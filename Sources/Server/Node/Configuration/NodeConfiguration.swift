@@ -76,16 +76,13 @@ public struct NodeConfiguration: Sendable {
     var features: [any NodeFeature.Type]
     /// One group for each feature.
     var featureSettings: [any SettingGroup]
+    var effectiveSettings = EffectiveSettings()
     /// The YAML file that it was read from, which may hold passwords.
     public var file: String?
     public var providers: [ProviderConfiguration]
     var providerKeyFiles: [String]
     /// The catalogue. Nothing is ever sent to those of it that the operator has not named.
     var knownProviders: [ProviderSettings]
-    /// Where the known ones are listed; empty for the list that came with the program.
-    public var providersCatalogue: String
-    /// The file with imported prices; empty if there is none.
-    var providersPrices: String
     public var router: RouterSettings
     public var allowPrivateRanges: [String]
     /// Empty: any public host.

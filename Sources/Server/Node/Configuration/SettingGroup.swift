@@ -1,14 +1,13 @@
 import Egress
 
-/// The settings of one feature, as a validated value.
+/// The settings of one feature, as a validated value. The file keys, environment variables, manual and output of
+/// `amas config check` all follow from `all`.
 protocol SettingGroup: Sendable {
     static var all: [Setting] { get }
 
     /// Reports every invalid value to the reader.
     init(_ reader: inout SettingReader, files: SettingFiles)
 
-    /// The effective values as lines of YAML, with secrets masked.
-    var description: [String] { get }
     /// Files with credentials. Agents cannot read them or their directories.
     var secretFiles: [String] { get }
     /// Servers that the egress policy lets the node itself call.
@@ -31,8 +30,6 @@ struct NoSettings: SettingGroup {
     static let all: [Setting] = []
 
     init(_ reader: inout SettingReader, files: SettingFiles) {}
-
-    var description: [String] { [] }
 }
 
 extension NodeConfiguration {

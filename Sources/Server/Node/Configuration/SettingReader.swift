@@ -13,9 +13,11 @@ import Yams
 /// reading goes on to the end and finds every problem.
 struct SettingReader {
     private var sources: ConfigurationSources
+    private(set) var effective: EffectiveSettings
 
     init(_ sources: ConfigurationSources) {
         self.sources = sources
+        effective = EffectiveSettings(keys: sources.settings.map(\.key))
     }
 
     var problems: [ConfigurationError.Problem] { sources.problems }
@@ -23,6 +25,9 @@ struct SettingReader {
     mutating func report(_ setting: String, _ message: String, at origin: SettingOrigin? = nil) {
         sources.report(setting, message, at: origin)
     }
+
+    /// Sets the YAML that `amas config check` prints for a setting, where that is not the value that was read.
+    mutating func show(_ key: String, as yaml: String) { effective.values[key] = yaml }
 
     private func setting(_ key: String) -> Setting {
         guard let setting = sources.settings.first(where: { $0.key == key }) else {
@@ -32,11 +37,15 @@ struct SettingReader {
     }
 
     mutating func optionalText(_ key: String) -> String? {
-        guard let value = sources.value(key) else { return setting(key).standard }
-        guard let text = value.scalar?.string else {
-            report(key, "must be a single value")
-            return nil
+        let setting = setting(key)
+        var written = setting.standard
+        if let value = sources.value(key) {
+            written = value.scalar?.string
+            if written == nil { report(key, "must be a single value") }
         }
+        guard let text = written else { return nil }
+        let isSecret = setting.kind == .secretText && !text.isEmpty
+        show(key, as: isSecret ? EffectiveSettings.mask : EffectiveSettings.scalar(text))
         return text
     }
 
@@ -68,6 +77,7 @@ struct SettingReader {
             report(key, "must be a whole number from \(range.lowerBound) to \(range.upperBound), not \(text)")
             return range.lowerBound
         }
+        show(key, as: "\(number)")
         return number
     }
 
@@ -136,13 +146,10 @@ struct SettingReader {
     }
 
     mutating func flag(_ key: String) -> Bool {
-        switch text(key) {
-        case "true": return true
-        case "false", "": return false
-        case let other:
-            report(key, "must be true or false, not \(other)")
-            return false
-        }
+        let text = text(key)
+        if !["true", "false", ""].contains(text) { report(key, "must be true or false, not \(text)") }
+        show(key, as: "\(text == "true")")
+        return text == "true"
     }
 
     mutating func address(_ key: String) -> PeerAddress {
@@ -155,6 +162,12 @@ struct SettingReader {
     }
 
     mutating func list(_ key: String) -> [String] {
+        let items = items(ofList: key)
+        show(key, as: EffectiveSettings.list(items))
+        return items
+    }
+
+    private mutating func items(ofList key: String) -> [String] {
         let isRequired = setting(key).standard == nil
         guard let value = sources.value(key) else {
             if isRequired { report(key, "is not set") }
@@ -172,7 +185,9 @@ struct SettingReader {
         return []
     }
 
+    /// Objects may hold secrets, so they are printed masked until the caller shows them.
     mutating func objects(_ key: String) -> [Node] {
+        show(key, as: EffectiveSettings.mask)
         guard let value = sources.value(key), value.null == nil else { return [] }
         if value.sequence == nil { report(key, "must be a list") }
         return value.sequence.map(Array.init) ?? []

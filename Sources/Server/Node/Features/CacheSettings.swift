@@ -54,13 +54,4 @@ struct CacheSettings: SettingGroup {
     }
 
     var secretFiles: [String] { urlFile.isEmpty ? [] : [urlFile] }
-
-    /// As lines of YAML.
-    var description: [String] {
-        [
-            "cache:", "  memory_megabytes: \(cache.memoryBytes >> 20)", "redis:",
-            "  url: \"\(endpoint != nil && urlFile.isEmpty ? "***" : "")\"", "  url_file: \"\(urlFile)\"",
-            "  ca_file: \"\(redis.caFile ?? "")\"", "  timeout_milliseconds: \(Int(redis.timeout / .milliseconds(1)))",
-        ]
-    }
 }

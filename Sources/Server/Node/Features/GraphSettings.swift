@@ -82,14 +82,4 @@ struct GraphSettings: SettingGroup {
 
     var secretFiles: [String] { passwordFile.isEmpty ? [] : [passwordFile] }
     var endpoints: [Endpoint] { endpoint.map { [$0] } ?? [] }
-
-    /// As lines of YAML.
-    var description: [String] {
-        [
-            "neo4j:", "  url: \"\(bolt?.description ?? "")\"", "  user: \"\(user)\"",
-            "  password_file: \"\(passwordFile)\"",
-            "  password: \"\(passwordFile.isEmpty && !password.isEmpty ? "***" : "")\"",
-            "  database: \"\(database)\"", "  ca_file: \"\(authoritiesFile)\"",
-        ]
-    }
 }

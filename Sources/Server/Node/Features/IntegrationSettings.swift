@@ -32,14 +32,6 @@ public struct IntegrationSettings: SettingGroup, Sendable {
             reader.report("integrations.use_proxy", "needs egress.proxy")
         }
     }
-
-    /// As lines of YAML.
-    var description: [String] {
-        [
-            "integrations:", "  public_url: \"\(publicURL)\"", "  allow_secret_files: \(allowsSecretFiles)",
-            "  use_proxy: \(usesProxy)",
-        ]
-    }
 }
 
 extension NodeConfiguration {

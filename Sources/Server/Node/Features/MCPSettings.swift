@@ -59,12 +59,13 @@ struct MCPSettings: SettingGroup {
                     environment: entry.env ?? [:],
                     secretEnvironment: secrets))
         }
+        reader.show(Self.key, as: maskedServers)
     }
 
     var secretFiles: [String] { entries.flatMap { ($0.envFiles ?? [:]).values }.sorted() }
 
-    /// As lines of YAML. Arguments and variables may hold secrets, so their values are left out.
-    var description: [String] {
+    /// Arguments and variables may hold secrets, so their values are left out.
+    private var maskedServers: String {
         let shown = entries.map { entry in
             JSONValue(pairs: [
                 ("name", .string(entry.name)), ("command", .string(entry.command)),
@@ -73,6 +74,6 @@ struct MCPSettings: SettingGroup {
                 ("env_files", JSONValue(members: (entry.envFiles ?? [:]).mapValues(JSONValue.string))),
             ])
         }
-        return ["mcp:", "  servers: \(String(decoding: JSONValue.array(shown).written(), as: UTF8.self))"]
+        return String(decoding: JSONValue.array(shown).written(), as: UTF8.self)
     }
 }

@@ -41,9 +41,7 @@ struct ObjectStoreSettings: SettingGroup {
     private(set) var store = ObjectStore.Settings()
     private let endpoint: String
     private let bucketName: String
-    private let region: String
     private let usesPathStyle: Bool
-    private let accessKeyID: String
     private let inlineSecret: Secret
     private let secretFile: String
     private let authoritiesFile: String
@@ -51,9 +49,9 @@ struct ObjectStoreSettings: SettingGroup {
     init(_ reader: inout SettingReader, files: SettingFiles) {
         endpoint = reader.text("files.s3.endpoint")
         bucketName = reader.text("files.s3.bucket")
-        region = reader.text("files.s3.region")
+        let region = reader.text("files.s3.region")
         usesPathStyle = reader.flag("files.s3.path_style")
-        accessKeyID = reader.text("files.s3.access_key_id").trimmed
+        let accessKeyID = reader.text("files.s3.access_key_id").trimmed
         inlineSecret = Secret(reader.text("files.s3.secret_access_key").trimmed)
         secretFile = reader.text("files.s3.secret_access_key_file")
         authoritiesFile = reader.text("files.s3.ca_file")
@@ -120,22 +118,4 @@ struct ObjectStoreSettings: SettingGroup {
 
     var secretFiles: [String] { secretFile.isEmpty ? [] : [secretFile] }
     var endpoints: [Endpoint] { bucket.map { [$0.url.endpoint] } ?? [] }
-
-    var description: [String] {
-        [
-            "files:",
-            "  s3:",
-            "    endpoint: \"\(endpoint)\"",
-            "    bucket: \"\(bucketName)\"",
-            "    region: \"\(region)\"",
-            "    prefix: \"\(store.prefix)\"",
-            "    path_style: \(usesPathStyle)",
-            "    access_key_id: \"\(accessKeyID)\"",
-            "    secret_access_key_file: \"\(secretFile)\"",
-            "    secret_access_key: \"\(inlineSecret.isEmpty ? "" : "***")\"",
-            "    ca_file: \"\(authoritiesFile)\"",
-            "    write: \(store.writes)",
-            "    timeout_seconds: \(store.timeout.components.seconds)",
-        ]
-    }
 }

@@ -152,7 +152,7 @@ struct ConfigurationTests {
     func routeLimits() throws {
         let lines = Self.lines + ["  route_limits: [list_tasks=0, create_task=600]"]
         let http = try configuration(Self.text(lines)).http
-        #expect(http.description.contains(#"  route_limits: ["create_task=600", "list_tasks=0"]"#))
+        #expect(http.rates.routes == ["create_task": 600, "list_tasks": 0])
         for wrong in ["create_task", "create_task=", "=5", "create_task=-1", "a=b=1"] {
             let found = problems(overrides: ["http.route_limits=\(wrong)"])
             #expect(
@@ -324,6 +324,16 @@ struct ConfigurationTests {
         #expect(!first.description.contains("hunter2"))
         let second = try configuration(first.description.replacing("\"***\"", with: "\"\(url)\""))
         #expect(second.description == first.description)
+    }
+
+    @Test(
+        "printed text reads back as the same text",
+        arguments: ["plain", "no", "null", "12", "a: b # c", "*star", "quote\" and \\", "é"])
+    func printedText(_ text: String) throws {
+        let first = try configuration(Self.text(Self.lines), ["AMAS_NEO4J_USER": text])
+        var reader = SettingReader(ConfigurationSources(yaml: first.description, environment: [:], overrides: []))
+        #expect(reader.text("neo4j.user") == text)
+        #expect(reader.problems.isEmpty)
     }
 
     @Test("every setting in the table is read and printed")

@@ -5,12 +5,12 @@ import Testing
 
 @Suite("Neo4j settings")
 struct GraphSettingsTests {
-    private func read(_ overrides: String...) -> (settings: GraphSettings, problems: [String]) {
+    private func read(_ overrides: String...) -> (settings: GraphSettings, problems: [String], printed: String) {
         var reader = SettingReader(
             ConfigurationSources(yaml: "log: {level: info}", environment: [:], overrides: overrides))
         let files = SettingFiles(canRead: { _ in true }, read: { $0 == "/password" ? "hunter2\n" : nil })
         let settings = GraphSettings(&reader, files: files)
-        return (settings, reader.problems.map(\.setting))
+        return (settings, reader.problems.map(\.setting), reader.effective.yaml)
     }
 
     @Test(
@@ -22,7 +22,7 @@ struct GraphSettingsTests {
             ("neo4j+ssc://db", nil), ("bolt://user:password@db", nil), ("bolt://db/amas", nil), ("db:7687", nil),
         ] as [(String, String?)])
     func urls(url: String, expected: String?) {
-        let (settings, problems) = read("neo4j.url=\(url)")
+        let (settings, problems, _) = read("neo4j.url=\(url)")
         #expect(settings.bolt?.description == expected)
         #expect(problems == (expected == nil ? ["neo4j.url"] : []))
     }
@@ -31,8 +31,8 @@ struct GraphSettingsTests {
     func password() {
         let (file, text) = ("neo4j.password_file=/password", "neo4j.password=hunter2")
         for source in [file, text] {
-            let settings = read("neo4j.url=bolt://db", source).settings
-            #expect(settings.bolt?.password == "hunter2" && !settings.description.joined().contains("hunter2"))
+            let (settings, _, printed) = read("neo4j.url=bolt://db", source)
+            #expect(settings.bolt?.password == "hunter2" && !printed.contains("hunter2"))
         }
         #expect(read("neo4j.url=bolt://db", file, text).problems == ["neo4j.password"])
         #expect(read("neo4j.url=bolt://db", "neo4j.password_file=/missing").problems == ["neo4j.password_file"])

@@ -24,7 +24,7 @@ struct PrivacySettingsTests {
             "privacy.salt_file=/salt", salt: salt
         ).description
         for line in [
-            "  class: restricted", "  logs: [email=hash, ip_address=keep]", "  trusted_providers: [ollama]",
+            "  class: restricted", #"  logs: ["ip_address=keep", "email=hash"]"#, #"  trusted_providers: ["ollama"]"#,
             "  salt_file: \"/salt\"",
         ] { #expect(text.contains(line), "\(line)") }
         #expect(!text.contains(salt))
