@@ -33,9 +33,11 @@ let nio: [Target.Dependency] = [
 let logging = Target.Dependency.product(name: "Logging", package: "swift-log")
 let tracing = Target.Dependency.product(name: "Tracing", package: "swift-distributed-tracing")
 let protobuf = Target.Dependency.product(name: "SwiftProtobuf", package: "swift-protobuf")
+let httpTypes = Target.Dependency.product(name: "HTTPTypes", package: "swift-http-types")
 let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 let agentBase: [Target.Dependency] = ["AgentRuntime", "AnalysisKit", "Egress", "JSON", "TextEncoding"]
 let agentModules: [Target.Dependency] = ["BuiltinAgents", "CodeAgents", "OpsAgents", "SecurityAgents", "WebAgents"]
+let routeModules: [Target.Dependency] = ["AdminAPI", "EventAPI", "GatewayAPI", "TaskAPI", "WorkerAPI"]
 
 // A release runs where no Swift is installed. Unlike --static-swift-stdlib this changes the link alone, so one build serves
 // the tests, the benchmarks and the image; the libraries are those that the shared Foundation has inside it.
@@ -134,7 +136,9 @@ let services: [Target] = [
         also: optimizedForSize),
     room(
         "AgentRuntime",
-        imports: ["AnalysisKit", "CArchive", "CPlatform", "Egress", "JSON", "Patches", "TextEncoding", "Threads"]),
+        imports: [
+            "AnalysisKit", "CArchive", "CPlatform", "Egress", "JSON", "Patches", "Programs", "TextEncoding", "Threads",
+        ]),
     room(
         "Access",
         imports: [
@@ -199,8 +203,8 @@ let engine: [Target] = [
     room(
         "Workers",
         imports: [
-            "AgentRuntime", "AnalysisKit", "ClusterState", "Digests", "Orchestration", "Raft", "RaftServer", "Secrets",
-            "Storage", "Telemetry", "TextEncoding", logging, protobuf,
+            "Access", "AgentRuntime", "AnalysisKit", "ClusterState", "Digests", "JSON", "Orchestration", "Providers",
+            "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TextEncoding", logging, protobuf,
         ]),
 ]
 
@@ -212,7 +216,7 @@ let server: [Target] = [
             "Telemetry", "TextEncoding", logging, protobuf, tracing,
             .product(name: "HummingbirdCore", package: "hummingbird"),
             .product(name: "ServiceLifecycle", package: "swift-service-lifecycle"),
-            .product(name: "HTTPTypes", package: "swift-http-types"),
+            httpTypes,
             .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
             .product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras"),
             .product(name: "NIOHTTPTypesHTTP2", package: "swift-nio-extras"),
@@ -222,24 +226,54 @@ let server: [Target] = [
             .product(name: "NIOTLS", package: "swift-nio"),
         ] + nio),
     room(
-        "API",
+        "APISupport",
         imports: [
-            "APICore", "Raft", "RaftServer", "ClusterState", "Orchestration", "AgentRuntime", "AnalysisKit", "JSON",
-            "Access", "Automation", "Cache", "Egress", "Graph", "Inputs", "Integrations", "Learning", "MCP",
-            "Providers",
-            "Secrets", "Storage", "Telemetry", "TextEncoding", "Digests", "Workers", logging, protobuf, tracing,
+            "APICore", "Access", "AgentRuntime", "AnalysisKit", "Automation", "Cache", "ClusterState", "Egress",
+            "Inputs", "Integrations", "JSON", "Learning", "MCP", "Orchestration", "Providers", "Raft", "RaftServer",
+            "Secrets", "Storage", "Telemetry", "TextEncoding", "Workers", httpTypes, logging, protobuf,
+        ]),
+    room(
+        "TaskAPI",
+        imports: [
+            "APICore", "APISupport", "Access", "AgentRuntime", "AnalysisKit", "Cache", "ClusterState", "Egress",
+            "Graph", "JSON", "Learning", "Orchestration", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry",
+            "TextEncoding", "Workers", httpTypes, logging, protobuf,
+        ]),
+    room(
+        "EventAPI",
+        imports: [
+            "APICore", "APISupport", "Access", "ClusterState", "Digests", "JSON", "Orchestration", "Raft", "Storage",
+            "Telemetry", "TextEncoding", httpTypes, logging, protobuf,
             .product(name: "HummingbirdCore", package: "hummingbird"),
-            .product(name: "HTTPTypes", package: "swift-http-types"),
+            .product(name: "NIOHTTP1", package: "swift-nio"),
             .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
             .product(name: "NIOHTTPTypesHTTP1", package: "swift-nio-extras"),
-            .product(name: "NIOHTTP1", package: "swift-nio"),
             .product(name: "NIOWebSocket", package: "swift-nio"),
         ] + nio),
     room(
-        "Node",
+        "WorkerAPI",
         imports: [
-            "API", "APICore", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL", "ClusterState",
-            "Egress",
+            "APICore", "APISupport", "Access", "AgentRuntime", "ClusterState", "JSON", "Orchestration", "RaftServer",
+            "Storage", "Telemetry", "TextEncoding", "Workers", httpTypes, logging, protobuf,
+        ]),
+    room(
+        "GatewayAPI",
+        imports: [
+            "APICore", "APISupport", "Access", "ClusterState", "Egress", "JSON", "Orchestration", "Providers", "Raft",
+            "RaftServer", "Storage", "Telemetry", "TextEncoding", "Workers", httpTypes, logging, protobuf,
+        ]),
+    room(
+        "AdminAPI",
+        imports: [
+            "APICore", "APISupport", "Access", "AgentRuntime", "AnalysisKit", "Automation", "ClusterState", "Digests",
+            "Egress", "Inputs", "Integrations", "JSON", "MCP", "Orchestration", "Providers", "Raft", "RaftServer",
+            "Secrets", "Storage", "Telemetry", "TextEncoding", "Workers", httpTypes, logging, protobuf,
+        ] + nio),
+    room(
+        "Node",
+        imports: routeModules + [
+            "APICore", "APISupport", "Access", "AgentRuntime", "AnalysisKit", "BuiltinAgents", "COpenSSL",
+            "ClusterState", "Egress",
             "Automation", "Inputs", "JSON", "Learning", "Orchestration", "Postgres", "Programs", "Providers", "Raft",
             "Bolt", "Cache", "Digests", "Graph", "MCP", "RaftServer", "Redis", "Secrets", "SecurityAgents", "Workers",
             "Storage", "Telemetry", "TextEncoding", "Threads", "WriteAheadLog", logging, protobuf, tracing, yams,
@@ -250,7 +284,7 @@ let command: [Target] = [
     room(
         "CLI",
         imports: [
-            "API", "APICore", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON",
+            "AdminAPI", "APICore", "Access", "AgentRuntime", "AnalysisKit", "CArchive", "ClusterState", "Egress", "JSON",
             "Node",
             "Orchestration", "Postgres", "Providers", "Raft", "RaftServer", "Storage", "Telemetry", "TextEncoding",
             "Graph", "Patches", "WriteAheadLog", logging, protobuf, yams,
@@ -269,7 +303,7 @@ let tools: [Target] = [
     room(
         "LoopbackClient",
         imports: nio + [
-            .product(name: "HTTPTypes", package: "swift-http-types"),
+            httpTypes,
             .product(name: "NIOHTTP2", package: "swift-nio-http2"),
             .product(name: "NIOHTTPTypes", package: "swift-nio-extras"),
             .product(name: "NIOHTTPTypesHTTP2", package: "swift-nio-extras"),
@@ -394,20 +428,20 @@ let testTargets: [Target] = [
         with: [
             "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "CodeAgents", "Egress",
             "Postgres",
-            "Providers", "Raft", "RaftServer", "Storage",
+            "Providers", "Raft", "RaftServer", "Secrets", "Storage",
             "Telemetry",
             "DiskFaults", "LoopbackServer", "TestSupport", "WriteAheadLog", logging, protobuf,
         ] + nio),
-    tests(
-        of: "API",
-        with: [
+    .testTarget(
+        name: "APITests",
+        dependencies: routeModules + [
             "AgentRuntime", "AnalysisKit", "JSON", "BuiltinAgents", "ClusterState", "Egress", "LoopbackClient",
-            "APICore", "Digests", "Workers",
+            "APICore", "APISupport", "Digests", "Workers",
             "Automation", "Cache", "Graph", "Integrations", "LoopbackServer", "Orchestration", "Postgres",
             "Providers", "Raft", "RaftServer", "Secrets", "Storage", "Telemetry", "TestSupport", "TextEncoding",
-            "WriteAheadLog", logging, protobuf, .product(name: "HTTPTypes", package: "swift-http-types"),
+            "WriteAheadLog", logging, protobuf, httpTypes,
             .product(name: "NIOSSL", package: "swift-nio-ssl"),
-        ] + nio),
+        ] + nio, swiftSettings: settings),
     .testTarget(
         name: "ProcessTests",
         dependencies: [
@@ -421,7 +455,7 @@ let testTargets: [Target] = [
         with: [
             "Bolt", "BuiltinAgents", "CLI", "Node", "AgentRuntime", "AnalysisKit", "JSON", "CPlatform",
             "LoopbackClient",
-            "API", "APICore", "Automation", "ClusterState", "Orchestration", "Postgres", "Storage", protobuf,
+            "APICore", "APISupport", "Automation", "ClusterState", "Orchestration", "Postgres", "Storage", protobuf,
             "LoopbackServer", "PlantedFaults", "Raft", "RaftServer",
             "TestSupport", "TextEncoding", "provider-sim", logging,
             .product(name: "NIOSSL", package: "swift-nio-ssl"),

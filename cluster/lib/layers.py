@@ -38,6 +38,8 @@ def broken_rule(module: str, layer: str, imported: str, imported_layer: str) -> 
         return "Engine does not import Agents"
     if module == "APICore" and (imported in FEATURES or imported_layer == "Agents"):
         return "APICore imports no feature"
+    if imported.endswith("API") and (module.endswith("API") or module in ("APICore", "APISupport")):
+        return "only Node combines the route modules"
     return None
 
 

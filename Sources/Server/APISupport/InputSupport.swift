@@ -1,13 +1,12 @@
-import APICore
-import Automation
+package import APICore
+package import Access
 import ClusterState
-import Orchestration
-import RaftServer
-import Storage
+import Inputs
+package import Storage
 
 extension ClusterState {
     /// The service, once the cluster's state machine version allows its use.
-    func require<Service>(_ service: Service?) throws(Problem) -> Service {
+    package func require<Service>(_ service: Service?) throws(Problem) -> Service {
         guard machineVersion >= Self.inputsSince, let service else {
             throw Problem(
                 .wrongState,
@@ -18,14 +17,14 @@ extension ClusterState {
     }
 }
 
-extension Problem {
-    /// Runs work in a task of its own, which leaves the event loop.
-    static func offLoop<Value: Sendable>(
-        _ work: @escaping @Sendable () async throws -> Value
-    ) async throws(Problem) -> Value {
-        try await Task(operation: work).result.mapError { error in
-            (error as? FileStoreError).map(Problem.init) ?? (error as? AutomationError).map(Problem.init)
-                ?? error as? Problem ?? Problem(.internal)
-        }.get()
+extension FileStore {
+    /// Nil also for another user's upload.
+    package func upload(_ id: String, of caller: Principal) async throws(Problem) -> StoredFile? {
+        guard id.isFileName else { return nil }
+        do throws(FileStoreError) {
+            return try await file(id, .upload, tenant: caller.tenant).flatMap { $0.owner == caller.name ? $0 : nil }
+        } catch {
+            throw Problem(error)
+        }
     }
 }

@@ -1,31 +1,31 @@
-import APICore
-import JSON
+package import APICore
+package import JSON
 
 /// Reading the fields of bodies that others have designed: each names itself where it is wrong.
 extension JSONNode {
 
-    func text(_ field: String) throws(Problem) -> String {
+    package func text(_ field: String) throws(Problem) -> String {
         guard case .string(let text) = value else { throw wrong(field, "a string") }
         return text
     }
 
-    func flag(_ field: String) throws(Problem) -> Bool {
+    package func flag(_ field: String) throws(Problem) -> Bool {
         guard case .bool(let flag) = value else { throw wrong(field, "a boolean") }
         return flag
     }
 
-    func whole(_ field: String) throws(Problem) -> Int {
+    package func whole(_ field: String) throws(Problem) -> Int {
         guard let number = integerValue else { throw wrong(field, "an integer") }
         return Int(number)
     }
 
-    func count(_ field: String) throws(Problem) -> Int {
+    package func count(_ field: String) throws(Problem) -> Int {
         let number = try whole(field)
         guard number > 0 else { throw .badRequest(field, "must be above zero") }
         return number
     }
 
-    func fraction(_ field: String) throws(Problem) -> Double {
+    package func fraction(_ field: String) throws(Problem) -> Double {
         switch value {
         case .integer(let number): return Double(number)
         case .number(let number): return number
@@ -33,18 +33,18 @@ extension JSONNode {
         }
     }
 
-    func elements(_ field: String) throws(Problem) -> [JSONNode] {
+    package func elements(_ field: String) throws(Problem) -> [JSONNode] {
         guard case .array(let elements) = value else { throw wrong(field, "an array") }
         return elements
     }
 
-    func object(_ field: String) throws(Problem) -> JSONNode {
+    package func object(_ field: String) throws(Problem) -> JSONNode {
         guard case .object = value else { throw wrong(field, "an object") }
         return self
     }
 
     /// One string, or an array of them.
-    func texts(_ field: String) throws(Problem) -> [String] {
+    package func texts(_ field: String) throws(Problem) -> [String] {
         if case .string(let text) = value { return [text] }
         guard case .array(let elements) = value else { throw wrong(field, "a string or an array of strings") }
         let texts = elements.compactMap(\.stringValue)

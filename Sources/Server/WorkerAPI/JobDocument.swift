@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import Access
 import AgentRuntime
 import ClusterState
@@ -57,7 +58,7 @@ struct JobDocument {
         for (place, file) in files.enumerated() {
             guard let file, let null = RawJSON.member("data", of: inputs[place].json) else { continue }
             let owner = inputs[place].task
-            let value = try await values.offLoop { try await $0.result(file, of: owner) }
+            let value = try await Problem.offLoop { try await values.result(file, of: owner) }
             inputs[place].json.replaceSubrange(null.indices, with: value)
         }
         guard hasCheckpoints, !job.record.lease.isProtocolTwo else { return }
@@ -137,16 +138,6 @@ struct JobDocument {
                 json.field("cancelling", job.task.status == .cancelling)
             }
         }
-    }
-}
-
-extension AgentResult.DataFile {
-    /// Nil unless the value of this result is in the file store.
-    init?(inResult result: [UInt8]) {
-        guard let member = RawJSON.member("data_file", of: result),
-            let file = try? AgentJSON.decode(Self.self, from: member)
-        else { return nil }
-        self = file
     }
 }
 

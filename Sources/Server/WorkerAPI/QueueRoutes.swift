@@ -1,4 +1,5 @@
 package import APICore
+import APISupport
 import Access
 import ClusterState
 import HTTPTypes
@@ -170,8 +171,4 @@ package struct QueueRoutes: RouteGroup, RequestHandler {
             }
         }
     }
-}
-
-extension JobView {
-    var plan: PlanStep { task.spec.steps[Int(record.step)] }
 }

@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import ClusterState
 import JSON
 
@@ -9,12 +10,6 @@ extension Schemas {
         ("WorkChildren", underLease(["task_ids": boundedList(of: childID, 1...WorkRoutes.childrenPerRead)])),
         ("ChildOutcomes", record(["tasks": list(of: ["anyOf": [childOutcome, ["type": "null"]]])])),
         ("CancellingLeases", record(["cancelling": list(of: integer)])),
-    ]
-
-    static let messagesAndChildren: [NamedSchema] = [
-        ("NewMessage", object(["topic": topic, "value": anything], required: ["topic", "value"], isClosed: true)),
-        ("SentMessage", record(["task_id": string, "topic": string])),
-        ("ChildList", record(["children": list(of: listedChild), "next_cursor": nullable(string)])),
     ]
 
     static let waitSeconds: JSONValue = [
@@ -28,7 +23,6 @@ extension Schemas {
         ]
     }
 
-    private static let topic: JSONValue = text(1...Limits.version1.topicBytes)
     private static let childID: JSONValue = text(1...Limits.version1.identifierBytes)
 
     private static let workWait: JSONValue = underLease(
@@ -54,18 +48,8 @@ extension Schemas {
             ],
         ], optional: ["call": text(0...Limits.version1.callBytes), "started": leaseSeconds, "detached": boolean])
 
-    private static func childRecord(with fields: [String: JSONValue]) -> JSONValue {
-        let status = word(TaskStatus.allCases.map(\.name))
-        return record(
-            fields.merging([
-                "task_id": string, "title": string, "task_type": string, "status": status, "cost_usd": number,
-            ]) { $1 })
-    }
-
     private static let childOutcome: JSONValue = childRecord(with: [
         "result": anything, "summary": nullable(string), "error_details": anything,
     ])
-    private static let listedChild: JSONValue = childRecord(with: [
-        "children": integer, "children_cost_usd": number, "created_at": time, "completed_at": nullable(time),
-    ])
+
 }

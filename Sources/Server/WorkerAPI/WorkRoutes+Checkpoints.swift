@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import Access
 import ClusterState
 import FoundationEssentials
@@ -31,20 +32,28 @@ extension WorkRoutes {
         var details = Self.details(of: body, &fields)
         let times = (started: fields.secondsOfLease("started"), ended: fields.secondsOfLease("ended"))
         try fields.check()
-        let (token, job) = try await lease(text, call)
+        let step = try await lease(text, call)
+        let job = step.job
         // Protocol 1 returns the stored value, so a small batch could have a huge response.
-        if isBatched { try job.requireProtocolTwo(for: "a checkpoint in a batch") }
-        command.holder = token.holder
+        if isBatched { try await Problem.reporting { try step.requireProtocolTwo(for: "a checkpoint in a batch") } }
         let content = (body["value"] ?? body["error"]).map { call.body[$0.range] } ?? []
         try Self.checkSize(of: content, "one checkpoint")
         guard job.record.lease.isProtocolTwo else {
             guard details == CheckpointDetails() else { throw .invalid("value", "is all that protocol 1 can store") }
-            return try await storeEchoing(Array(content), as: command, of: job, token, call)
+            let first = try await Problem.reporting {
+                try await step.storeEchoing(Array(content), as: command, counting: checkpoints)
+            }
+            return .json { json in
+                json.field("name", command.name)
+                json.field("value", raw: first)
+            }
         }
         details.startedWall = times.started.map(job.wall) ?? 0
         details.endedWall = times.ended.map(job.wall) ?? 0
         command.details = details
-        let isStored = try await store(Array(content), as: command, of: job, token, call)
+        let isStored = try await Problem.reporting {
+            try await step.store(Array(content), as: command, counting: checkpoints)
+        }
         return .json { json in
             json.field("name", command.name)
             json.field("value", raw: nil)
@@ -76,93 +85,6 @@ extension WorkRoutes {
         return details
     }
 
-    /// Protocol 1: the response has the first value of the name.
-    private func storeEchoing(
-        _ value: [UInt8], as command: CheckpointSaved, of job: JobView, _ token: LeaseToken, _ call: Call
-    ) async throws(Problem) -> Answer {
-        var (command, value) = (command, value)
-        guard value.count <= Limits.version1.checkpointBytes else {
-            throw Problem(
-                .tooLarge,
-                "the limit for one checkpoint is \(Limits.version1.checkpointBytes) bytes with protocol 1; "
-                    + "store large data elsewhere and pass a reference")
-        }
-        command.value = Payload(bytes: value)
-        if try await !save(command, token, call) {
-            let state = cluster.state
-            guard let first = state.checkpoint(command.name, of: job.task.key, step: token.step)?.value else {
-                throw stale(token, call)
-            }
-            value = try await state.bytes(of: first)
-        }
-        return .json { json in
-            json.field("name", command.name)
-            json.field("value", raw: value)
-        }
-    }
-
-    /// - Returns: whether the name now has this content.
-    private func store(
-        _ content: [UInt8], as command: CheckpointSaved, of job: JobView, _ token: LeaseToken, _ call: Call
-    )
-        async throws(Problem) -> Bool
-    {
-        let isValue = command.details.contentCode == .value
-        if !isValue || !ValueStore.needsFile(checkpointOf: content.count, in: job.task.record) {
-            do throws(Problem) {
-                return try await commit(content, in: nil, as: command, of: job, token, call)
-            } catch {
-                // Checkpoints that were stored in parallel have taken the room in the log.
-                guard isValue, error.code == .tooLarge else { throw error }
-            }
-        }
-        return try await commit(
-            content, in: try await values.file(forCheckpoint: content, of: job.task), as: command, of: job, token, call)
-    }
-
-    /// - Parameter file: nil if the content goes into the log.
-    private func commit(
-        _ content: [UInt8], in file: ValueFile?, as command: CheckpointSaved, of job: JobView, _ token: LeaseToken,
-        _ call: Call
-    ) async throws(Problem) -> Bool {
-        var command = command
-        if let file {
-            command.details.file = file
-        } else if !content.isEmpty {
-            command.value = Payload(bytes: content)
-        }
-        let isNew: Bool
-        do throws(Problem) {
-            isNew = try await save(command, token, call)
-        } catch {
-            // After a server error the command may still take effect.
-            if let file, error.code.status < 500 { await values.discard(file.id) }
-            throw error
-        }
-        if isNew, file == nil { return true }
-        if let file, !isNew { await values.discard(file.id) }
-        guard let stored = cluster.state.checkpoint(command.name, of: job.task.key, step: token.step) else {
-            throw stale(token, call)
-        }
-        if isNew {
-            stepJournal(of: job)?.record(
-                value: content, ofCheckpointAt: StateJournal.position(of: stored, step: token.step))
-            return true
-        }
-        // A repeated reservation finds its own call, also if that has been filled since.
-        if command.details.contentCode == .pending { return stored.details.call == command.details.call }
-        let digest = stored.details.hasFile ? stored.details.file.sha256 : stored.value.sha256
-        return stored.details.contentCode == command.details.contentCode
-            && digest == (file?.sha256 ?? command.value.sha256)
-    }
-
-    /// - Returns: false if the name was taken.
-    private func save(_ command: CheckpointSaved, _ token: LeaseToken, _ call: Call) async throws(Problem) -> Bool {
-        guard try await propose(.checkpointSaved(command), under: token, call) == .done(count: 1) else { return false }
-        checkpoints.increment()
-        return true
-    }
-
     // MARK: Reading
 
     /// `POST /api/v1/work/checkpoints`
@@ -172,17 +94,17 @@ extension WorkRoutes {
         let cursor = fields.text("cursor", 1...Limits.version1.checkpointNameBytes)
         let firstPart = fields.integer("parts_from", 0...Int64(StreamLimits.partsPerTask)).map { Int($0) }
         try fields.check()
-        let (token, job) = try await lease(text, call)
+        let step = try await lease(text, call)
         let state = cluster.state
         var approvals: [(view: CheckpointView, json: [UInt8])] = []
-        for view in cursor == nil ? state.approvalRequests(of: job.task.key, step: token.step) : []
+        for view in cursor == nil ? state.approvalRequests(of: step.key, step: step.token.step) : []
         where !view.record.approvedBy.isEmpty || !view.record.rejectedBy.isEmpty {
             approvals.append((view, try await state.bytes(of: view.record.value)))
         }
         var page: [(view: CheckpointView, json: [UInt8]?)] = []
         var bytes = 0
         var next: String?
-        for view in state.checkpoints(of: job.task.key, step: token.step, after: cursor ?? "") {
+        for view in state.checkpoints(of: step.key, step: step.token.step, after: cursor ?? "") {
             guard bytes < Self.checkpointPageBytes else {
                 next = page.last?.view.name
                 break
@@ -201,7 +123,7 @@ extension WorkRoutes {
             json.field("next_cursor", next)
             guard let firstPart else { return }
             let notes = state.streamNotes(
-                ofStep: token.step, of: job.task.key, in: firstPart..<(firstPart + Self.partsPerPage))
+                ofStep: step.token.step, of: step.key, in: firstPart..<(firstPart + Self.partsPerPage))
             json.name("parts")
             json.array(of: notes) { json, element in
                 json.object { json in
@@ -219,17 +141,17 @@ extension WorkRoutes {
         let text = fields.requiredText("lease", Self.leaseBytes)
         let name = fields.requiredText("name", 1...Limits.version1.checkpointNameBytes)
         try fields.check()
-        let (token, job) = try await lease(text, call)
+        let step = try await lease(text, call)
         // Another node may have stored it a moment ago.
         let state = try await newest()
-        guard let stored = state.checkpoint(name, of: job.task.key, step: token.step),
+        guard let stored = state.checkpoint(name, of: step.key, step: step.token.step),
             stored.details.contentCode == .value, !stored.isModelResponse
         else {
-            guard token.job(in: state) != nil else { throw stale(token, call) }
+            guard step.token.job(in: state) != nil else { throw Problem(step.staleLease) }
             throw Problem(.notFound, "the step has no value under this name")
         }
         guard stored.details.hasFile else { return .json(try await state.bytes(of: stored.value)) }
-        return .json(try await values.offLoop { try await $0.checkpoint(stored.details.file, of: job.task.key) })
+        return .json(try await Problem.offLoop { try await values.checkpoint(stored.details.file, of: step.key) })
     }
 }
 

@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import Access
 import AgentRuntime
 import ClusterState
@@ -28,15 +29,15 @@ extension WorkRoutes {
         let started = fields.secondsOfLease("started")
         try fields.check()
         guard let task = body["task"] else { throw .invalid("task", "is required") }
-        let (token, job) = try await lease(text, call)
-        try job.requireProtocolTwo(for: "a child")
-        command.holder = token.holder
-        command.startedWall = started.map(job.wall) ?? 0
-        func stored() -> CheckpointRecord? {
-            cluster.state.checkpoint(command.name, of: job.task.key, step: token.step)
+        let step = try await lease(text, call)
+        command.holder = step.token.holder
+        command.startedWall = started.map(step.job.wall) ?? 0
+        try await Problem.reporting {
+            try step.requireProtocolTwo(for: "a child")
+            guard step.checkpoint(named: command.name)?.hasChild != true else { return }
+            try await start(task, as: command, under: step, call)
         }
-        if stored()?.hasChild != true { try await start(task, as: command, under: job, token, call) }
-        guard let row = stored() else { throw stale(token, call) }
+        guard let row = step.checkpoint(named: command.name) else { throw Problem(step.staleLease) }
         guard row.hasChild else { throw .invalid("name", "is taken by a checkpoint that is not a child") }
         return .json { json in
             json.field("name", command.name)
@@ -45,23 +46,13 @@ extension WorkRoutes {
     }
 
     private func start(
-        _ task: JSONNode, as request: ChildSpawned, under job: JobView, _ token: LeaseToken, _ call: Call
+        _ task: JSONNode, as request: ChildSpawned, under step: LeasedStep, _ call: Call
     ) async throws(Problem) {
-        let child = try await children.prepare(task, of: call, under: job)
+        let child = try await children.prepare(task, of: call, under: step.job)
         var command = request
         command.child.taskID = child.task.taskID
         command.spec = child.task.spec
-        if !command.child.isDetached, !command.spec.concurrencyKey.isEmpty {
-            let ancestors =
-                [job.task] + job.task.record.ancestors(of: job.task.key).compactMap { cluster.state.task($0) }
-            if ancestors.contains(where: {
-                !$0.status.isTerminal && $0.spec.concurrencyKey == command.spec.concurrencyKey
-            }) {
-                throw .invalid(
-                    "task.concurrency_key",
-                    "an ancestor keeps this key until it finishes; use another key, or detach the child")
-            }
-        }
+        try await Problem.reporting { try step.refuseDeadlock(spawning: command) }
         let outcome: Outcome
         do throws(RequestError) {
             outcome = try await propose(.childSpawned(command), for: child.call)
@@ -77,7 +68,7 @@ extension WorkRoutes {
                 "a task can start \(Limits.version1.childrenPerTask) children; let its children start the rest")
         case .rejected(.invalid(field: "lineage")):
             throw Problem(.tooLarge, "a task can have \(Limits.version1.ancestors) ancestors")
-        case .rejected(let rejection): throw problem(rejection, of: .childSpawned(command), under: token, call)
+        case .rejected(let rejection): throw Problem(step.error(for: rejection, of: .childSpawned(command)))
         case .done(let count): spawned.increment(by: Int(count))
         case .task, .replayed: throw Problem(.internal)
         }
@@ -117,7 +108,7 @@ extension WorkRoutes {
         if let text = result, let file = AgentResult.DataFile(inResult: text),
             let null = RawJSON.member("data", of: text)
         {
-            let value = try await values.offLoop { try await $0.result(file, of: child.key) }
+            let value = try await Problem.offLoop { try await values.result(file, of: child.key) }
             result?.replaceSubrange(null.indices, with: value)
         }
         return JSONWriter.document { json in

@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import Access
 import ClusterState
 import FoundationEssentials
@@ -20,6 +21,7 @@ extension WorkRoutes {
     /// The slowest link on which a worker gets a response before its leases expire.
     private static let downloadBytesPerSecond = 500_000
     private static let longestPreparation = Duration.seconds(60)
+    private static let postponementMilliseconds: UInt64 = 2_000
 
     private var waiters: ClaimWaiters { workers.waiters }
 
@@ -110,9 +112,10 @@ extension WorkRoutes {
         for secret in secrets {
             guard let job = state.job(leased: secret.id) else { continue }
             let token = LeaseToken(secret, for: job, at: state.revision)
+            let step = step(of: job, token)
             // The log has limited the claim by all but the results of other tasks.
             guard bytes <= Self.largestResponseBytes else {
-                _ = try? await propose(.jobReported(await report(.release, on: job, token)), call)
+                _ = try? await step.complete(.release, at: clock())
                 continue
             }
             var document = JobDocument(job, lease: token, in: state, tasks)
@@ -125,7 +128,7 @@ extension WorkRoutes {
                 documents.append(document.encoded())
                 bytes += documents[documents.count - 1].count
             } catch {
-                await giveUp(job, token, because: error, call)
+                await giveUp(step, because: error)
             }
         }
         let seconds = bytes / Self.downloadBytesPerSecond
@@ -138,33 +141,25 @@ extension WorkRoutes {
         var fields = try fields(of: call, known: ["lease"])
         let text = fields.requiredText("lease", Self.leaseBytes)
         try fields.check()
-        let (token, job) = try await lease(text, call)
+        let step = try await lease(text, call)
         let state = cluster.state
-        var document = JobDocument(job, lease: token, in: state, tasks)
+        var document = JobDocument(step.job, lease: step.token, in: state, tasks)
         try await document.load(in: state, tasks, values, within: nil)
         return .json(document.encoded())
     }
 
-    private func giveUp(_ job: JobView, _ token: LeaseToken, because problem: Problem, _ call: Call) async {
-        guard problem.code == .valueLost else { return await postpone(token, because: problem, call) }
+    /// Fails a step whose inputs are lost, and postpones one whose inputs cannot be read now.
+    private func giveUp(_ step: LeasedStep, because problem: Problem) async {
+        guard problem.code == .valueLost else {
+            logger.info(
+                "cannot read the inputs of a worker's step",
+                metadata: ["task_id": "\(step.key.id)", "reason": "\(problem.detail ?? "")"])
+            try? await step.postpone(milliseconds: Self.postponementMilliseconds)
+            return
+        }
         let failure = WorkerOutcome.error(
             message: "an input of the step cannot be read: \(problem.detail ?? "")", mayRetry: false,
             retryMilliseconds: nil)
-        _ = try? await propose(.jobReported(await report(failure, on: job, token)), call)
-    }
-
-    /// Puts back a job whose inputs cannot be read now, without counting an attempt.
-    private func postpone(_ token: LeaseToken, because problem: Problem, _ call: Call) async {
-        logger.info(
-            "cannot read the inputs of a worker's step",
-            metadata: ["task_id": "\(token.taskID)", "reason": "\(problem.detail ?? "")"])
-        var command = JobReported()
-        (command.leaseSha256, command.report.taskID, command.report.step) = (
-            Data(token.id.bytes), token.taskID, token.step
-        )
-        (command.report.outcomeCode, command.report.sparesAttempt, command.report.retryMilliseconds) = (
-            .retry, true, 2_000
-        )
-        _ = try? await propose(.jobReported(command), call)
+        _ = try? await step.complete(.failure(failure, traceback: nil, forgotten: []), at: clock())
     }
 }

@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import Access
 import AgentRuntime
 import ClusterState
@@ -12,14 +13,6 @@ import TextEncoding
 import Workers
 
 extension WorkRoutes {
-    private enum Completion {
-        case result(WorkerResult)
-        case failure(WorkerOutcome, traceback: String?, forgotten: [String])
-        case release
-        case approval(ApprovalRequested)
-        case wait(StepSuspended)
-    }
-
     static let outputBytes: Int = 1 << 20
 
     func complete(_ call: Call) async throws(Problem) -> Answer {
@@ -33,10 +26,10 @@ extension WorkRoutes {
         let completion = try completion(body, call)
         let lines = try logLines(body["lines"])
         do throws(Problem) {
-            let (token, job) = try await lease(text, call)
-            record(lines, of: job)
-            let outcome = try await commit(completion, on: job, token, call)
-            reports.with(job.record.queue, outcome).increment()
+            let step = try await lease(text, call)
+            record(lines, of: step)
+            let ending = try await Problem.reporting { try await step.complete(completion, at: clock()) }
+            reports.with(step.job.record.queue, ending.rawValue).increment()
         } catch {
             guard error.code == .staleLease, isRepeated(text, call) else { throw error }
         }
@@ -51,84 +44,7 @@ extension WorkRoutes {
         return cluster.state.executions(of: key).contains { $0.record?.endedLease == Data(token.id.bytes) }
     }
 
-    /// - Returns: the outcome, for the metric.
-    private func commit(_ completion: Completion, on job: JobView, _ token: LeaseToken, _ call: Call)
-        async throws(Problem) -> String
-    {
-        var command: JobReported
-        switch completion {
-        case .wait(var suspension):
-            try job.requireProtocolTwo(for: "a wait")
-            suspension.holder = token.holder
-            _ = try await propose(.stepSuspended(suspension), under: token, call)
-            return "wait"
-        case .approval(var request):
-            if request.timeoutMilliseconds > 0 || request.returnsRejection {
-                try job.requireProtocolTwo(for: "timeout_seconds or return_rejection")
-            }
-            request.holder = token.holder
-            _ = try await propose(.approvalRequested(request), under: token, call)
-            return "approval"
-        case .result(let result):
-            try await commit(result, on: job, token, call)
-            return "completed"
-        case .release:
-            command = await report(.release, on: job, token)
-        case .failure(let failure, let traceback, let forgotten):
-            if let traceback {
-                stepJournal(of: job)?.record(traceback: traceback, ofAttemptClaimedAt: job.record.lease.claimedWall)
-            }
-            command = await report(failure, on: job, token)
-            if job.record.lease.isProtocolTwo { command.forgotten = forgotten }
-        }
-        _ = try await propose(.jobReported(command), under: token, call)
-        return command.report.sparesAttempt ? "released" : command.report.outcomeCode == .retry ? "retry" : "failed"
-    }
-
-    /// The value stays in the result if it fits there, and otherwise goes to the file store.
-    private func commit(_ result: WorkerResult, on job: JobView, _ token: LeaseToken, _ call: Call)
-        async throws(Problem)
-    {
-        let limit = job.task.record.resultLimitBytes
-        func fitting(_ candidates: [WorkerOutcome]) async -> JobReported? {
-            for candidate in candidates {
-                let command = await report(candidate, on: job, token)
-                let payload = command.report.result
-                if payload.length <= limit, payload.inlineByteCount <= WorkerResult.commandBytes { return command }
-            }
-            return nil
-        }
-        if let command = await fitting(result.inline(within: limit)) {
-            _ = try await propose(.jobReported(command), under: token, call)
-            return
-        }
-        let tooLarge = Problem(
-            .tooLarge,
-            "the limit for a result (cluster setting result_limit_bytes) is \(limit) bytes; "
-                + (job.record.lease.isProtocolTwo
-                    ? "shorten its summary and output" : "store large data elsewhere and pass a reference"))
-        // A client of the same age as a worker of protocol 1 would take a value in a file for null.
-        guard job.record.lease.isProtocolTwo else { throw tooLarge }
-        let file = try await values.offLoop { try await $0.store(result: result.data, of: job.task) }
-        do throws(Problem) {
-            guard let command = await fitting(result.outcomes(file: file)) else { throw tooLarge }
-            _ = try await propose(.jobReported(command), under: token, call)
-        } catch {
-            // After a server error the command may still take effect.
-            if error.code.status < 500 { await values.discard(file.id) }
-            throw error
-        }
-    }
-
-    func report(_ outcome: WorkerOutcome, on job: JobView, _ token: LeaseToken) async -> JobReported {
-        var command = JobReported()
-        command.leaseSha256 = Data(token.id.bytes)
-        let now = UInt64(clamping: clock().microsecondsSince1970)
-        command.report = await outcome.report(on: job, in: cluster.state, wallTime: now)
-        return command
-    }
-
-    private func completion(_ body: JSONNode, _ call: Call) throws(Problem) -> Completion {
+    private func completion(_ body: JSONNode, _ call: Call) throws(Problem) -> LeasedStep.Completion {
         let isResult = ["result", "summary", "output", "quality"].contains { body[$0] != nil }
         let others = ["error", "approval", "release", "wait"].filter { body[$0] != nil }
         guard others.count + (isResult ? 1 : 0) == 1 else {
@@ -166,10 +82,10 @@ extension WorkRoutes {
         throw Problem(
             .tooLarge,
             "the limit for \(subject) is \(limit >> 20) MiB, and this one has \(value.count) bytes; "
-                + "store large data elsewhere and pass a reference")
+                + LeasedStep.largeDataRemedy)
     }
 
-    private func failure(_ error: JSONNode) throws(Problem) -> Completion {
+    private func failure(_ error: JSONNode) throws(Problem) -> LeasedStep.Completion {
         var fields = try error.fields(["message", "retry", "retry_after_seconds", "traceback", "forget"], at: "error")
         let message = fields.requiredText("message", 1...Self.outputBytes)
         let (mayRetry, seconds) = (fields.flag("retry") ?? true, fields.number("retry_after_seconds", 0...86_400))

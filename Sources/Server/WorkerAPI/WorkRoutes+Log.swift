@@ -1,9 +1,11 @@
 import APICore
+import APISupport
 import ClusterState
 import JSON
 import Orchestration
 import SwiftProtobuf
 import Telemetry
+import Workers
 
 extension WorkRoutes {
     static let linesPerCall = 1_000
@@ -20,20 +22,16 @@ extension WorkRoutes {
         fields.require("lines")
         try fields.check()
         let lines = try logLines(body["lines"])
-        let (_, job) = try await lease(text, call)
+        let step = try await lease(text, call)
         try cluster.state.require(version: ClusterState.journalSince, for: "the journal")
-        record(lines, of: job)
+        record(lines, of: step)
         return Answer(status: 204)
     }
 
-    func stepJournal(of job: JobView) -> StepJournal? {
-        journal.journal(ofStep: job.record.step, attempt: job.record.claims, of: job.task.key)
-    }
-
-    func record(_ lines: [ReportedLine], of job: JobView) {
-        guard !lines.isEmpty, let journal = stepJournal(of: job) else { return }
+    func record(_ lines: [ReportedLine], of step: LeasedStep) {
+        guard !lines.isEmpty, let journal = step.journal else { return }
         for (var line, seconds) in lines {
-            line.time = WallTime(unsigned: job.wall(after: seconds))
+            line.time = WallTime(unsigned: step.job.wall(after: seconds))
             journal.record(line)
         }
     }

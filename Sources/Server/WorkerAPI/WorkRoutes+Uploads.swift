@@ -1,8 +1,10 @@
 import APICore
+import APISupport
 import ClusterState
 import HTTPTypes
 import Storage
 import SwiftProtobuf
+import Workers
 
 extension WorkRoutes {
     /// `POST /api/v1/work/upload`. The submission has checked that the task's uploads are its creator's.

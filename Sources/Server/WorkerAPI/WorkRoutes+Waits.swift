@@ -1,10 +1,12 @@
 import APICore
+import APISupport
 import Access
 import ClusterState
 import JSON
 import Orchestration
 import SwiftProtobuf
 import Telemetry
+import Workers
 
 extension WorkRoutes {
     static let longestWaitSeconds = Int(Limits.version1.waitMilliseconds / 1_000)
@@ -20,22 +22,10 @@ extension WorkRoutes {
         let started = fields.secondsOfLease("started")
         try fields.check()
         let deadline = ContinuousClock.now + .seconds(try call.wait(limits: limits) ?? 0)
-        let (token, job) = try await lease(text, call)
-        try job.requireProtocolTwo(for: "a wait")
-        try await refuseDeadlock(command, under: job)
-        command.holder = token.holder
-        command.startedWall = started.map(job.wall) ?? 0
-        var current = try status(ofWait: command.name, token, call)
-        while true {
-            if current.isPending, !current.row.hasWait || current.isReady && command.takesOutcome {
-                _ = try await propose(.waitRequested(command), under: token, call)
-                current = try status(ofWait: command.name, token, call)
-            }
-            guard current.isPending, command.takesOutcome || !current.isReady,
-                await waitForChange(of: job.task.key, after: current, until: deadline)
-            else { break }
-            current = try status(ofWait: command.name, token, call)
-        }
+        let step = try await lease(text, call)
+        command.holder = step.token.holder
+        command.startedWall = started.map(step.job.wall) ?? 0
+        let current = try await Problem.reporting { try await wait(for: command, of: step, until: deadline) }
         guard current.row.hasWait, current.row.details.contentCode != .error else {
             throw .invalid("name", "is taken by a checkpoint that is not a wait")
         }
@@ -48,48 +38,30 @@ extension WorkRoutes {
         }
     }
 
-    /// A detached child may have its parent's concurrency key, but then it starts only after the parent has finished.
-    private func refuseDeadlock(_ command: WaitRequested, under job: JobView) async throws(Problem) {
-        let parent = job.task
-        guard !command.wait.children.isEmpty, !parent.spec.concurrencyKey.isEmpty else { return }
-        let state = try await newest()
-        for id in command.wait.children {
-            guard let child = TaskKey(tenant: parent.key.tenant, id: id).flatMap({ state.task($0) }),
-                child.record.lineage.ancestors.first == parent.key.id, !child.status.isTerminal,
-                child.spec.concurrencyKey == parent.spec.concurrencyKey, child.spec.concurrencyLimit == 1
-            else { continue }
-            throw .invalid("children", "\(id) cannot start while this task holds their concurrency_key")
+    private var wallTime: UInt64 { UInt64(clamping: clock().microsecondsSince1970) }
+
+    /// Stores the wait, and returns its status once it has ended or the request cannot wait any longer.
+    private func wait(
+        for command: WaitRequested, of step: LeasedStep, until deadline: ContinuousClock.Instant
+    ) async throws(WorkerError) -> LeasedStep.WaitStatus {
+        try step.requireProtocolTwo(for: "a wait")
+        try await step.refuseDeadlock(waitingFor: command.wait.children)
+        while true {
+            var current = try step.status(ofWait: command.name, at: wallTime)
+            if current.isPending, !current.row.hasWait || current.isReady && command.takesOutcome {
+                try await step.propose(.waitRequested(command))
+                current = try step.status(ofWait: command.name, at: wallTime)
+            }
+            guard current.isPending, command.takesOutcome || !current.isReady,
+                await waitForChange(of: step.key, after: current, until: deadline)
+            else { return current }
         }
     }
 
-    private struct WaitStatus {
-        var row: CheckpointRecord
-        var revision: Revision
-        /// Also true if the name is still free.
-        var isPending: Bool
-        var isReady: Bool
-        var millisecondsLeft: UInt64?
-    }
-
-    private var wallTime: UInt64 { UInt64(clamping: clock().microsecondsSince1970) }
-
-    private func status(ofWait name: String, _ token: LeaseToken, _ call: Call) throws(Problem) -> WaitStatus {
-        let state = cluster.state
-        guard let job = token.job(in: state), !state.isRevoked(job) else { throw stale(token, call) }
-        let stored = state.checkpoint(name, of: job.task.key, step: token.step)
-        let row = stored ?? CheckpointRecord()
-        let due = row.wait.dueWall
-        let now = max(wallTime, state.wallTimeMicroseconds)
-        return WaitStatus(
-            row: row, revision: job.task.revision, isPending: stored == nil || row.details.contentCode == .pending,
-            isReady: state.isReady(row.wait, of: job.task, atWall: now),
-            millisecondsLeft: due == 0 ? nil : (due - min(due, now) + 999) / 1_000)
-    }
-
     /// False if the request cannot wait any longer.
-    private func waitForChange(of key: TaskKey, after status: WaitStatus, until deadline: ContinuousClock.Instant) async
-        -> Bool
-    {
+    private func waitForChange(
+        of key: TaskKey, after status: LeasedStep.WaitStatus, until deadline: ContinuousClock.Instant
+    ) async -> Bool {
         let left = (deadline - .now) / .milliseconds(1)
         guard left >= 1, !Task.isCancelled else { return false }
         let milliseconds = min(
@@ -127,11 +99,5 @@ extension WorkRoutes {
             fields.refuse("topics", "give at least one of topics, children, seconds and until")
         }
         return command
-    }
-}
-
-extension JobView {
-    func requireProtocolTwo(for subject: String) throws(Problem) {
-        guard record.lease.isProtocolTwo else { throw .invalid("lease", "\(subject) needs a claim with protocol 2") }
     }
 }

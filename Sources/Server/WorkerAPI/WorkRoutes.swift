@@ -1,4 +1,5 @@
 package import APICore
+package import APISupport
 import Access
 import ClusterState
 import FoundationEssentials
@@ -46,7 +47,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
         values = ValueStore(files: files, vault: journal.policy.vault)
         reports = context.registry.counters(
             "amas_worker_reports_total", help: "Leases that workers ended through this node, by outcome.",
-            labels: ["queue", .known("outcome", ["completed", "failed", "retry", "released", "approval", "wait"])])
+            labels: ["queue", .known("outcome", LeasedStep.Ending.allCases.map(\.rawValue))])
         checkpoints = context.registry.counter(
             "amas_worker_checkpoints_total", help: "Checkpoints that workers stored through this node.")
     }
@@ -154,8 +155,9 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             let (percent, message) = (fields.integer("percent", 0...100), fields.text("message", 0...1_000))
             try fields.check(within: "leases[\(place)]")
             do throws(Problem) {
-                let (token, job) = try await lease(text, call)
-                renewed.append(token.id)
+                let step = try await lease(text, call)
+                let job = step.job
+                renewed.append(step.token.id)
                 if job.task.status == .cancelling { cancelling.append(.integer(Int64(place))) }
                 if percent != nil || message != nil { tell(percent: Int(percent ?? 0), message, of: job) }
             } catch {
@@ -192,8 +194,8 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
 
     // MARK: Leases
 
-    /// The job that a lease holds.
-    func lease(_ text: String, _ call: Call) async throws(Problem) -> (token: LeaseToken, job: JobView) {
+    /// The step that a lease holds.
+    func lease(_ text: String, _ call: Call) async throws(Problem) -> LeasedStep {
         guard let token = LeaseToken(text[...]) else {
             throw Problem(.staleLease, "this is not a lease; send it as the claim returned it")
         }
@@ -213,7 +215,11 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
         {
             throw Problem(.staleLease, "the step's agent belongs to another team")
         }
-        return (token, job)
+        return step(of: job, token)
+    }
+
+    func step(of job: JobView, _ token: LeaseToken) -> LeasedStep {
+        LeasedStep(job, token: token, cluster: cluster, values: values, journal: journal)
     }
 
     func require(_ queue: String, _ caller: Principal) throws(Problem) {
@@ -225,14 +231,7 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
 
     func stale(_ token: LeaseToken, _ call: Call) -> Problem {
         let status = TaskKey(tenant: call.tenant, id: token.taskID).flatMap { cluster.state.task($0)?.status }
-        let reason =
-            switch status {
-            case .cancelling, .cancelled: "the task was cancelled"
-            case .completed, .failed, nil: "the task has finished"
-            case .pending, .assigned, .executing, .waitingApproval:
-                "the lease has expired or was ended; another worker may have the step"
-            }
-        return Problem(.staleLease, reason)
+        return Problem(WorkerError.staleLease(status))
     }
 
     /// Workers' commands are not audit events: there is one for every step.
@@ -243,52 +242,14 @@ package struct WorkRoutes: RouteGroup, RequestHandler {
             throw Problem(write: error)
         }
     }
-
-    func propose(_ body: Command.OneOf_Body, under token: LeaseToken, _ call: Call) async throws(Problem) -> Outcome {
-        let outcome = try await propose(body, call)
-        guard case .rejected(let rejection) = outcome else { return outcome }
-        throw problem(rejection, of: body, under: token, call)
-    }
-
-    func problem(_ rejection: Rejection, of body: Command.OneOf_Body, under token: LeaseToken, _ call: Call) -> Problem
-    {
-        switch rejection {
-        case .fenced: return stale(token, call)
-        case .invalid(field: "wait"):
-            return .invalid(
-                "wait",
-                "must name waits of this step, each once, with at most \(Limits.version1.waitsPerSuspension) topics in all"
-            )
-        case .tooMany(let limit): return Problem(.tooLarge, "a task can have \(limit) checkpoints")
-        case .tooLarge(let limit):
-            let subject =
-                if case .jobReported = body {
-                    "a result (cluster setting result_limit_bytes)"
-                } else if limit == Limits.version1.checkpointBytes {
-                    "one checkpoint of protocol 1, or the details of an approval request,"
-                } else {
-                    "all checkpoints of a task"
-                }
-            return Problem(
-                .tooLarge, "the limit for \(subject) is \(limit) bytes; store large data elsewhere and pass a reference"
-            )
-        default: return Problem(rejection)
-        }
-    }
 }
 
-extension LeaseToken {
-    var holder: StepHolder { .with { ($0.taskID, $0.step, $0.leaseSha256) = (taskID, step, Data(id.bytes)) } }
+extension JobView {
+    /// The time that a worker gives as seconds since it received the claim.
+    func wall(after seconds: Double) -> UInt64 { record.lease.claimedWall + UInt64(seconds * 1_000_000) }
 }
 
-extension ClusterState {
-    func bytes(of payload: Payload) async throws(Problem) -> [UInt8] {
-        do throws(PayloadError) {
-            if let bytes = try? content(of: payload, within: .memory) { return bytes }
-            return try await reading { state in Result { () throws(PayloadError) in try state.content(of: payload) } }
-                .get()
-        } catch {
-            throw Problem(error)
-        }
-    }
+extension BodyFields {
+    /// Seconds since the worker received the claim: up to ten years.
+    mutating func secondsOfLease(_ field: String) -> Double? { number(field, 0...315_360_000) }
 }

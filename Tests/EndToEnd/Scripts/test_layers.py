@@ -6,7 +6,15 @@ import subprocess
 import pytest
 from harness import PROJECT
 
-MODULES = ["Base/JSON", "Services/Access", "Services/MCP", "Agents/CodeAgents", "Engine/Workers", "Tools/amas-sim"]
+MODULES = [
+    "Base/JSON",
+    "Services/Access",
+    "Services/MCP",
+    "Agents/CodeAgents",
+    "Engine/Workers",
+    "Server/TaskAPI",
+    "Tools/amas-sim",
+]
 
 
 @pytest.fixture
@@ -49,6 +57,8 @@ def test_every_spelling_of_an_import_is_found(lint, source):
         ("Engine/Workers", "import CodeAgents", "Engine does not import Agents"),
         ("Server/APICore", "import Workers", "APICore imports no feature"),
         ("Server/APICore", "import CodeAgents", "APICore imports no feature"),
+        ("Server/WorkerAPI", "import TaskAPI", "only Node combines the route modules"),
+        ("Server/APISupport", "import TaskAPI", "only Node combines the route modules"),
         ("Stray/Deep", "", "not in Sources/LAYER/MODULE"),
         ("Base", "", "not in Sources/LAYER/MODULE"),
     ],
@@ -61,7 +71,7 @@ def test_each_rule_fails_lint(lint, module, source, message):
     ("module", "source"),
     [
         ("Services/MCP", "import Access\nimport Foundation\nimport JSON"),
-        ("Server/API", "import CodeAgents\nimport Workers"),
+        ("Server/TaskAPI", "import CodeAgents\nimport Workers"),
         ("Server/APICore", "import Access"),
         ("Base/JSON", '// import MCP\n/* /* */ import MCP */ f("import MCP", #"" import MCP"#, """\nimport MCP\n""")'),
     ],

@@ -4,7 +4,6 @@ import JSON
 import LoopbackClient
 import Testing
 
-@testable import API
 @testable import APICore
 
 /// Every route and every channel against every role, from the table that the router is made of.

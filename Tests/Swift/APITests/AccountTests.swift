@@ -1,4 +1,3 @@
-@testable import API
 @testable import APICore
 import Access
 import ClusterState

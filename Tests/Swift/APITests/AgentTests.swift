@@ -4,7 +4,6 @@ import LoopbackClient
 import Synchronization
 import Testing
 
-@testable import API
 
 @Suite("Agents")
 struct AgentTests {

@@ -3,7 +3,6 @@ import JSON
 import LoopbackClient
 import Testing
 
-@testable import API
 
 @Suite("Figures and notifications over HTTP")
 struct AnalyticsTests {

@@ -1,4 +1,3 @@
-@testable import API
 import Access
 import ClusterState
 import Foundation

@@ -4,8 +4,6 @@ import LoopbackClient
 import Synchronization
 import Testing
 
-@testable import API
-
 @Suite("Browser sessions")
 struct BrowserSessionTests {
     private static let path = "/api/v1/auth/session"

@@ -6,7 +6,6 @@ import RaftServer
 import Synchronization
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("The cluster as a model of the OpenAI API")

@@ -4,8 +4,6 @@ import LoopbackServer
 import Providers
 import Testing
 
-@testable import API
-
 /// `Tests/EndToEnd/Models/sdks` runs the vendors' SDKs against these routes; these tests cover what their examples do not.
 @Suite("The Responses and Messages APIs")
 struct ClientFormatTests {

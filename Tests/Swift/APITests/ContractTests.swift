@@ -4,7 +4,6 @@ import LoopbackClient
 import Raft
 import Testing
 
-@testable import API
 
 /// What the OpenAPI document forbids and was taken all the same. `ProcessTests` look for more of it.
 @Suite("Nothing is taken that the contract forbids")

@@ -2,7 +2,7 @@ import JSON
 import LoopbackClient
 import Testing
 
-@testable import API
+@testable import AdminAPI
 
 @Suite("The dashboard's files")
 struct DashboardFileTests {

@@ -4,7 +4,6 @@ import LoopbackClient
 import SwiftProtobuf
 import Testing
 
-@testable import API
 
 @Suite("Decisions of people")
 struct DecisionTests {

@@ -6,7 +6,6 @@ import LoopbackServer
 import SwiftProtobuf
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("Error groups and the error search")

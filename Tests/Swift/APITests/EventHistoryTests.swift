@@ -4,7 +4,6 @@ import LoopbackClient
 import SwiftProtobuf
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("The events of a task over HTTP")

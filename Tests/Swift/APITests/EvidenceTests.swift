@@ -3,7 +3,6 @@ import LoopbackClient
 import Postgres
 import Testing
 
-@testable import API
 
 /// The real state machine, a real PostgreSQL, and requests over HTTP.
 @Suite("Tasks that have left the live state")

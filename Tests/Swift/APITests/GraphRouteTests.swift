@@ -3,8 +3,6 @@ import LoopbackClient
 import LoopbackServer
 import Testing
 
-@testable import API
-
 @Suite("Graph analytics over HTTP")
 struct GraphRouteTests {
     private let path = "/api/v1/analytics/graph"

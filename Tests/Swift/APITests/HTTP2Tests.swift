@@ -3,7 +3,6 @@ import JSON
 import LoopbackClient
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("HTTP/2")

@@ -7,7 +7,6 @@ import LoopbackServer
 import TestSupport
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("Logins with an identity provider")

@@ -8,7 +8,6 @@ import Secrets
 import SwiftProtobuf
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("Uploads, secrets and remote targets")

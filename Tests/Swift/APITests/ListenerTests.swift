@@ -4,7 +4,6 @@ import NIOSSL
 import RaftServer
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("Listeners")

@@ -6,7 +6,6 @@ import SwiftProtobuf
 import Synchronization
 import Testing
 
-@testable import API
 
 @Suite("Changes of the members over HTTP")
 struct MemberTests {

@@ -4,7 +4,6 @@ import LoopbackServer
 import Providers
 import Testing
 
-@testable import API
 
 @Suite("Models by name, and what is said when none answers")
 struct ModelTests {

@@ -7,7 +7,6 @@ import LoopbackClient
 import Synchronization
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("Pages")

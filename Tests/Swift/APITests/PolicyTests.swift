@@ -4,7 +4,6 @@ import LoopbackClient
 import LoopbackServer
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("The operator's policy")

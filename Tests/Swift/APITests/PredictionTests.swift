@@ -5,8 +5,6 @@ import LoopbackClient
 import SwiftProtobuf
 import Testing
 
-@testable import API
-
 @Suite("Prediction, selection and feedback")
 struct PredictionTests {
     private static let analysis = #"{"title":"t","task_type":"code_analysis","target":"."}"#

@@ -5,7 +5,7 @@ import Raft
 import SwiftProtobuf
 import Testing
 
-@testable import API
+@testable import EventAPI
 @testable import APICore
 
 @Suite("What clients hear of providers")

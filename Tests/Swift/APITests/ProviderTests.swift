@@ -6,7 +6,6 @@ import Providers
 import SwiftProtobuf
 import Testing
 
-@testable import API
 
 @Suite("Providers as operators see them")
 struct ProviderTests {

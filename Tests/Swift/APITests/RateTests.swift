@@ -5,7 +5,6 @@ import Synchronization
 import Testing
 import TestSupport
 
-@testable import API
 @testable import APICore
 
 @Suite("Limits of callers")

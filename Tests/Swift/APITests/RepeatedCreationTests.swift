@@ -6,7 +6,6 @@ import LoopbackClient
 import Testing
 import TextEncoding
 
-@testable import API
 @testable import APICore
 
 /// A client that has lost the answer asks again, with the same `Idempotency-Key`, and another node may answer.

@@ -8,7 +8,6 @@ import Synchronization
 import Telemetry
 import Testing
 
-@testable import API
 @testable import APICore
 
 /// Each rule of "Rules that hold on every route".

@@ -3,7 +3,7 @@ import NIOEmbedded
 import NIOWebSocket
 import Testing
 
-@testable import API
+@testable import EventAPI
 
 @Suite("WebSocket frames")
 struct ServerFrameTests {

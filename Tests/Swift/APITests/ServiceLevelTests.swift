@@ -5,7 +5,6 @@ import Synchronization
 import Telemetry
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("Service levels")

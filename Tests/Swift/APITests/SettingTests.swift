@@ -2,7 +2,6 @@ import JSON
 import LoopbackClient
 import Testing
 
-@testable import API
 
 @Suite("Settings of the cluster")
 struct SettingTests {

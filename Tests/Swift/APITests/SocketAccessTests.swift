@@ -5,7 +5,6 @@ import Synchronization
 import Telemetry
 import Testing
 
-@testable import API
 @testable import APICore
 
 /// Lets in whoever says who it is and for how many seconds: `ann.90`.

@@ -3,7 +3,6 @@ import JSON
 import LoopbackClient
 import Testing
 
-@testable import API
 
 @Suite("Filters of subscriptions")
 struct SocketFilterTests {

@@ -4,7 +4,8 @@ import NIOCore
 import Raft
 import Testing
 
-@testable import API
+@testable import APISupport
+@testable import EventAPI
 @testable import APICore
 
 @Suite("Parts of the WebSocket")

@@ -8,7 +8,6 @@ import Synchronization
 import Testing
 import TextEncoding
 
-@testable import API
 @testable import APICore
 
 @Suite("WebSocket")

@@ -4,7 +4,6 @@ import LoopbackServer
 import Providers
 import Testing
 
-@testable import API
 @testable import APICore
 
 @Suite("Answers that stream")

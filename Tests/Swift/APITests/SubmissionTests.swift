@@ -7,7 +7,7 @@ import LoopbackClient
 import Synchronization
 import Testing
 
-@testable import API
+@testable import APISupport
 @testable import APICore
 
 @Suite("Submissions under load")

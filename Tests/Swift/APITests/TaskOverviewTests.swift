@@ -4,8 +4,6 @@ import LoopbackClient
 import SwiftProtobuf
 import Testing
 
-@testable import API
-
 @Suite("Task summaries, counts and waiting reasons")
 struct TaskOverviewTests {
     @Test("a summary has no results, and the counts ignore only the status filter", arguments: [true, false])

@@ -1,4 +1,4 @@
-@testable import API
+@testable import APISupport
 @testable import APICore
 import ClusterState
 import JSON

@@ -2,7 +2,7 @@ import ClusterState
 import Raft
 import Testing
 
-@testable import API
+@testable import AdminAPI
 @testable import Orchestration
 @testable import RaftServer
 

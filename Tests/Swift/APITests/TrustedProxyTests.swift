@@ -3,7 +3,6 @@ import HTTPTypes
 import Testing
 import TextEncoding
 
-@testable import API
 @testable import APICore
 
 @Suite("Who the client is")

@@ -1,15 +1,26 @@
-import APICore
-import ClusterState
+package import ClusterState
 import Digests
-import Egress
 import FoundationEssentials
-import HTTPTypes
-import JSON
+package import JSON
 import SwiftProtobuf
 import TextEncoding
 
 /// What recognises a worker's model call in a later attempt of its step.
-struct ModelCallIdentity: Sendable {
+package struct ModelCallIdentity: Sendable {
+    /// What a worker says about a call besides its body.
+    package struct Origin: Sendable {
+        /// The checkpoint whose function makes the call; empty for none.
+        let checkpoint: String
+        let branch: String?
+        let idempotencyKey: String
+
+        package init(checkpoint: String, branch: String?, idempotencyKey: String) {
+            self.checkpoint = checkpoint
+            self.branch = branch
+            self.idempotencyKey = idempotencyKey
+        }
+    }
+
     /// Clients fill these with the IDs of their runs and sessions, and they do not affect the response.
     private static let ignoredFields: Set<String> = ["metadata", "prompt_cache_key"]
     private static let digestBytes = 16
@@ -21,23 +32,19 @@ struct ModelCallIdentity: Sendable {
     let caller: ModelCaller
 
     /// Reads the whole body, so it must not run on an event loop.
-    init(_ call: Call, body: [JSONMember], holder: StepHolder) throws(Problem) {
-        let limit = Limits.version1.checkpointNameBytes
-        let header = call.header(.amasCheckpoint) ?? ""
-        guard let checkpoint = PercentEncoding.decode(header[...], plusIsSpace: false), checkpoint.utf8.count <= limit
-        else {
-            throw .badRequest("X-Amas-Checkpoint", "must be a percent-encoded name of at most \(limit) bytes")
-        }
-        let key = call.header(.idempotencyKey) ?? ""
+    /// - Parameter source: the text that `body` was parsed from.
+    package init(route: String, body: [JSONMember], source: [UInt8], origin: Origin, holder: StepHolder) {
+        let checkpoint = origin.checkpoint
+        let key = origin.idempotencyKey
         var caller = ModelCaller()
         caller.leaseSha256 = holder.leaseSha256
         caller.checkpoint = checkpoint
-        caller.branch = call.header(.amasBranch).map { Self.digest(Array($0.utf8)) } ?? ""
+        caller.branch = origin.branch.map { Self.digest(Array($0.utf8)) } ?? ""
         caller.callID = key.isEmpty ? Hexadecimal.text(UInt64.random(in: .min ... .max)) : Self.digest(Array(key.utf8))
         self.caller = caller
 
-        var text = Array(call.template.utf8)
-        Self.append(body.filter { !Self.ignoredFields.contains($0.name) }, from: call.body, to: &text)
+        var text = Array(route.utf8)
+        Self.append(body.filter { !Self.ignoredFields.contains($0.name) }, from: source, to: &text)
         let prefix = "(model) \(Self.digest(Array(checkpoint.utf8))) "
         self.prefix = prefix
         request = prefix + Self.digest(text)

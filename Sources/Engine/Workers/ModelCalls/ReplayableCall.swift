@@ -1,18 +1,20 @@
-import APICore
 import ClusterState
 import Digests
 import FoundationEssentials
-import HTTPTypes
 import Orchestration
-import Providers
-import RaftServer
+package import Providers
 import SwiftProtobuf
 import Telemetry
-import Workers
 
 /// A model call of an agent with `replay_model_calls`: it gets a stored response, or stores the one that it pays for.
-struct ReplayableCall: Sendable {
-    static let responseBytes = 128 << 20
+package struct ReplayableCall: Sendable {
+    package struct Response: Sendable {
+        package let body: [UInt8]
+        package let isStream: Bool
+        package let provider: String
+    }
+
+    package static let responseBytes = 128 << 20
     /// How long a call leaves a response to the branch that had it. Branches that share a queue never come for theirs.
     private static let firstBranchWait = Duration.seconds(2)
     private static let laterBranchWait = Duration.milliseconds(100)
@@ -34,34 +36,27 @@ struct ReplayableCall: Sendable {
     // MARK: Replaying
 
     /// Returns nil if the call must go to a provider.
-    func replay() async throws(Problem) -> Answer? {
+    func replay() async throws(WorkerError) -> Response? {
         let start = ContinuousClock.now
         guard let occurrence = try await take() else { return nil }
         let bytes = try await content(of: try row(at: occurrence))
         guard let stored = try? StoredModelResponse(serializedBytes: bytes), let body = try? stored.body.decoded()
         else {
-            throw Problem(.valueLost, "the stored response to this model call is damaged")
+            throw .storedResponseDamaged
         }
-        var entry = ModelCall([], since: start)
+        var entry = ModelCall([], bill: Bill(), since: start)
         entry.provider = stored.provider
         entry.model = stored.model
         entry.isReplayed = true
         journal?.record(entry, prompt: [])
         outcomes.with("replayed").increment()
-
-        var answer = Answer.json(body)
-        if stored.isStream { answer.headers[.contentType] = "text/event-stream" }
-        answer.headers[.amasProvider] = stored.provider
-        answer.headers[.amasAttempts] = "0"
-        answer.headers[.amasCost] = "0"
-        answer.headers[.amasReplayed] = "true"
-        return answer
+        return Response(body: body, isStream: stored.isStream, provider: stored.provider)
     }
 
     /// Returns the occurrence that the log has given to this call.
-    private func take() async throws(Problem) -> UInt64? {
+    private func take() async throws(WorkerError) -> UInt64? {
         // Another node may have stored the response to this very call a moment ago.
-        let lease = try await cluster.newest().task(key)?.record.job(ofStep: holder.step)?.lease
+        let lease = try await cluster.acknowledgedState().task(key)?.record.job(ofStep: holder.step)?.lease
         let wait = lease?.movedModelCalls == true ? Self.laterBranchWait : Self.firstBranchWait
         let deadline = ContinuousClock.now + wait
         var command = ModelResponseTaken()
@@ -81,18 +76,18 @@ struct ReplayableCall: Sendable {
         return nil
     }
 
-    private func content(of row: CheckpointRecord) async throws(Problem) -> [UInt8] {
-        guard row.details.hasFile else { return try await cluster.state.bytes(of: row.value) }
-        guard let values else { throw Problem(.storeUnavailable, "this node has no file store") }
-        return try await values.offLoop { try await $0.checkpoint(row.details.file, of: key) }
+    private func content(of row: CheckpointRecord) async throws(WorkerError) -> [UInt8] {
+        guard row.details.hasFile else { return try await cluster.state.load(row.value) }
+        guard let values else { throw .noFileStore }
+        return try await WorkerError.offLoop { try await values.checkpoint(row.details.file, of: key) }
     }
 
     // MARK: Storing
 
     /// Finishes even if the client has gone. After an error, the client must not get the end of the response.
-    func store(_ body: [UInt8], isStream: Bool, provider: ProviderID, model: String) async throws(Problem) {
+    package func store(_ body: [UInt8], isStream: Bool, provider: ProviderID, model: String) async throws(WorkerError) {
         guard body.count <= Self.responseBytes else { throw Self.overLimit }
-        try await Problem.offLoop {
+        try await WorkerError.offLoop {
             var response = StoredModelResponse()
             response.body = Payload(bytes: body)
             response.isStream = isStream
@@ -104,42 +99,41 @@ struct ReplayableCall: Sendable {
         outcomes.with(superseded == nil ? "stored" : "changed").increment()
     }
 
-    private func storeRetrying(_ bytes: [UInt8]) async throws(Problem) {
+    private func storeRetrying(_ bytes: [UInt8]) async throws(WorkerError) {
         guard bytes.count <= Limits.version1.valueBytes else { throw Self.overLimit }
         let deadline = ContinuousClock.now + Self.storeTimeout
         var file: ValueFile?
         var isLogFull = false
         var stored: CheckpointRecord?
         while stored == nil {
-            do throws(Problem) {
+            do throws(WorkerError) {
                 if file == nil { file = try await fileIfNeeded(for: bytes, isLogFull: isLogFull) }
                 stored = try await save(bytes, in: file)
             } catch {
-                if error.code == .tooLarge, file == nil, !isLogFull {
+                if error.exceedsLog, file == nil, !isLogFull {
                     isLogFull = true
                     continue
                 }
                 // A file that no row names goes with its task.
-                guard error.code.status >= 500, ContinuousClock.now < deadline else { throw error }
+                guard error.isServerFault, ContinuousClock.now < deadline else { throw error }
                 try? await Task.sleep(for: Self.storeBackoff)
             }
         }
         let digest = Data(Digest.sha256(bytes))
         guard stored?.value.sha256 == digest || stored?.details.file.sha256 == digest else {
-            throw Problem(
-                .outcomeUnknown, "a call with the same Idempotency-Key finished first; repeat it for its response")
+            throw .responseStoredByOtherCall
         }
     }
 
-    private func fileIfNeeded(for bytes: [UInt8], isLogFull: Bool) async throws(Problem) -> ValueFile? {
-        guard let task = cluster.state.task(key) else { throw TaskMeter.ended }
+    private func fileIfNeeded(for bytes: [UInt8], isLogFull: Bool) async throws(WorkerError) -> ValueFile? {
+        guard let task = cluster.state.task(key) else { throw .modelCallClosed }
         guard let values, isLogFull || ValueStore.needsFile(checkpointOf: bytes.count, in: task.record) else {
             return nil
         }
         return try await values.file(forCheckpoint: bytes, of: task)
     }
 
-    private func save(_ bytes: [UInt8], in file: ValueFile?) async throws(Problem) -> CheckpointRecord {
+    private func save(_ bytes: [UInt8], in file: ValueFile?) async throws(WorkerError) -> CheckpointRecord {
         var command = ModelResponseSaved()
         command.supersedes = superseded ?? ""
         command.checkpoint.holder = holder
@@ -155,30 +149,23 @@ struct ReplayableCall: Sendable {
 
     // MARK: The log
 
-    private static let overLimit = Problem(
-        .tooLarge,
+    private static let overLimit = WorkerError.tooLarge(
         "replay_model_calls cannot store the response: it exceeds the limits on the task's checkpoints; "
             + "split the work into child tasks")
 
-    private func row(at occurrence: UInt64) throws(Problem) -> CheckpointRecord {
+    private func row(at occurrence: UInt64) throws(WorkerError) -> CheckpointRecord {
         let name = ModelResponseMatch.name(of: identity.request, occurrence: occurrence)
-        guard let row = cluster.state.checkpoint(name, of: key, step: holder.step) else { throw TaskMeter.ended }
+        guard let row = cluster.state.checkpoint(name, of: key, step: holder.step) else { throw .modelCallClosed }
         return row
     }
 
-    private func commit(_ body: Command.OneOf_Body) async throws(Problem) -> UInt64 {
-        let outcome: Outcome
-        do throws(RequestError) {
-            outcome = try await cluster.propose(body, tenant: key.tenant, act: nil)
-        } catch {
-            throw Problem(write: error)
-        }
-        switch outcome {
+    private func commit(_ body: Command.OneOf_Body) async throws(WorkerError) -> UInt64 {
+        switch try await cluster.commit(body, tenant: key.tenant) {
         case .done(let count): return count
-        case .rejected(.fenced): throw TaskMeter.ended
+        case .rejected(.fenced): throw .modelCallClosed
         case .rejected(.tooLarge), .rejected(.tooMany): throw Self.overLimit
-        case .rejected(let rejection): throw Problem(rejection)
-        case .task, .replayed: throw Problem(.internal)
+        case .rejected(let rejection): throw .rejected(rejection)
+        case .task, .replayed: throw .unexpectedOutcome
         }
     }
 }

@@ -1,54 +1,41 @@
-import APICore
-import Access
+package import Access
 import ClusterState
 import FoundationEssentials
-import HTTPTypes
-import Orchestration
-import Providers
+package import Orchestration
+package import Providers
 import RaftServer
 import SwiftProtobuf
 import TextEncoding
 
 /// Accompanies a model call that a worker makes with its lease: keeps it within the task's budget, closes it when the lease
 /// ends, and adds it to the task's cost and journal.
-struct TaskMeter: Sendable {
-
+package struct TaskMeter: Sendable {
     private static let leaseWatchMilliseconds: UInt64 = 60_000
 
     private let cluster: any ClusterService
     private let key: TaskKey
     private let holder: StepHolder
     private let journal: StepJournal?
-    var prompt: [ChatMessage]
+    private let bill = Bill()
+    package var prompt: [ChatMessage]
     /// Nil unless the response must be stored.
-    let replayable: ReplayableCall?
+    package let replayable: ReplayableCall?
     private var start = ContinuousClock.now
     /// 0 without one.
     private var reservation: UInt64 = 0
     /// Whether the task's budget, not the request's own, bounds the call.
     private var limitsCall: Bool = false
 
-    private static var exhausted: Problem {
-        var problem = Problem(.insufficientQuota, "the rest of the task's budget_usd does not cover this call")
-        // The OpenAI and Anthropic SDKs would repeat a 429.
-        problem.headers[.known("X-Should-Retry")] = "false"
-        return problem
-    }
-
-    static let ended = Problem(.unauthenticated, "the lease has ended, so its model call was closed")
-
     /// Nil for every other credential. A meter must be booked, which frees its reservation.
     /// - Parameter costs: what the call would cost at each provider that may get it.
-    init?(
-        _ call: Call, on cluster: any ClusterService, journal: JournalRecorder, prompt: [ChatMessage],
+    package init?(
+        _ caller: Principal, on cluster: any ClusterService, journal: JournalRecorder, prompt: [ChatMessage],
         replayable: ReplayableCall?, _ options: inout RoutingOptions, costs: (RoutingOptions) -> [CostEstimate]
-    ) async throws(Problem) {
-        guard case .lease(let id, let step) = call.caller.credential, let key = TaskKey(tenant: call.tenant, id: id)
-        else {
-            return nil
-        }
+    ) async throws(WorkerError) {
+        guard case .lease(let id, let step) = caller.credential, let key = TaskKey(tenant: caller.tenant, id: id)
+        else { return nil }
         guard let task = cluster.state.task(key), let job = task.record.job(ofStep: step), job.hasLease else {
-            throw Self.ended
+            throw .modelCallClosed
         }
         self.cluster = cluster
         self.key = key
@@ -60,12 +47,13 @@ struct TaskMeter: Sendable {
             holder.step = step
             holder.leaseSha256 = job.lease.sha256
         }
+        options.bill = bill
         guard var left = cluster.state.remainingBudget(of: key)?.left else { return }
         if cluster.state.supportsReservations {
             let allowed = costs(options).filter { $0.expected <= options.maximumCost ?? $0.expected }
             left = try await reserve(oneOf: allowed, for: options.budget)
         }
-        guard left > 0 else { throw Self.exhausted }
+        guard left > 0 else { throw .budgetExhausted }
         let most = MicroUSD(Int64(clamping: left))
         options.hardCostLimit = most
         guard options.maximumCost.map({ most < $0 }) ?? true else { return }
@@ -73,10 +61,9 @@ struct TaskMeter: Sendable {
         limitsCall = true
     }
 
-    var recordsResponse: Bool { journal?.recordsPrompts == true }
+    package var recordsResponse: Bool { journal?.recordsPrompts == true }
 
-    /// Nil while the lease lasts.
-    var endOfLease: Problem? { isLeased(cluster.state.task(key)) ? nil : Self.ended }
+    package var hasLeaseEnded: Bool { !isLeased(cluster.state.task(key)) }
 
     private func isLeased(_ task: TaskView?) -> Bool {
         task?.record.job(ofStep: holder.step)?.lease.sha256 == holder.leaseSha256
@@ -85,7 +72,9 @@ struct TaskMeter: Sendable {
     // MARK: The budget
 
     /// - Returns: the most that the call may cost.
-    private mutating func reserve(oneOf costs: [CostEstimate], for timeout: Duration) async throws(Problem) -> UInt64 {
+    private mutating func reserve(oneOf costs: [CostEstimate], for timeout: Duration) async throws(WorkerError)
+        -> UInt64
+    {
         do throws(BudgetReserver.Failure) {
             let reserved = try await BudgetReserver(cluster: cluster, key: key, holder: holder).reserve(
                 oneOf: costs, for: timeout)
@@ -94,12 +83,11 @@ struct TaskMeter: Sendable {
             return reserved.limit
         } catch {
             switch error {
-            case .exhausted: throw Self.exhausted
-            case .busy:
-                throw Problem(.rateLimited, "other model calls of the task have reserved the rest of its budget_usd")
-            case .ended: throw Self.ended
-            case .rejected(let rejection): throw Problem(rejection)
-            case .unavailable(let cause): throw Problem(write: cause)
+            case .exhausted: throw .budgetExhausted
+            case .busy: throw .budgetReserved
+            case .ended: throw .modelCallClosed
+            case .rejected(let rejection): throw .rejected(rejection)
+            case .unavailable(let cause): throw .write(cause)
             }
         }
     }
@@ -117,7 +105,7 @@ struct TaskMeter: Sendable {
                 }
             }
             group.addTask {
-                while !Task.isCancelled, endOfLease == nil {
+                while !Task.isCancelled, !hasLeaseEnded {
                     _ = await cluster.waitForTask(key, milliseconds: Self.leaseWatchMilliseconds) { !isLeased($0) }
                 }
                 return nil
@@ -135,39 +123,40 @@ struct TaskMeter: Sendable {
 
     // MARK: Booking
 
-    func book<Value>(_ answer: RoutedAnswer<Value>, model: String, response: ChatCompletion?) async {
-        var call = ModelCall(answer.attempts, since: start)
+    package func book<Value>(_ answer: RoutedAnswer<Value>, model: String, response: ChatCompletion?) async {
+        var call = ModelCall(answer.attempts, bill: bill, since: start)
         call.provider = answer.provider.text
         call.model = model
-        call.usage = answer.usage
-        call.cost = answer.cost
         await book(call, response: response)
     }
 
     /// - Parameter interruption: why the stream did not reach its end.
-    func book(_ stream: RoutedStream, response: ChatCompletion?, interruption: String?) async {
-        var call = ModelCall(stream.attempts, since: start)
+    package func book(_ stream: RoutedStream, response: ChatCompletion?, interruption: String?) async {
+        stream.close()
+        var call = ModelCall(stream.attempts, bill: bill, since: start)
         call.provider = stream.provider.text
         call.model = stream.model
-        call.usage = stream.usage
-        call.cost = stream.cost
         call.status = interruption == nil ? .completed : .interrupted
         call.error = interruption
         await book(call, response: response)
     }
 
-    /// Books what failed attempts have cost. Returns a problem if the task's budget or the end of the lease was the cause.
-    func book(_ error: RoutingError) async -> Problem? {
-        var problem = endOfLease
-        if limitsCall, case .overBudget = error { problem = Self.exhausted }
-        var call = ModelCall(error.attempts, since: start)
-        call.usage = error.attempts.compactMap(\.usage).reduce(TokenUsage(input: 0, output: 0), +)
-        call.cost = error.attempts.reduce(.zero) { $0 + $1.cost }
-        call.status = Task.isCancelled || endOfLease != nil ? .interrupted : .failed
-        call.error =
-            problem?.detail ?? error.attempts.last.map { $0.errorText ?? $0.outcomeName } ?? "no provider was called"
+    /// Books what failed attempts have cost. Returns an error if the task's budget or the end of the lease was the cause.
+    package func book(_ error: RoutingError) async -> WorkerError? {
+        var call = ModelCall(error.attempts, bill: bill, since: start)
+        call.status = Task.isCancelled || hasLeaseEnded ? .interrupted : .failed
+        var cause: WorkerError?
+        if limitsCall, case .overBudget = error {
+            cause = .budgetExhausted
+            call.error = WorkerError.budgetExhaustedMessage
+        } else if hasLeaseEnded {
+            cause = .modelCallClosed
+            call.error = WorkerError.modelCallClosedMessage
+        } else {
+            call.error = error.attempts.last.map { $0.errorText ?? $0.outcomeName } ?? "no provider was called"
+        }
         await book(call, response: nil)
-        return problem
+        return cause
     }
 
     /// The response waits for the commit, so that the worker's next call sees the cost.
@@ -195,7 +184,7 @@ struct TaskMeter: Sendable {
 
 extension TaskMeter? {
     /// Runs `work`, and with a meter cancels it when the lease ends.
-    func whileLeased<Value: Sendable, Failure: Error>(
+    package func whileLeased<Value: Sendable, Failure: Error>(
         _ work: @escaping @Sendable () async throws(Failure) -> Value
     ) async throws(Failure) -> Value {
         guard let meter = self else { return try await work() }

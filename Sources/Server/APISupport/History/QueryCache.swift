@@ -1,28 +1,33 @@
-import APICore
-import Cache
+package import APICore
+package import Cache
 import ClusterState
 import HTTPTypes
 import Orchestration
-import Storage
+package import Storage
 
 /// Responses that depend only on their key and on what PostgreSQL holds. Each is computed once for each version of that.
 package struct QueryCache: Sendable {
-    struct Response: Sendable {
+    package struct Response: Sendable {
         var body: [UInt8]
         /// The next page's cursor.
         var next: String?
+
+        package init(body: [UInt8], next: String? = nil) {
+            self.body = body
+            self.next = next
+        }
     }
 
     /// No UTF-8 text contains it.
     private static let separator: UInt8 = 0xFF
 
     let cache: TieredCache?
-    let history: StoredHistory?
+    package let history: StoredHistory?
     let cluster: any ClusterService
     /// The software version: another one may respond differently.
     let version: String
 
-    func answer(
+    package func answer(
         _ kind: TieredCache.Kind, key: String, _ call: Call,
         compute: @escaping @Sendable () async throws(Problem) -> Response
     ) async throws(Problem) -> Answer {

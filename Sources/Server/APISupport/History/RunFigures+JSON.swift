@@ -1,9 +1,9 @@
-import JSON
+package import JSON
 import Storage
 import Telemetry
 
 extension FigureSeries {
-    func write(to json: inout JSONWriter, statuses: [String]) {
+    package func write(to json: inout JSONWriter, statuses: [String]) {
         json.field("totals", object: { totals.write(to: &$0, statuses: statuses) })
         json.name("buckets")
         json.array(of: stretches) { json, stretch in
@@ -16,7 +16,7 @@ extension FigureSeries {
 }
 
 extension RunFigures {
-    func write(to json: inout JSONWriter, statuses: [String]) {
+    package func write(to json: inout JSONWriter, statuses: [String]) {
         json.field("count", total)
         json.field(
             "statuses",

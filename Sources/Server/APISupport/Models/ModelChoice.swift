@@ -1,19 +1,19 @@
-import APICore
-import Providers
+package import APICore
+package import Providers
 
 /// Who may answer, by the name that a request gives as its model.
-struct ModelChoice {
+package struct ModelChoice {
     /// Nil: the configured one.
-    var strategy: RoutingStrategy?
+    package var strategy: RoutingStrategy?
     /// Nil: all.
-    var providers: [ProviderID]?
+    package var providers: [ProviderID]?
     /// The chat model of each provider whose default model is not meant.
-    var models: [ProviderID: String] = [:]
+    package var models: [ProviderID: String] = [:]
     /// Whether `providers` is an alias's chain.
-    var isOrdered = false
+    package var isOrdered = false
 
     /// Any provider, as the configured strategy orders them.
-    static let automatic = "auto"
+    package static let automatic = "auto"
 
     private init(strategy: RoutingStrategy? = nil, providers: [ProviderID]? = nil) {
         self.strategy = strategy
@@ -22,7 +22,7 @@ struct ModelChoice {
 
     /// Finds what ``names(of:models:)`` lists, and shorter: a strategy, a provider, or a model, whoever has it.
     /// - Parameter models: those of a provider that can do what is asked.
-    init(
+    package init(
         _ name: String, among configured: [ProviderConfiguration], aliases: [String: ModelAlias],
         models: (ProviderConfiguration) -> [String]
     ) throws(Problem) {
@@ -68,7 +68,7 @@ struct ModelChoice {
     }
 
     /// What a request may say, with who is behind it: `auto`, `amas/` and a strategy, a provider and one of its models.
-    static func names(
+    package static func names(
         of providers: [ProviderConfiguration], aliases: [String: ModelAlias],
         models: (ProviderConfiguration) -> [String]
     ) -> [(name: String, owner: String)] {
@@ -83,12 +83,12 @@ struct ModelChoice {
 }
 
 extension ProviderConfiguration {
-    var chatModels: [String] {
+    package var chatModels: [String] {
         var names = [self.model]
         if self.modelName != self.model { names.append(self.modelName) }
         for other in self.otherModels { names += other.chatModels }
         return names
     }
 
-    var embeddingModels: [String] { self.embeddingModel.map { [$0] } ?? [] }
+    package var embeddingModels: [String] { self.embeddingModel.map { [$0] } ?? [] }
 }

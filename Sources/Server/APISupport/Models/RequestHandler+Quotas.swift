@@ -1,8 +1,8 @@
-import APICore
+package import APICore
 import Access
 import ClusterState
 import Orchestration
-import Providers
+package import Providers
 import RaftServer
 
 extension RequestHandler {
@@ -10,7 +10,7 @@ extension RequestHandler {
 
     /// Changes a quota, and starts again if another request has changed it meanwhile.
     @discardableResult
-    func changeQuota(
+    package func changeQuota(
         of holder: Quota.Holder, _ call: Call, _ change: (inout Quota) -> Void
     ) async throws(Problem) -> Quota {
         for _ in 0..<Self.quotaAttempts {
@@ -33,7 +33,7 @@ extension RequestHandler {
     }
 
     /// Gives a key's successor the stricter of both keys' limits, and counts the old key's usage against them.
-    func passQuota(ofKey id: String, to successor: String, _ call: Call) async throws(Problem) {
+    package func passQuota(ofKey id: String, to successor: String, _ call: Call) async throws(Problem) {
         let state = cluster.state
         guard let old = state.quota(of: .key(id), tenant: call.tenant) else { return }
         try await changeQuota(of: .key(successor), call) { quota in

@@ -1,15 +1,15 @@
-import APICore
+package import APICore
 import Access
 import AgentRuntime
-import ClusterState
-import JSON
+package import ClusterState
+package import JSON
 import Orchestration
 import SwiftProtobuf
 import Telemetry
 
 /// Checks a child task. A worker reads its children's results, so a child may use nothing that its parent cannot.
 package struct ChildSubmission: Sendable {
-    static let fields = [
+    package static let fields = [
         "title", "description", "task_type", "target", "parameters", "priority", "deadline_seconds", "max_attempts",
         "budget_usd", "secret", "concurrency_key", "concurrency_limit",
     ]
@@ -19,7 +19,7 @@ package struct ChildSubmission: Sendable {
     let accounts: AccessControl
 
     /// - Returns: the task, and the request in the name of the parent's user, for the audit record.
-    func prepare(_ task: JSONNode, of call: Call, under job: JobView) async throws(Problem) -> (
+    package func prepare(_ task: JSONNode, of call: Call, under job: JobView) async throws(Problem) -> (
         task: SubmitTask, call: Call
     ) {
         let parent = job.task.spec
@@ -32,11 +32,11 @@ package struct ChildSubmission: Sendable {
         var body = Array(call.body[task.range])
         // Other agents may take the same task type.
         if let sibling { body.insert(contentsOf: #","agents":["\#(sibling)"]"#.utf8, at: body.count - 1) }
-        var request = Call(posting: body, to: BatchRoute.single.path, as: user)
-        request.bind(to: BatchRoute.single)
+        var request = Call(posting: body, to: TaskSubmission.route.path, as: user)
+        request.bind(to: TaskSubmission.route)
         var child: SubmitTask
         do throws(Problem) {
-            _ = try await authorizer.guarded(BatchRoute.single).handler(request)
+            _ = try await authorizer.guarded(TaskSubmission.route).handler(request)
             child = try await submission.submission(request).command
         } catch {
             // A worker stops when it gets 403, which means that its own key is refused.

@@ -1,9 +1,9 @@
-import JSON
+package import JSON
 import Learning
-import Orchestration
+package import Orchestration
 
 extension Prediction {
-    func write(to json: inout JSONWriter) {
+    package func write(to json: inout JSONWriter) {
         json.field("success_probability", share: min(success, 0.999))
         json.field("duration_seconds", object: seconds.write)
         json.field("cost_usd", object: costUSD.write)
@@ -24,7 +24,7 @@ extension Prediction {
 
     /// What `TaskSpec.prediction` holds.
     /// - Parameter selection: nil where the client chose the agents.
-    func document(with selection: Selection?) -> [UInt8] {
+    package func document(with selection: Selection?) -> [UInt8] {
         JSONWriter.document(capacity: 768) { json in
             json.object { json in
                 if let selection {
@@ -48,12 +48,12 @@ extension Quantiles {
 
 extension JSONWriter {
     /// To thousandths.
-    mutating func field(_ name: StaticString, share value: Double?) {
+    package mutating func field(_ name: StaticString, share value: Double?) {
         field(name, decimal: value.map { UInt64((min(max($0, 0), 1) * 1e3).rounded()) }, digits: 3)
     }
 
     /// To three significant digits, and at most to millionths.
-    mutating func field(_ name: StaticString, amount value: Double?) {
+    package mutating func field(_ name: StaticString, amount value: Double?) {
         let millionths = value.map { value in
             var (digits, scale) = (UInt64((min(max(value, 0), 1e12) * 1e6).rounded()), UInt64(1))
             while digits / scale >= 1_000 { scale *= 10 }

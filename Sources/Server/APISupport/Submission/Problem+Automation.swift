@@ -1,9 +1,9 @@
-import APICore
-import Automation
+package import APICore
+package import Automation
 import Integrations
 
 extension Problem {
-    init(_ error: AutomationError) {
+    package init(_ error: AutomationError) {
         switch error {
         case .invalid(let faults): self.init(.invalid, fields: faults.map { FieldProblem($0.field, $0.message) })
         case .notFound: self.init(.notFound, error.description)
@@ -19,7 +19,7 @@ extension Problem {
 }
 
 extension AutomationError {
-    init(_ problem: Problem) {
+    package init(_ problem: Problem) {
         let reason = problem.detail ?? problem.code.title
         self =
             if problem.code.status >= 500 { .unavailable(reason) } else if !problem.fields.isEmpty {

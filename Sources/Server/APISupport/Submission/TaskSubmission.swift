@@ -2,7 +2,7 @@ package import APICore
 import Access
 import AgentRuntime
 import Automation
-import ClusterState
+package import ClusterState
 import Egress
 import HTTPTypes
 import JSON
@@ -16,7 +16,7 @@ import TextEncoding
 /// Checks new tasks and proposes them, for the routes and for rules and schedules.
 package final class TaskSubmission: RequestHandler {
     package let context: APIContext
-    let tasks: TaskReader
+    package let tasks: TaskReader
     let files: FileStore?
     let automation: Automation
     let allowsSecretFiles: Bool
@@ -43,7 +43,7 @@ package final class TaskSubmission: RequestHandler {
     }
 
     /// `POST /api/v1/tasks`: answered after a quorum has the task on disk and this node has applied it.
-    func submitTask(_ call: Call) async throws(Problem) -> Answer {
+    package func submitTask(_ call: Call) async throws(Problem) -> Answer {
         let wait = try call.wait(limits: limits)
         let accepted = try await submit(call, under: try idempotency(call))
         var isWaitApplied = false
@@ -57,7 +57,7 @@ package final class TaskSubmission: RequestHandler {
         return answer
     }
 
-    func submit(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem) -> TaskCommands.Accepted {
+    package func submit(_ call: Call, under idempotency: IdempotencyKey?) async throws(Problem) -> TaskCommands.Accepted {
         let submissions = commands.submissions
         // A repeated request takes no room, and gets its first outcome under any load.
         let isGated = idempotency.map { !cluster.state.knows($0, tenant: call.tenant) } ?? true
@@ -112,7 +112,7 @@ package final class TaskSubmission: RequestHandler {
     }
 
     /// `POST /api/v1/predict/task`
-    func predictTask(_ call: Call) async throws(Problem) -> Answer {
+    package func predictTask(_ call: Call) async throws(Problem) -> Answer {
         let draft = try await draft(call, seed: nil)
         // A body that a submission would refuse gets no prediction either.
         _ = try team(draft.team, call)

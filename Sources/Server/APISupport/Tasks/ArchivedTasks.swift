@@ -1,17 +1,17 @@
-import Cache
-import ClusterState
-import Storage
+package import Cache
+package import ClusterState
+package import Storage
 import Telemetry
 
 /// Tasks that have left the replicated state, read through the cache (`docs/cache.md`).
-struct ArchivedTasks: Sendable {
+package struct ArchivedTasks: Sendable {
     /// What a read needs of a task.
-    struct Entry {
+    package struct Entry {
         var completedWall: UInt64
         var ownership: Ownership
-        var entityTag: String
+        package var entityTag: String
         /// The response body.
-        var json: [UInt8]
+        package var json: [UInt8]
     }
 
     let cache: TieredCache
@@ -20,7 +20,8 @@ struct ArchivedTasks: Sendable {
     let version: String
 
     /// Nil unless the task is archived as of `state`. The caller then reads it without the cache.
-    func entry(_ key: TaskKey, in state: ClusterState) async throws(StorageError) -> (Entry, TieredCache.Level)? {
+    package func entry(_ key: TaskKey, in state: ClusterState) async throws(StorageError) -> (Entry, TieredCache.Level)?
+    {
         guard let name = name(of: key, in: state), let cluster = ClusterIdentity(state) else { return nil }
         let revision = state.revision
         let found = try await cache.value(.task, key: name) {
@@ -38,7 +39,7 @@ struct ArchivedTasks: Sendable {
 
     /// Frees the entry of a deleted task. No read would find it anyway.
     /// - Parameter state: from before the deletion.
-    func remove(_ key: TaskKey, in state: ClusterState) {
+    package func remove(_ key: TaskKey, in state: ClusterState) {
         if let name = name(of: key, in: state) { cache.remove(.task, key: name) }
     }
 
@@ -79,5 +80,5 @@ extension ArchivedTasks.Entry {
 
 extension TieredCache.Level {
     /// The value of `X-Amas-Cache`.
-    var headerValue: String { self == .source ? "miss" : rawValue }
+    package var headerValue: String { self == .source ? "miss" : rawValue }
 }

@@ -5,7 +5,7 @@ import JSON
 
 extension JSONWriter {
     /// The parameters of a task or a step as their client wrote them, but for `secret`: others read tasks too.
-    mutating func parameters(_ bytes: [UInt8]) {
+    package mutating func parameters(_ bytes: [UInt8]) {
         // A name can be spelled with escapes.
         guard ByteSearch.contains("secret", in: bytes) || ByteSearch.contains(#"\u00"#, in: bytes) else {
             return raw(bytes)

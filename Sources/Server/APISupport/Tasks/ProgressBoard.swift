@@ -1,14 +1,14 @@
-import ClusterState
+package import ClusterState
 import JSON
 import Synchronization
 
 /// The last progress tick of each running task, from whatever node runs it. Bounded: the oldest goes first.
-final class ProgressBoard: Sendable {
+package final class ProgressBoard: Sendable {
     /// What an executor says while it works. Lost without harm.
-    struct Tick: Sendable {
+    package struct Tick: Sendable {
         /// 0 to 100.
-        var percent: Int
-        var step: String?
+        package var percent: Int
+        package var step: String?
         /// Nil from nodes of an older release.
         var attempt: UInt32?
     }
@@ -27,11 +27,11 @@ final class ProgressBoard: Sendable {
     }
 
     /// What was last said of this attempt: the last word on the one before says nothing of it.
-    func latest(_ key: TaskKey, attempt: UInt32) -> Tick? {
+    package func latest(_ key: TaskKey, attempt: UInt32) -> Tick? {
         state.withLock { $0.ticks[key] }.flatMap { $0.attempt ?? attempt == attempt ? $0 : nil }
     }
 
-    func put(_ tick: Tick, _ key: TaskKey) {
+    package func put(_ tick: Tick, _ key: TaskKey) {
         state.withLock { state in
             if state.ticks.updateValue(tick, forKey: key) == nil { state.order.append(key) }
             guard state.order.count > limit else { return }
@@ -45,12 +45,12 @@ final class ProgressBoard: Sendable {
 
 /// A tick as it travels: `{"task_id","tenant","percent","step","attempt",…}`; the rest is for clients and passed on as
 /// it is.
-struct ProgressMessage: Sendable {
-    var key: TaskKey
-    var tick: ProgressBoard.Tick
-    var json: [UInt8]
+package struct ProgressMessage: Sendable {
+    package var key: TaskKey
+    package var tick: ProgressBoard.Tick
+    package var json: [UInt8]
 
-    init?(_ bytes: [UInt8]) {
+    package init?(_ bytes: [UInt8]) {
         guard let node = try? JSONReader.read(bytes), let id = node["task_id"]?.stringValue,
             let key = TaskKey(tenant: node["tenant"]?.stringValue ?? "default", id: id)
         else { return nil }

@@ -1,9 +1,9 @@
-import ClusterState
-import Storage
+package import ClusterState
+package import Storage
 
 /// A command about tasks that may have left the live state.
-struct Provable {
-    enum Kind {
+package struct Provable {
+    package enum Kind {
         case submit(SubmitTask)
         case execute(ExecuteTask)
     }
@@ -12,11 +12,11 @@ struct Provable {
     /// What PostgreSQL was last asked about.
     private var soughtIDs: [String] = []
 
-    init(_ kind: Kind) {
+    package init(_ kind: Kind) {
         self.kind = kind
     }
 
-    var body: Command.OneOf_Body {
+    package var body: Command.OneOf_Body {
         switch kind {
         case .submit(let command): .submitTask(command)
         case .execute(let command): .executeTask(command)
@@ -67,7 +67,7 @@ struct Provable {
     }
 
     /// Takes what PostgreSQL answered about `ids`.
-    mutating func take(_ found: [StoredEvidence], about ids: [String]) {
+    package mutating func take(_ found: [StoredEvidence], about ids: [String]) {
         soughtIDs = ids
         let evidence = found.map(\.evidence)
         switch kind {

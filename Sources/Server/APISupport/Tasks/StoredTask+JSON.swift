@@ -1,14 +1,14 @@
 import ClusterState
-import JSON
+package import JSON
 import Storage
 import Telemetry
 
 extension StoredTask {
     /// The entity tag of this version.
-    var entityTag: String { "\"\(revision)\"" }
+    package var entityTag: String { "\"\(revision)\"" }
 
     /// - Parameter isMinimal: omits `output` and the entry of `agent_results` that equals `result`.
-    func encoded(isMinimal: Bool = false) -> [UInt8] {
+    package func encoded(isMinimal: Bool = false) -> [UInt8] {
         var capacity: Int = 1_280 + title.utf8.count + description.utf8.count
         capacity += parameters?.count ?? 0
         capacity += execution.selection?.count ?? 0
@@ -18,7 +18,7 @@ extension StoredTask {
     }
 
     /// The minimal form of a task that was encoded in full.
-    static func minimal(of full: [UInt8]) -> [UInt8] {
+    package static func minimal(of full: [UInt8]) -> [UInt8] {
         guard let steps = RawJSON.member("agent_results", of: full), let result = RawJSON.member("result", of: full),
             let output = RawJSON.member("output", of: full)
         else { return full }
@@ -32,11 +32,11 @@ extension StoredTask {
     }
 
     /// Our own results are not a client's: only the depth is worth a limit. Old ones may hold U+0000.
-    static let ownLimits = JSONLimits(depth: 64, stringBytes: .max, values: .max, takesNUL: true)
+    package static let ownLimits = JSONLimits(depth: 64, stringBytes: .max, values: .max, takesNUL: true)
 
     /// In the order in which the contract lists the fields.
     /// - Parameter more: writes further fields.
-    func write(to json: inout JSONWriter, isMinimal: Bool = false, more: (inout JSONWriter) -> Void = { _ in }) {
+    package func write(to json: inout JSONWriter, isMinimal: Bool = false, more: (inout JSONWriter) -> Void = { _ in }) {
         json.object { json in
             json.field("task_id", key.id)
             json.field("title", title)
@@ -95,17 +95,17 @@ extension StoredTask.Execution {
         writeChildren(to: &json)
     }
 
-    func writeChildren(to json: inout JSONWriter) {
+    package func writeChildren(to json: inout JSONWriter) {
         json.field("children", children)
         json.field("children_cost_usd", decimal: descendantCostMicroUSD, digits: 6)
     }
 
     /// A member of `Prediction.document`, as JSON.
-    func selected(_ name: String) -> ArraySlice<UInt8>? { selection.flatMap { RawJSON.member(name, of: $0) } }
+    package func selected(_ name: String) -> ArraySlice<UInt8>? { selection.flatMap { RawJSON.member(name, of: $0) } }
 }
 
 extension StoredTask.Failure {
-    func write(to json: inout JSONWriter) {
+    package func write(to json: inout JSONWriter) {
         json.object { json in
             json.field("reason", reason)
             json.field("message", message)
@@ -116,7 +116,7 @@ extension StoredTask.Failure {
 
 extension JSONWriter {
     /// What models have read, written and cost.
-    mutating func usage(inputTokens: UInt64, outputTokens: UInt64, costMicroUSD: UInt64) {
+    package mutating func usage(inputTokens: UInt64, outputTokens: UInt64, costMicroUSD: UInt64) {
         field(
             "tokens",
             object: { json in

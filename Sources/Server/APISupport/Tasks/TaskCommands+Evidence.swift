@@ -1,4 +1,4 @@
-import APICore
+package import APICore
 import Access
 import ClusterState
 import Logging
@@ -8,7 +8,7 @@ import Storage
 // What the log does not know of a task any more is read from PostgreSQL and travels with the command (`design/state.md` 21).
 extension TaskCommands {
     /// Proposes a command, and again with evidence as long as it is refused for the want of it.
-    func propose(_ command: Provable, _ call: Call) async throws(Problem) -> Accepted {
+    package func propose(_ command: Provable, _ call: Call) async throws(Problem) -> Accepted {
         var command = command
         for read in 0...limits.evidenceReads {
             try await checkActions(of: command, call)

@@ -1,18 +1,18 @@
-import APICore
+package import APICore
 import Access
-import ClusterState
+package import ClusterState
 import HTTPTypes
 import Orchestration
 import RaftServer
 import Telemetry
 
 /// Proposes the commands that create and control tasks.
-struct TaskCommands: RequestHandler {
-    let context: APIContext
-    let tasks: TaskReader
+package struct TaskCommands: RequestHandler {
+    package let context: APIContext
+    package let tasks: TaskReader
     let submissions: SubmissionGate
 
-    func execute(_ call: Call, onlyDeadLetter: Bool) async throws(Problem) -> Answer {
+    package func execute(_ call: Call, onlyDeadLetter: Bool) async throws(Problem) -> Answer {
         let key = try key(call)
         if !call.body.isEmpty { _ = try object(call.body, fields: []) }
         var command = ExecuteTask()
@@ -34,7 +34,7 @@ struct TaskCommands: RequestHandler {
         return problem
     }
 
-    func triggered(_ accepted: Accepted) async throws(Problem) -> Answer {
+    package func triggered(_ accepted: Accepted) async throws(Problem) -> Answer {
         let state = cluster.state
         var answer = tasks.answer(try await tasks.document(accepted.key, state, isStrong: true), state, status: 202)
         answer.headers[.location] = "/api/v1/tasks/\(accepted.key.id)"
@@ -44,7 +44,7 @@ struct TaskCommands: RequestHandler {
 
     /// If the outcome is unknown because this node was paused or declared dead, a command with an idempotency key is
     /// proposed once more. The second outcome is then that of the first proposal.
-    func propose(_ body: Command.OneOf_Body, _ call: Call) async throws(Problem) -> Decision {
+    package func propose(_ body: Command.OneOf_Body, _ call: Call) async throws(Problem) -> Decision {
         var outcome = await attempt(body, call)
         // A failure of the second proposal does not reveal the outcome of the first.
         if outcome.isUnknown, try idempotency(call) != nil, case .outcome(let second) = await attempt(body, call) {
@@ -94,15 +94,21 @@ struct TaskCommands: RequestHandler {
         }
     }
 
-    enum Decision {
+    package enum Decision {
         case accepted(Accepted)
         case rejected(Rejection)
     }
 
     /// What a write did: the task, and the revision that the first request gave it.
-    struct Accepted {
-        var key: TaskKey
+    package struct Accepted {
+        package var key: TaskKey
         var revision: Revision
-        var isReplayed: Bool
+        package var isReplayed: Bool
+
+        package init(key: TaskKey, revision: Revision, isReplayed: Bool) {
+            self.key = key
+            self.revision = revision
+            self.isReplayed = isReplayed
+        }
     }
 }

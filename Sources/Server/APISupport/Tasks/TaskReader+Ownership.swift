@@ -1,12 +1,12 @@
-import APICore
+package import APICore
 import Access
-import ClusterState
+package import ClusterState
 import Orchestration
 import Storage
 
 extension TaskReader {
     /// As the log has it, or PostgreSQL: it never changes, so that any copy will do.
-    func ownership(of key: TaskKey) async throws(Problem) -> Ownership {
+    package func ownership(of key: TaskKey) async throws(Problem) -> Ownership {
         if let ownership = cluster.state.ownership(of: key) { return ownership }
         if let (task, _) = try? await archive?.entry(key, in: cluster.state) { return task.ownership }
         // This node may be behind.

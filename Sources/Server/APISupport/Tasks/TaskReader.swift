@@ -2,8 +2,8 @@ package import APICore
 import Access
 import AgentRuntime
 import Automation
-import Cache
-import ClusterState
+package import Cache
+package import ClusterState
 import Egress
 import HTTPTypes
 import Logging
@@ -12,17 +12,17 @@ import Orchestration
 import Providers
 import Raft
 import RaftServer
-import Storage
+package import Storage
 import Telemetry
 
 /// Finds a task in the live state, the cache or PostgreSQL.
 package struct TaskReader: RequestHandler {
     package let context: APIContext
     /// Nil: the node has no PostgreSQL.
-    let store: (any TaskStore)?
-    let cache: TieredCache?
+    package let store: (any TaskStore)?
+    package let cache: TieredCache?
 
-    var archive: ArchivedTasks? {
+    package var archive: ArchivedTasks? {
         guard let cache, let store else { return nil }
         return ArchivedTasks(cache: cache, store: store, version: version)
     }
@@ -33,7 +33,7 @@ package struct TaskReader: RequestHandler {
     /// quorum for it.
     ///
     /// - Parameter waits: the answer is given when the task ends.
-    func state(
+    package func state(
         for call: Call, about key: TaskKey, waits: Bool = false
     ) async throws(Problem) -> (state: ClusterState, isStrong: Bool) {
         let state = try await state(for: call)
@@ -48,7 +48,7 @@ package struct TaskReader: RequestHandler {
 
     /// A document, from the live state or from PostgreSQL. Says "there is none" only when both have been asked, the
     /// live state by a strong read.
-    func document(_ key: TaskKey, _ seen: ClusterState, isStrong: Bool) async throws(Problem) -> StoredTask {
+    package func document(_ key: TaskKey, _ seen: ClusterState, isStrong: Bool) async throws(Problem) -> StoredTask {
         if let document = try await live(key, seen) { return document }
         let first = await stored(key)
         if case .success(let document?) = first { return document }
@@ -70,7 +70,7 @@ package struct TaskReader: RequestHandler {
     }
 
     /// What PostgreSQL has. Without one nothing ever leaves the live state, so there is nothing else to find.
-    func stored(_ key: TaskKey) async -> Result<StoredTask?, Problem> {
+    package func stored(_ key: TaskKey) async -> Result<StoredTask?, Problem> {
         guard let store, let identity = ClusterIdentity(cluster.state), !cluster.state.isDeleted(key) else {
             return .success(nil)
         }
@@ -84,7 +84,7 @@ package struct TaskReader: RequestHandler {
     }
 
     /// Nil for a task that is not in the state, or has left it since.
-    func live(_ key: TaskKey, _ state: ClusterState) async throws(Problem) -> StoredTask? {
+    package func live(_ key: TaskKey, _ state: ClusterState) async throws(Problem) -> StoredTask? {
         guard let view = state.task(key) else { return nil }
         let read = await state.reading { state in
             Result { () throws(PayloadError) in try StoredTask(view, in: state) }
@@ -98,14 +98,14 @@ package struct TaskReader: RequestHandler {
         }
     }
 
-    func answer(_ document: StoredTask, _ state: ClusterState, status: Int = 200, isMinimal: Bool = false) -> Answer {
+    package func answer(_ document: StoredTask, _ state: ClusterState, status: Int = 200, isMinimal: Bool = false) -> Answer {
         answer(
             json: document.encoded(isMinimal: isMinimal), tag: document.entityTag, state, status: status,
             isMinimal: isMinimal)
     }
 
     /// - Parameter tag: the entity tag of the full form. The minimal form gets its own, so that no cache confuses them.
-    func answer(json: [UInt8], tag: String, _ state: ClusterState, status: Int = 200, isMinimal: Bool) -> Answer {
+    package func answer(json: [UInt8], tag: String, _ state: ClusterState, status: Int = 200, isMinimal: Bool) -> Answer {
         var answer = Answer.json(json, status: status)
         answer.headers[.eTag] = isMinimal ? "\(tag.dropLast())-minimal\"" : tag
         if isMinimal {
@@ -118,7 +118,7 @@ package struct TaskReader: RequestHandler {
 
     /// Waits for the end of a task as `Prefer: wait` asks. Returns whether the preference was followed. Callers keep no
     /// state meanwhile: it would keep what the cluster's has let go of since.
-    func waitUntilTerminal(_ key: TaskKey, seconds: UInt64) async -> Bool {
+    package func waitUntilTerminal(_ key: TaskKey, seconds: UInt64) async -> Bool {
         await context.waits.run(limit: limits.waiters) { [cluster] in
             _ = await cluster.waitForTask(key, milliseconds: seconds * 1000) { $0?.status.isTerminal ?? true }
         } != nil

@@ -1,25 +1,25 @@
-import ClusterState
+package import ClusterState
 import JSON
 import Telemetry
-import Workers
+package import Workers
 
 /// Why a task, or one of its steps, is not running.
-struct WaitingReason: Equatable {
-    enum Kind: String, CaseIterable {
+package struct WaitingReason: Equatable {
+    package enum Kind: String, CaseIterable {
         case approval, held, dependencies, retry, limit, capacity, worker, delay, message, children
     }
 
     private static let noRoomForResults = "Waiting for room for its results (cluster setting admission_limit_bytes)."
 
     let kind: Kind
-    let message: String
+    package let message: String
     /// The dependencies that have not completed.
     private(set) var taskIDs: [String] = []
     /// When the next attempt may start, or a timeout ends the wait.
     private(set) var until: WallTime?
 
     /// Nil for a task that waits for nothing.
-    init?(_ task: TaskView, in state: ClusterState, now: ClusterMoment, workers: WorkerPresence) {
+    package init?(_ task: TaskView, in state: ClusterState, now: ClusterMoment, workers: WorkerPresence) {
         let record = task.record
         guard !task.status.isTerminal, task.status != .cancelling else { return nil }
         let awaited = record.approvals.filter { $0.code == .awaited }
@@ -109,7 +109,7 @@ struct WaitingReason: Equatable {
 }
 
 extension JSONWriter {
-    mutating func waiting(_ reason: WaitingReason?) {
+    package mutating func waiting(_ reason: WaitingReason?) {
         name("waiting")
         guard let reason else { return null() }
         object { json in

@@ -1,14 +1,20 @@
-import APICore
-import Access
+package import APICore
+import APISupport
+package import Access
 import HTTPTypes
 
 /// Logins, API keys, users and roles.
-struct AccountRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct AccountRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let accounts: AccessControl
 
-    var routes: [Route] { logins + users }
-    var schemas: [NamedSchema] { Schemas.accounts }
+    package init(_ context: APIContext, accounts: AccessControl) {
+        self.context = context
+        self.accounts = accounts
+    }
+
+    package var routes: [Route] { logins + users }
+    package var schemas: [NamedSchema] { Schemas.accounts }
 
     /// How people and programs show who they are.
     var logins: [Route] {
@@ -45,7 +51,7 @@ struct AccountRoutes: RouteGroup, RequestHandler {
                 body: .json(schema: "PasswordChange", isOptional: false),
                 responses: [.init(204, "Password changed.")], handler: changeAccount),
             Route(
-                method: .post, path: "\(path)/ws-ticket", access: .needsOne(of: EventChannel.permissions),
+                method: .post, path: "\(path)/ws-ticket", access: .needsOne(of: Permission.forEvents),
                 traits: .confidential, operation: "create_ticket",
                 summary: "Create a single-use WebSocket ticket (?ticket=…), valid for 30 seconds on any node.",
                 body: .json(schema: "Nothing", isOptional: true),

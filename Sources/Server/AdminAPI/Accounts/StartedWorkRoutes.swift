@@ -1,24 +1,36 @@
-import APICore
-import Access
-import Automation
+package import APICore
+import APISupport
+package import Access
+package import Automation
 import ClusterState
 import HTTPTypes
 import JSON
 import Orchestration
 import RaftServer
-import Storage
+package import Storage
 
 /// Shows what a revocation affects, and lets an administrator decide about what it has stopped.
-struct StartedWorkRoutes: RouteGroup, RequestHandler {
+package struct StartedWorkRoutes: RouteGroup, RequestHandler {
     private static let keyBytes = 1...Limits.version1.credentialIDBytes
 
-    let context: APIContext
+    package let context: APIContext
     let accounts: AccessControl
     let automation: Automation
     let intake: any TaskIntake
     let files: FileStore?
 
-    var routes: [Route] {
+    package init(
+        _ context: APIContext, accounts: AccessControl, automation: Automation, intake: any TaskIntake,
+        files: FileStore?
+    ) {
+        self.context = context
+        self.accounts = accounts
+        self.automation = automation
+        self.intake = intake
+        self.files = files
+    }
+
+    package var routes: [Route] {
         let user = "/api/v1/users/{name}"
         let work = [Route.Response(200, "The work.", schema: "StartedWork")]
         let decided = [Route.Response(200, "How much was changed.", schema: "DecidedWork")]
@@ -59,7 +71,7 @@ struct StartedWorkRoutes: RouteGroup, RequestHandler {
         ]
     }
 
-    var schemas: [NamedSchema] {
+    package var schemas: [NamedSchema] {
         let key = Schemas.text(Self.keyBytes)
         let reassignment = ["to": Schemas.text(1...limits.userNameBytes), "key_id": key]
         return [

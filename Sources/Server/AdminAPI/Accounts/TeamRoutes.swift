@@ -1,4 +1,4 @@
-import APICore
+package import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -6,10 +6,14 @@ import JSON
 import Orchestration
 
 /// A team exists as long as a user belongs to it.
-struct TeamRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct TeamRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
 
-    var routes: [Route] {
+    package init(_ context: APIContext) {
+        self.context = context
+    }
+
+    package var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/teams", access: .needs(.useAccount), operation: "list_teams",
@@ -19,7 +23,7 @@ struct TeamRoutes: RouteGroup, RequestHandler {
         ]
     }
 
-    var schemas: [NamedSchema] {
+    package var schemas: [NamedSchema] {
         [
             ("Team", Schemas.record(["name": Schemas.string, "members": Schemas.list(of: Schemas.string)])),
             ("TeamList", Schemas.page("teams", of: "Team")),
@@ -39,30 +43,6 @@ struct TeamRoutes: RouteGroup, RequestHandler {
                 json.field("name", name)
                 json.field("members", strings: members[name] ?? [])
             }
-        }
-    }
-}
-
-extension Schemas {
-    static let teamName = text(matching: TeamName.pattern, example: "billing")
-    static let newTeam: JSONValue = [
-        "anyOf": [teamName, ["type": "null"]],
-        "description": "Default: the caller's team, if the caller has exactly one. Null: no team.",
-    ]
-}
-
-extension RequestHandler {
-    /// The team of an object that the caller saves; empty for none.
-    /// - Parameter current: nil for a new object.
-    func team(_ field: JSONNode?, current: String? = nil, _ call: Call) throws(Problem) -> String {
-        if let field, !field.isNull, !TeamName.isValid(field.stringValue ?? "") {
-            throw .invalid("team", "must be null, or \(TeamName.expectation)")
-        }
-        do throws(TeamRefusal) {
-            return try call.caller.team(
-                requested: field.map { $0.stringValue ?? "" }, current: current, in: cluster.state)
-        } catch {
-            throw .invalid("team", error.reason)
         }
     }
 }

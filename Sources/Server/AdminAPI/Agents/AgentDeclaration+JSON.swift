@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import AgentRuntime
 import ClusterState
 import JSON

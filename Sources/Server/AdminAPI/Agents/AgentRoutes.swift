@@ -1,21 +1,32 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
-import AgentRuntime
+package import AgentRuntime
 import HTTPTypes
-import MCP
-import Providers
+package import MCP
+package import Providers
 
 /// Built-in and custom agents.
-struct AgentRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct AgentRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let catalog: AgentCatalog
     let router: ProviderRouter
     let mcp: MCPServers?
     let database: HistoryReader
 
-    var schemas: [NamedSchema] { Schemas.agents }
+    package init(
+        _ context: APIContext, catalog: AgentCatalog, router: ProviderRouter, mcp: MCPServers?, database: HistoryReader
+    ) {
+        self.context = context
+        self.catalog = catalog
+        self.router = router
+        self.mcp = mcp
+        self.database = database
+    }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.agents }
+
+    package var routes: [Route] {
         let (list, one) = ("/api/v1/agents", "/api/v1/agents/{agent_id}")
         let agent = { (status: Int, text: String) in Route.Response(status, text, schema: "Agent") }
         let conflict = Route.Response(409, "The agent is built in, or was modified concurrently.", schema: "Problem")

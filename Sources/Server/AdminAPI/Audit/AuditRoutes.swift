@@ -1,4 +1,4 @@
-import APICore
+package import APICore
 import Access
 import ClusterState
 import HTTPTypes
@@ -6,21 +6,21 @@ import JSON
 import Telemetry
 
 /// Lists and verifies the audit chain.
-struct AuditRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct AuditRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let auditStore: (any AuditStore)?
     let brokenChains: Counter
 
-    init(_ context: APIContext, auditStore: (any AuditStore)?) {
+    package init(_ context: APIContext, auditStore: (any AuditStore)?) {
         self.context = context
         self.auditStore = auditStore
         brokenChains = context.registry.counter(
             "amas_audit_verify_failures_total", help: "Audit verifications that found the chain broken.")
     }
 
-    var schemas: [NamedSchema] { Schemas.audit }
+    package var schemas: [NamedSchema] { Schemas.audit }
 
-    var routes: [Route] {
+    package var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/audit", access: .needs(.readAudit), operation: "list_audit",

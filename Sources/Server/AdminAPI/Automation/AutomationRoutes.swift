@@ -1,4 +1,5 @@
 package import APICore
+import APISupport
 import Access
 package import Automation
 import ClusterState

@@ -1,16 +1,21 @@
-import APICore
+package import APICore
 import Access
-import AgentRuntime
+package import AgentRuntime
 import HTTPTypes
 
 /// The cluster's status, settings and members.
-struct ClusterRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct ClusterRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let catalog: AgentCatalog
 
-    var routes: [Route] { statusAndSettings + members }
-    var schemas: [NamedSchema] { Schemas.clusterAdministration }
-    var parameters: [ParameterDescription] { [.init("member_id", nil, Schemas.positive)] }
+    package init(_ context: APIContext, catalog: AgentCatalog) {
+        self.context = context
+        self.catalog = catalog
+    }
+
+    package var routes: [Route] { statusAndSettings + members }
+    package var schemas: [NamedSchema] { Schemas.clusterAdministration }
+    package var parameters: [ParameterDescription] { [.init("member_id", nil, Schemas.positive)] }
 
     private var statusAndSettings: [Route] {
         [

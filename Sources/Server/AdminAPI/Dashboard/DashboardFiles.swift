@@ -1,4 +1,4 @@
-import APICore
+package import APICore
 import FoundationEssentials
 import HTTPTypes
 import JSON
@@ -20,7 +20,7 @@ public struct EmbeddedFile: Sendable {
 }
 
 /// Serves the dashboard under `/ui/`. The page itself gets all its data from the public API.
-struct DashboardFiles: RouteGroup {
+package struct DashboardFiles: RouteGroup {
     static let path = "/ui/"
 
     /// No inline script or style, no other origin, and no way to turn a string into markup.
@@ -36,11 +36,11 @@ struct DashboardFiles: RouteGroup {
     private let files: [String: [UInt8]]
 
     /// - Parameter files: `index.html` and `assets/…`; `NAME.gz` is the compressed form of `NAME`.
-    init(files: [String: [UInt8]]) {
-        self.files = files
+    package init(_ files: [EmbeddedFile]) {
+        self.files = Dictionary(uniqueKeysWithValues: files.map { ($0.path, $0.bytes) })
     }
 
-    var routes: [Route] {
+    package var routes: [Route] {
         [
             Route(
                 method: .get, path: "/ui", access: .open, operation: "redirect_dashboard",

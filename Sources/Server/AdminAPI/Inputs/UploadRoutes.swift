@@ -1,4 +1,5 @@
 package import APICore
+import APISupport
 import Access
 import Automation
 import ClusterState
@@ -131,18 +132,6 @@ package struct UploadRoutes: RouteGroup, RequestHandler {
         var act = call.act("upload/\(file.id)")
         act.resultCode = .done
         trail.note(act, tenant: call.tenant)
-    }
-}
-
-extension FileStore {
-    /// Nil also for another user's upload.
-    func upload(_ id: String, of caller: Principal) async throws(Problem) -> StoredFile? {
-        guard id.isFileName else { return nil }
-        do throws(FileStoreError) {
-            return try await file(id, .upload, tenant: caller.tenant).flatMap { $0.owner == caller.name ? $0 : nil }
-        } catch {
-            throw Problem(error)
-        }
     }
 }
 

@@ -1,4 +1,5 @@
 package import APICore
+import APISupport
 import Access
 import ClusterState
 import Egress
@@ -262,8 +263,6 @@ package struct MCPServerRoutes: RouteGroup, RequestHandler {
 }
 
 extension MCPServer {
-    func isUsable(by caller: Principal) -> Bool { ownership.map(caller.reaches) ?? true }
-
     fileprivate func write(to json: inout JSONWriter) {
         json.field("name", name)
         json.field("transport", url.isEmpty ? "stdio" : "http")

@@ -1,12 +1,12 @@
-import APICore
-import Access
+package import APICore
+package import Access
 import ClusterState
 import HTTPTypes
 import JSON
 import Orchestration
 
 /// Logins of browsers. The page holds a short-lived access token in memory; the refresh token stays in a cookie.
-struct BrowserSessions: RouteGroup {
+package struct BrowserSessions: RouteGroup {
     let cluster: any ClusterService
     let accounts: AccessControl
     let trail: AuditTrail
@@ -15,9 +15,18 @@ struct BrowserSessions: RouteGroup {
     /// Whether the node itself terminates TLS.
     let hasTLS: Bool
 
-    var schemas: [NamedSchema] { Schemas.sessions }
+    package init(_ context: APIContext, accounts: AccessControl) {
+        self.accounts = accounts
+        cluster = context.cluster
+        trail = context.trail
+        origins = context.origins
+        limits = context.configuration.limits
+        hasTLS = context.configuration.tls != nil
+    }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.sessions }
+
+    package var routes: [Route] {
         let path = SessionCookie.path
         let session = Route.Response(200, "An access token. The cookie holds the refresh token.", schema: "Session")
         let refused = Route.Response(401, "Authentication failed.", schema: "Problem")

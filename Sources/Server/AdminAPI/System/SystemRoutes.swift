@@ -1,15 +1,21 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
 import HTTPTypes
 
 /// The probes, health, metrics and traces of a node, and the backup of the cluster.
-struct SystemRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct SystemRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     /// The health of the components besides the cluster. Must not block.
     let components: @Sendable () -> [ComponentHealth]
 
-    var routes: [Route] { probes + system + traces + backup }
-    var schemas: [NamedSchema] { Schemas.system }
+    package init(_ context: APIContext, components: @escaping @Sendable () -> [ComponentHealth]) {
+        self.context = context
+        self.components = components
+    }
+
+    package var routes: [Route] { probes + system + traces + backup }
+    package var schemas: [NamedSchema] { Schemas.system }
 
     private var probes: [Route] {
         let notReady = Route.Response(503, "The check failed.", schema: "Problem")

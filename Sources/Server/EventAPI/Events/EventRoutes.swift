@@ -1,16 +1,17 @@
-import APICore
-import Access
+package import APICore
+package import APISupport
+package import Access
 import HTTPTypes
 import JSON
-import NIOCore
+package import NIOCore
 import NIOPosix
 import Orchestration
-import Storage
+package import Storage
 import Synchronization
 
 /// A task's events as a list or a stream, and all events over WebSockets.
-final class EventRoutes: StreamingRouteGroup, RequestHandler {
-    let context: APIContext
+package final class EventRoutes: StreamingRouteGroup, RequestHandler {
+    package let context: APIContext
     let tasks: TaskReader
     /// Nil: the node has no PostgreSQL.
     let history: StoredHistory?
@@ -22,7 +23,7 @@ final class EventRoutes: StreamingRouteGroup, RequestHandler {
     private let accessChecks = Mutex<RepeatedTask?>(nil)
     private let streamObserver = Mutex<ObserverToken?>(nil)
 
-    init(
+    package init(
         _ context: APIContext, tasks: TaskReader, history: StoredHistory?, accounts: AccessControl,
         progress: ProgressBoard
     ) {
@@ -42,11 +43,11 @@ final class EventRoutes: StreamingRouteGroup, RequestHandler {
             group: context.eventLoops, logger: context.logger)
     }
 
-    func upgradeHandler() -> any RemovableChannelHandler {
+    package func upgradeHandler() -> any RemovableChannelHandler {
         WebSocketUpgrade(gate: sockets, hub: hub, proxies: context.configuration.proxies, limits: limits)
     }
 
-    func start() {
+    package func start() {
         hub.start()
         let observer = cluster.observe { [signals = streams.signals] in signals.notify($0) }
         streamObserver.withLock { $0 = observer }
@@ -59,29 +60,29 @@ final class EventRoutes: StreamingRouteGroup, RequestHandler {
         accessChecks.withLock { $0 = checks }
     }
 
-    func drain() async {
+    package func drain() async {
         streamWaits.close()
         streams.signals.close()
         await hub.drain()
     }
 
-    func stop(freesThreads: Bool) {
+    package func stop(freesThreads: Bool) {
         hub.stop(freesThread: freesThreads)
         streams.signals.close()
         if let observer = streamObserver.withLock({ $0.take() }) { cluster.remove(observer) }
         accessChecks.withLock { $0?.cancel() }
     }
 
-    var routes: [Route] { [taskEvents, taskStream] + socketRoutes }
-    var schemas: [NamedSchema] { Schemas.events + Schemas.streamPages }
-    var parameters: [ParameterDescription] {
+    package var routes: [Route] { [taskEvents, taskStream] + socketRoutes }
+    package var schemas: [NamedSchema] { Schemas.events + Schemas.streamPages }
+    package var parameters: [ParameterDescription] {
         [.init("Last-Event-ID", "Offset of the last event that the client received.", Schemas.position)]
     }
 
     private var socketRoutes: [Route] {
         SocketGate.paths.map { path in
             Route(
-                method: .get, path: path, access: .needsOne(of: EventChannel.permissions),
+                method: .get, path: path, access: .needsOne(of: Permission.forEvents),
                 operation: path == "/ws" ? "socket" : "socket_v1", auditAction: "socket.open",
                 summary: "Subscribe to events over a WebSocket, and resume by offset on any node.",
                 query: [

@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import Access
 import ClusterState
 import Orchestration
@@ -121,9 +122,4 @@ struct StreamReader: RequestHandler {
             throw Problem(error)
         }
     }
-}
-
-extension Permission {
-    /// Any of these lets a caller read what a task's agents have written.
-    static let forTaskContent: [Permission] = [.executeTasks, .cancelTasks, .approveSteps]
 }

@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import Access
 import JSON
 import Telemetry

@@ -52,9 +52,6 @@ enum EventChannel: Hashable, Sendable {
         }
     }
 
-    /// Whoever has one of them can subscribe to something.
-    static let permissions: [Permission] = [.readTasks, .readProviders, .readCluster]
-
     /// Where an event is shown. Those of a tenant are for its members only.
     static func channels(of event: EventRecord) -> [EventChannel] {
         switch event.kind {

@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import Access
 import ClusterState
 import HTTPTypes
@@ -122,9 +123,9 @@ final class SocketGate: Sendable {
         guard var principal = known, let policy else { return known }
         let path = String((head.path ?? "").prefix { $0 != "?" })
         let left = try? await policy.permissions(
-            EventChannel.permissions, leftTo: principal,
+            Permission.forEvents, leftTo: principal,
             in: .init(address: origin.address, method: head.method.rawValue, path: path))
-        principal.permissions.subtract(Set(EventChannel.permissions).subtracting(left ?? []))
+        principal.permissions.subtract(Set(Permission.forEvents).subtracting(left ?? []))
         return Self.maySubscribe(principal) ? principal : nil
     }
 
@@ -248,7 +249,7 @@ final class SocketGate: Sendable {
     }
 
     private static func maySubscribe(_ principal: Principal) -> Bool {
-        EventChannel.permissions.contains { principal.may($0) }
+        Permission.forEvents.contains { principal.may($0) }
     }
 
     private func ticket(_ head: HTTPRequest) -> String? {

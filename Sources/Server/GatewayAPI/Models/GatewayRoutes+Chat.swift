@@ -1,9 +1,11 @@
 import Access
 import APICore
+import APISupport
 import HTTPTypes
 import JSON
 import Providers
 import Telemetry
+import Workers
 
 // The cluster as one model, for clients of the OpenAI API. Only calls with a lease need a quorum.
 extension GatewayRoutes {
@@ -23,10 +25,10 @@ extension GatewayRoutes {
         options.affinity = request.affinity
         if choice.providers == nil { router.chooseAllowedModels(&options) }
         try requireEssentialParameters(of: request, options)
-        let meter = try await TaskMeter(
-            call, on: cluster, journal: journal, prompt: request.chat.messages, replayable: replayable, &options
-        ) {
-            router.estimatedCosts(of: request.chat, $0)
+        let meter = try await Problem.reporting {
+            try await TaskMeter(
+                call.caller, on: cluster, journal: journal, prompt: request.chat.messages, replayable: replayable,
+                &options, costs: { router.estimatedCosts(of: request.chat, $0) })
         }
         let identity = ResponseIdentity(id: call.requestID.rawValue, created: clock().microsecondsSince1970 / 1_000_000)
         var completion: RoutedAnswer<ChatCompletion>
@@ -41,14 +43,17 @@ extension GatewayRoutes {
                 try await router.complete(request.chat, options)
             }
         } catch {
-            throw await meter?.book(error) ?? Problem(error, of: router)
+            throw await meter?.book(error).map(Problem.init) ?? Problem(error, of: router)
         }
         await redacting(meter, request, completion.provider, completion.changes)?.book(
             completion, model: completion.value.model, response: completion.value)
         if request.takesOneToolCall { completion.value.toolCalls = Array(completion.value.toolCalls.prefix(1)) }
         if !completion.changes.isForwarded { completion.changes.dropped += request.dropped }
         let body = format.body(of: completion, identity)
-        try await replayable?.store(body, isStream: false, provider: completion.provider, model: completion.value.model)
+        try await Problem.reporting {
+            try await replayable?.store(
+                body, isStream: false, provider: completion.provider, model: completion.value.model)
+        }
         return described(.json(body), completion)
     }
 

@@ -1,7 +1,9 @@
 import APICore
+import APISupport
 import FoundationEssentials
 import JSON
 import Providers
+import Workers
 
 extension GatewayRoutes {
     /// `POST /v1/embeddings`
@@ -34,10 +36,10 @@ extension GatewayRoutes {
         let configured = router.providers
         let named = options.providers?.compactMap { id in configured.first { $0.id == id } }
         options.providers = Self.makersOfEqualVectors(among: named ?? configured)
-        let meter = try await TaskMeter(
-            call, on: cluster, journal: journal, prompt: [], replayable: replayable, &options
-        ) {
-            router.estimatedCosts(of: request, $0)
+        let meter = try await Problem.reporting {
+            try await TaskMeter(
+                call.caller, on: cluster, journal: journal, prompt: [], replayable: replayable, &options,
+                costs: { router.estimatedCosts(of: request, $0) })
         }
         var routed: RoutedAnswer<Embeddings>
         do throws(RoutingError) {
@@ -49,12 +51,14 @@ extension GatewayRoutes {
             if case .invalidRequest(let text) = error, !request.tokens.isEmpty {
                 throw .badRequest("input", "is rejected: \(text)")
             }
-            throw refusal ?? Problem(error, of: router)
+            throw refusal.map(Problem.init) ?? Problem(error, of: router)
         }
         await meter?.book(routed, model: routed.value.model, response: nil)
         routed.changes.dropped = dropped
         let body = Self.document(routed.value, isBase64: isBase64)
-        try await replayable?.store(body, isStream: false, provider: routed.provider, model: routed.value.model)
+        try await Problem.reporting {
+            try await replayable?.store(body, isStream: false, provider: routed.provider, model: routed.value.model)
+        }
         return described(.json(body), routed)
     }
 

@@ -1,10 +1,15 @@
 import APICore
+import APISupport
 import Access
 import ClusterState
+import Egress
 import FoundationEssentials
+import HTTPTypes
 import JSON
 import Orchestration
 import SwiftProtobuf
+import TextEncoding
+import Workers
 
 extension GatewayRoutes {
     /// Returns the stored response to a call, if there is one. Otherwise `respond` calls a provider, and must store the
@@ -14,30 +19,45 @@ extension GatewayRoutes {
     {
         guard case .lease(let id, let step) = call.caller.credential, let key = TaskKey(tenant: call.tenant, id: id)
         else { return try await respond(nil) }
-        let state = cluster.state
-        guard let task = state.task(key), let job = task.record.job(ofStep: step), job.hasLease else {
-            throw TaskMeter.ended
+        guard let job = try await Problem.reporting({ try replay.replayedJob(ofStep: step, of: key) }) else {
+            return try await respond(nil)
         }
-        let agent = state.agent(tenant: key.tenant, id: task.spec.steps[Int(step)].agent)
-        // The running steps of a deleted agent may rely on it.
-        guard agent?.record.spec.replayModelCalls ?? state.supportsModelReplay else { return try await respond(nil) }
         // The step may have got another lease while the body arrived.
         guard let holder = LeaseToken(authorization: call.modelCredential)?.holder,
             holder.leaseSha256 == job.lease.sha256
-        else { throw TaskMeter.ended }
-        let found = try await Problem.offLoop { () async throws -> (call: ReplayableCall, stored: Answer?) in
-            let identity = try ModelCallIdentity(call, body: try promptBody(call), holder: holder)
-            var replayable = ReplayableCall(
-                cluster: cluster, values: values, journal: journal.journal(ofStep: step, attempt: job.claims, of: key),
-                outcomes: replayOutcomes, key: key, holder: holder, identity: identity)
-            let stored = try await replayable.replay()
-            if stored == nil, job.claims > 1 {
-                replayable.superseded = cluster.state.skippedModelResponse(
-                    withPrefix: identity.prefix, by: identity.caller, of: key, step: step)
-            }
-            return (replayable, stored)
+        else { throw Problem(WorkerError.modelCallClosed) }
+        let found = try await Problem.offLoop {
+            let identity = ModelCallIdentity(
+                route: call.template, body: try promptBody(call), source: call.body, origin: try origin(of: call),
+                holder: holder)
+            return try await replay.lookUp(identity, of: key, job: job, holder: holder)
         }
-        if let stored = found.stored { return stored }
-        return try await respond(found.call)
+        switch found {
+        case .stored(let response): return Answer(replaying: response)
+        case .missing(let replayable): return try await respond(replayable)
+        }
+    }
+
+    private func origin(of call: Call) throws(Problem) -> ModelCallIdentity.Origin {
+        let limit = Limits.version1.checkpointNameBytes
+        let header = call.header(.amasCheckpoint) ?? ""
+        guard let checkpoint = PercentEncoding.decode(header[...], plusIsSpace: false), checkpoint.utf8.count <= limit
+        else {
+            throw .badRequest("X-Amas-Checkpoint", "must be a percent-encoded name of at most \(limit) bytes")
+        }
+        return ModelCallIdentity.Origin(
+            checkpoint: checkpoint, branch: call.header(.amasBranch), idempotencyKey: call.header(.idempotencyKey) ?? ""
+        )
+    }
+}
+
+extension Answer {
+    fileprivate init(replaying response: ReplayableCall.Response) {
+        self = .json(response.body)
+        if response.isStream { headers[.contentType] = "text/event-stream" }
+        headers[.amasProvider] = response.provider
+        headers[.amasAttempts] = "0"
+        headers[.amasCost] = "0"
+        headers[.amasReplayed] = "true"
     }
 }

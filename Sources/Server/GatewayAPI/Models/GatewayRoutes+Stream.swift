@@ -1,7 +1,9 @@
 import APICore
+import APISupport
 import HTTPTypes
 import Logging
 import Providers
+import Workers
 
 extension GatewayRoutes {
     private static let ping = Array("event: ping\ndata: {\"type\":\"ping\"}\n\n".utf8)
@@ -58,8 +60,8 @@ extension GatewayRoutes {
                 // Anthropic's clients repeat a request after this kind of error.
                 var code = ProblemCode.providersFailed
                 if dialect == .anthropicMessages, case .limited(.capacity, _, _) = failure { code = .overloaded }
-                return meter?.endOfLease
-                    ?? Problem(code, "the stream from \(stream.provider) was interrupted: \(cause)")
+                if meter?.hasLeaseEnded == true { return Problem(WorkerError.modelCallClosed) }
+                return Problem(code, "the stream from \(stream.provider) was interrupted: \(cause)")
             }
             let problem = Task.isCancelled ? nil : failure ?? error as? Problem
             let reason = problem?.detail ?? "the client closed the stream"
@@ -71,10 +73,10 @@ extension GatewayRoutes {
             return try await write(encoder.fail(problem))
         }
         await meter?.book(stream, response: response, interruption: nil)
-        do throws(Problem) {
+        do throws(WorkerError) {
             try await replayable?.store(sent + ending, isStream: true, provider: stream.provider, model: stream.model)
         } catch {
-            return try await write(encoder.fail(error))
+            return try await write(encoder.fail(Problem(error)))
         }
         try await write(ending)
     }

@@ -1,32 +1,28 @@
-import APICore
+package import APICore
+import APISupport
 import Access
 import HTTPTypes
-import Orchestration
-import Providers
-import Storage
+package import Orchestration
+package import Providers
+package import Storage
 import Telemetry
 import Workers
 
 /// The cluster as one model provider, for clients of the OpenAI and Anthropic APIs.
-struct GatewayRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct GatewayRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let router: ProviderRouter
     let journal: JournalRecorder
-    let values: ValueStore?
-    let replayOutcomes: CounterFamily
+    let replay: ModelReplay
 
-    init(_ context: APIContext, router: ProviderRouter, journal: JournalRecorder, files: FileStore?) {
+    package init(_ context: APIContext, router: ProviderRouter, journal: JournalRecorder, files: FileStore?) {
         self.context = context
         self.router = router
         self.journal = journal
-        values = files.map { ValueStore(files: $0, vault: journal.policy.vault) }
-        replayOutcomes = context.registry.counters(
-            "amas_worker_model_calls_total",
-            help: "Finished model calls of agents with replay_model_calls through this node, by outcome.",
-            labels: [.known("outcome", ["stored", "replayed", "changed"])])
+        replay = ModelReplay(cluster: context.cluster, journal: journal, files: files, registry: context.registry)
     }
 
-    var parameters: [ParameterDescription] {
+    package var parameters: [ParameterDescription] {
         [
             .init(
                 "X-Amas-Cache",
@@ -48,13 +44,13 @@ struct GatewayRoutes: RouteGroup, RequestHandler {
         ] + UsageHeaders.descriptions
     }
 
-    var exposedHeaders: [String] {
+    package var exposedHeaders: [String] {
         [HTTPField.Name.amasAttempts, .amasCost, .amasDropped, .amasProvider, .amasRedacted].map(\.rawName)
     }
 
-    var schemas: [NamedSchema] { Schemas.models }
+    package var schemas: [NamedSchema] { Schemas.models }
 
-    var routes: [Route] {
+    package var routes: [Route] {
         let options = [
             "X-Amas-Cache", "X-Amas-Budget-USD", "X-Amas-Timeout", "X-Amas-Tags", "X-Amas-Team", "X-Amas-Checkpoint",
             "X-Amas-Branch",

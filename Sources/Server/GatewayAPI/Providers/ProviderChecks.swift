@@ -1,19 +1,25 @@
-import APICore
+package import APICore
+import APISupport
 import Access
 import HTTPTypes
 import JSON
-import Providers
+package import Providers
 
 /// `POST /api/v1/agents/ai-providers/{provider_id}/test`: one real call from the node that receives the request.
-struct ProviderChecks: RouteGroup, RequestHandler {
+package struct ProviderChecks: RouteGroup, RequestHandler {
     /// Below the 70 seconds that the shipped load balancers allow a request with `Prefer`.
     private static let timeout = Duration.seconds(60)
 
-    let context: APIContext
+    package let context: APIContext
     let router: ProviderRouter
 
-    var routes: [Route] { [route] }
-    var schemas: [NamedSchema] { Schemas.providerChecks }
+    package init(_ context: APIContext, router: ProviderRouter) {
+        self.context = context
+        self.router = router
+    }
+
+    package var routes: [Route] { [route] }
+    package var schemas: [NamedSchema] { Schemas.providerChecks }
 
     private var route: Route {
         Route(

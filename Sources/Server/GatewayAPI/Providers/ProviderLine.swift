@@ -1,3 +1,4 @@
+import APISupport
 import ClusterState
 import FoundationEssentials
 import JSON

@@ -1,17 +1,23 @@
-import APICore
+package import APICore
 import Access
 import HTTPTypes
-import Providers
+package import Providers
 
 /// Shows and controls the AI providers.
-struct ProviderRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct ProviderRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let router: ProviderRouter
     let catalogue: [CatalogueProvider]
 
-    var schemas: [NamedSchema] { Schemas.providers }
+    package init(_ context: APIContext, router: ProviderRouter, catalogue: [CatalogueProvider]) {
+        self.context = context
+        self.router = router
+        self.catalogue = catalogue
+    }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.providers }
+
+    package var routes: [Route] {
         let path = "/api/v1/agents/ai-providers"
         let list = Route(
             method: .get, path: path, access: .needs(.readProviders), operation: "list_providers",

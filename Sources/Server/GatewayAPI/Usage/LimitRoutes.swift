@@ -1,4 +1,5 @@
-import APICore
+package import APICore
+import APISupport
 import Access
 import ClusterState
 import HTTPTypes
@@ -7,16 +8,20 @@ import Orchestration
 import Providers
 
 /// The budgets, token rates and allowed models of API keys and teams.
-struct LimitRoutes: RouteGroup, RequestHandler {
+package struct LimitRoutes: RouteGroup, RequestHandler {
     private static let path = "/api/v1/usage/limits"
     private static let dollars = 0...1_000_000_000
     private static let mostTokens = 1_000_000_000_000
     private static let mostModels = 64
     private static let modelBytes = 200
 
-    let context: APIContext
+    package let context: APIContext
 
-    var routes: [Route] {
+    package init(_ context: APIContext) {
+        self.context = context
+    }
+
+    package var routes: [Route] {
         let changed = [Route.Response(200, "The limits.", schema: "UsageLimits")]
         let body = Route.Body.json(schema: "UsageLimitsChange", isOptional: false)
         return [
@@ -50,7 +55,7 @@ struct LimitRoutes: RouteGroup, RequestHandler {
         ]
     }
 
-    var schemas: [NamedSchema] {
+    package var schemas: [NamedSchema] {
         let name = Schemas.nullable(Schemas.string)
         let shown = [
             "key": name, "user": name, "team": name, "spent_today_usd": Schemas.number,

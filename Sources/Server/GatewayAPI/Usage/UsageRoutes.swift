@@ -1,4 +1,5 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
 import ClusterState
 import HTTPTypes
@@ -8,15 +9,20 @@ import Storage
 import Telemetry
 
 /// Reads the usage ledger.
-struct UsageRoutes: RouteGroup, RequestHandler {
+package struct UsageRoutes: RouteGroup, RequestHandler {
     private static let mostGroups = 10_000
     private static let exportPageCalls = 2_000
     private static let csvType = "text/csv; charset=utf-8"
 
-    let context: APIContext
+    package let context: APIContext
     let database: HistoryReader
 
-    var routes: [Route] {
+    package init(_ context: APIContext, database: HistoryReader) {
+        self.context = context
+        self.database = database
+    }
+
+    package var routes: [Route] {
         let range = [
             QueryParameter("from", "Only calls that ended at or after this time.", Schemas.time),
             QueryParameter("to", "Only calls that ended before this time.", Schemas.time),
@@ -56,7 +62,7 @@ struct UsageRoutes: RouteGroup, RequestHandler {
         ]
     }
 
-    var schemas: [NamedSchema] {
+    package var schemas: [NamedSchema] {
         let names = Dictionary(
             uniqueKeysWithValues: UsageGrouping.all.map { ($0.name, Schemas.nullable(Schemas.string)) })
         let report = [

@@ -1,4 +1,4 @@
-import API
+import APISupport
 import Cache
 import Redis
 

@@ -1,4 +1,4 @@
-import API
+import APISupport
 import Orchestration
 
 /// Retention, and PostgreSQL's copy of the users and agents.

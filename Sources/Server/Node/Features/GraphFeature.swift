@@ -1,4 +1,5 @@
-import API
+import APISupport
+import TaskAPI
 import APICore
 import AgentRuntime
 import Bolt

@@ -1,4 +1,5 @@
-import API
+import APISupport
+import AdminAPI
 import APICore
 import Automation
 import Orchestration

@@ -1,6 +1,8 @@
-import API
+import APICore
+import APISupport
 import Orchestration
 import Storage
+import TaskAPI
 
 /// The settings under `journal`.
 struct JournalSettings: SettingGroup {
@@ -25,24 +27,25 @@ struct JournalSettings: SettingGroup {
     init(_ reader: inout SettingReader, files: SettingFiles) {
         policy.recordsPrompts = reader.flag("journal.record_prompts")
         streamsDrafts = reader.flag("journal.stream_drafts") || policy.recordsPrompts
+        reader.show("journal.stream_drafts", as: "\(streamsDrafts)")
         policy.resumeDays = reader.integer("journal.resume_days")
-    }
-
-    var description: [String] {
-        [
-            "journal:", "  record_prompts: \(policy.recordsPrompts)", "  stream_drafts: \(streamsDrafts)",
-            "  resume_days: \(policy.resumeDays)",
-        ]
     }
 }
 
-/// Writes journal entries to PostgreSQL, and reads the checkpoints of resumed tasks from it.
+/// Serves journals, writes their entries to PostgreSQL, and reads the checkpoints of resumed tasks from it.
 struct JournalFeature: NodeFeature {
+    let routeGroups: [any RouteGroup]
     let duties: [LeaderDuty]
     let services: [BackgroundService]
 
     init(_ settings: JournalSettings, on node: NodeParts, api: BaseAPI) {
         let journal = node.journal
+        routeGroups = [
+            JournalRoutes(
+                api.context, tasks: api.tasks, journal: JournalReader(cluster: node.cluster, recorder: journal),
+                files: node.files),
+            ResumeRoute(api.context, commands: api.commands, journal: journal),
+        ]
         let restorer = journal.store.map {
             CheckpointRestorer(cluster: node.cluster, store: $0, policy: journal.policy)
         }

@@ -1,4 +1,4 @@
-import API
+import APISupport
 import APICore
 import Orchestration
 
@@ -14,6 +14,9 @@ protocol NodeFeature: Sendable {
     var services: [BackgroundService] { get }
     /// The feature's components in `/api/v1/health`. Must not block.
     var health: [ComponentHealth] { get }
+
+    /// Route groups that respond by calling the routes of all features, such as the MCP endpoint.
+    func routeGroups(calling routes: [Route]) -> [any RouteGroup]
 }
 
 extension NodeFeature {
@@ -21,6 +24,8 @@ extension NodeFeature {
     var duties: [LeaderDuty] { [] }
     var services: [BackgroundService] { [] }
     var health: [ComponentHealth] { [] }
+
+    func routeGroups(calling routes: [Route]) -> [any RouteGroup] { [] }
 
     static var settingGroup: any SettingGroup.Type { Settings.self }
 
@@ -32,7 +37,16 @@ extension NodeFeature {
 enum NodeFeatures {
     /// Settings and health components are listed in this order.
     static let all: [any NodeFeature.Type] = [
+        TasksFeature.self,
+        EventsFeature.self,
+        GatewayFeature.self,
+        AgentsFeature.self,
+        ClusterFeature.self,
+        AccountsFeature.self,
+        AnalyticsFeature.self,
+        DashboardFeature.self,
         InputsFeature.self,
+        KeyringFeature.self,
         ObjectStoreFeature.self,
         AutomationFeature.self,
         CacheFeature.self,

@@ -1,4 +1,4 @@
-import API
+import APISupport
 import ClusterState
 import Logging
 import Orchestration

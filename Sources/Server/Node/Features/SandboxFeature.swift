@@ -1,4 +1,4 @@
-import API
+import APISupport
 import AgentRuntime
 import AnalysisKit
 import JSON
@@ -45,12 +45,11 @@ struct SandboxSettings: SettingGroup {
     }
 
     private var entries: [Entry] = []
-    private let usesLinters: Bool
     private var limits = SandboxLimits()
     private var commands: [SandboxCommand] = []
 
     init(_ reader: inout SettingReader, files: SettingFiles) {
-        usesLinters = reader.flag("sandbox.linters")
+        let usesLinters = reader.flag("sandbox.linters")
         limits.seconds = reader.integer("sandbox.seconds")
         limits.megabytes = reader.integer("sandbox.megabytes")
         limits.processes = reader.integer("sandbox.processes")
@@ -66,6 +65,7 @@ struct SandboxSettings: SettingGroup {
             }
             add(entry, at: path, &reader, files)
         }
+        reader.show(Self.commandsKey, as: maskedCommands)
         guard usesLinters else { return }
         let declared = entries.map(\.name)
         commands += KnownLinters.installed().filter { !declared.contains($0.name) }
@@ -107,17 +107,13 @@ struct SandboxSettings: SettingGroup {
             code: .failed, message: "sandbox commands need bubblewrap 0.8 or later and user namespaces; \(reason)")
     }
 
-    var description: [String] {
+    private var maskedCommands: String {
         let shown = entries.map { entry in
             var masked = entry
             masked.env = entry.env?.mapValues { _ in "***" }
             return masked
         }
-        return [
-            "sandbox:", "  commands: \(String(decoding: (try? AgentJSON.encode(shown)) ?? [], as: UTF8.self))",
-            "  linters: \(usesLinters)", "  seconds: \(limits.seconds)", "  megabytes: \(limits.megabytes)",
-            "  processes: \(limits.processes)", "  output_megabytes: \(limits.outputMegabytes)",
-        ]
+        return String(decoding: (try? AgentJSON.encode(shown)) ?? [], as: UTF8.self)
     }
 }
 

@@ -1,4 +1,5 @@
-import API
+import APISupport
+import GatewayAPI
 import APICore
 import ClusterState
 import Orchestration
@@ -24,16 +25,15 @@ struct UsageSettings: SettingGroup {
         retentionDays = reader.integer("usage.retention_days")
         bufferCalls = reader.integer("usage.buffer_calls")
     }
-
-    var description: [String] { ["usage:", "  retention_days: \(retentionDays)", "  buffer_calls: \(bufferCalls)"] }
 }
 
-/// Writes and expires the usage ledger, and keeps the quotas of keys and teams current.
+/// Serves, writes and expires the usage ledger, and keeps the quotas of keys and teams current.
 struct UsageFeature: NodeFeature {
     private static let cleanupInterval = Duration.seconds(600)
     private static let samplingInterval = Duration.seconds(1)
     private static let dayMicroseconds: Int64 = 86_400_000_000
 
+    let routeGroups: [any RouteGroup]
     let duties: [LeaderDuty]
     let services: [BackgroundService]
 
@@ -53,6 +53,7 @@ struct UsageFeature: NodeFeature {
                 try? await Task.sleep(for: Self.samplingInterval)
             }
         }
+        routeGroups = [UsageRoutes(api.context, database: api.database), LimitRoutes(api.context)]
         services = [BackgroundService(from: .beforeListening, recorder.run), sampling]
         duties = [Self.quotaCleanup(on: cluster), Self.expiry(in: store, days: settings.retentionDays, on: cluster)]
     }

@@ -1,4 +1,5 @@
-import API
+import APISupport
+import WorkerAPI
 import APICore
 import Access
 import Orchestration

@@ -1,4 +1,4 @@
-import API
+import APISupport
 import Glibc
 import Synchronization
 import Telemetry

@@ -1,4 +1,4 @@
-import API
+import AdminAPI
 import AgentRuntime
 import ClusterState
 import JSON

@@ -1,5 +1,5 @@
 import Digests
-import API
+import APISupport
 import Access
 import Egress
 import FoundationEssentials

@@ -1,4 +1,4 @@
-import API
+import APISupport
 import APICore
 import Access
 import AgentRuntime
@@ -126,18 +126,14 @@ final class NodeParts: Sendable {
             policy: accounts.policy, registry: registry, tracer: traces.tracer, logger: logger)
         var services = APIServices(
             accounts: accounts.access, catalog: agents.catalog, workspace: agents.workspace, router: providers.router,
-            automation: automation, workers: workers.presence, journal: journal)
-        services.catalogue = configuration.catalogue
+            automation: automation)
         services.store = stores?.history.tasks
         services.history = stores?.history
-        services.auditStore = stores?.audit
         services.cache = cache
         services.files = files
-        services.mcp = mcp
         services.allowsSecretFiles = configuration.integrations.allowsSecretFiles
         services.learner = learner
         services.egress = { [egress] in egress.policy }
-        services.dashboard = BundledDashboard.files
         return BaseAPI(context, services)
     }
 

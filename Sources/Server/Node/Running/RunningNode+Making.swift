@@ -1,4 +1,6 @@
-import API
+import APICore
+import APISupport
+import AdminAPI
 import Access
 import Logging
 import Orchestration
@@ -38,10 +40,14 @@ extension RunningNode {
         let duties = features.flatMap { $0.duties }.map { duty in
             BackgroundService { await duty.run(on: cluster, logger: logger) }
         }
+        var groups = features.flatMap { $0.routeGroups }
+        let routes = groups.flatMap { $0.routes }
+        groups += features.flatMap { $0.routeGroups(calling: routes) }
+        groups.insert(SystemRoutes(api.context, components: health), at: 0)
         return RunningNode(
             parts: parts, output: output, executor: executor,
             services: parts.accounts.services + features.flatMap { $0.services } + duties,
-            server: api.makeServer(adding: features.flatMap { $0.routeGroups }, health: health))
+            server: APIServer(api.context, groups: groups, authorizer: api.authorizer))
     }
 
     private static func countingRedactions(

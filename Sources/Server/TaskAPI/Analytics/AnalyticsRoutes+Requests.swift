@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import Access
 import Cache
 import ClusterState
@@ -55,22 +56,6 @@ extension AnalyticsRoutes {
     }
 }
 
-extension HistoryReader {
-    /// What an agent's last runs come to. Nil while PostgreSQL cannot be asked, which keeps nobody from reading the
-    /// agent.
-    func figures(ofAgent id: String, _ call: Call) async -> RunFigures? {
-        let now = clock()
-        var query = FiguresQuery(tenant: call.caller.tenant, from: now.daysBefore(limits.figuresDays), to: now)
-        query.agent = id
-        guard let asked = try? await restricting(query, to: call) else { return nil }
-        let newest = limits.figuresRuns
-        let agents = try? await self.query { (history, cluster) async throws(StorageError) in
-            try await history.figures.agents(asked, newest: newest, of: cluster)
-        }
-        return agents.map { $0.first?.series.totals ?? RunFigures() }
-    }
-}
-
 extension FiguresQuery {
     fileprivate init(_ call: Call, now: WallTime, _ limits: APILimits) throws(Problem) {
         // Requests of one minute share their range, and so their cached response.
@@ -102,11 +87,5 @@ extension FiguresQuery {
         json.field("from", from.rfc3339)
         json.field("to", to.rfc3339)
         json.field("bucket", bucket.rawValue)
-    }
-}
-
-extension WallTime {
-    fileprivate func daysBefore(_ days: Int64) -> WallTime {
-        WallTime(microsecondsSince1970: microsecondsSince1970 - days * 86_400_000_000)
     }
 }

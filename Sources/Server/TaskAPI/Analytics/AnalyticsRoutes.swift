@@ -1,18 +1,25 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
 import HTTPTypes
 import JSON
 import Storage
 
 /// Statistics of tasks and agents.
-struct AnalyticsRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct AnalyticsRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let database: HistoryReader
     let queryCache: QueryCache
 
-    var schemas: [NamedSchema] { Schemas.analytics }
+    package init(_ context: APIContext, database: HistoryReader, queryCache: QueryCache) {
+        self.context = context
+        self.database = database
+        self.queryCache = queryCache
+    }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.analytics }
+
+    package var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/analytics/tasks", access: .needs(.readAnalytics),

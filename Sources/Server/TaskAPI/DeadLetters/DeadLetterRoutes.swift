@@ -1,16 +1,22 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
 import HTTPTypes
 import JSON
 
 /// Lists, replays and purges dead letters.
-struct DeadLetterRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct DeadLetterRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let commands: TaskCommands
 
-    var schemas: [NamedSchema] { Schemas.deadLetters }
+    package init(_ context: APIContext, commands: TaskCommands) {
+        self.context = context
+        self.commands = commands
+    }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.deadLetters }
+
+    package var routes: [Route] {
         let list = "/api/v1/dead-letters"
         return [
             Route(

@@ -1,14 +1,15 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
 import AnalysisKit
 import ClusterState
 import HTTPTypes
 import JSON
 import Orchestration
-import Storage
+package import Storage
 
 /// A task's findings, as a list and as SARIF.
-struct FindingRoutes: RouteGroup, RequestHandler {
+package struct FindingRoutes: RouteGroup, RequestHandler {
     private static let resultLimits = 1...10_000_000
     private static let maxResults = QueryParameter(
         "max_results", "Keep this many results, the most severe ones. The default is GitHub's limit.",
@@ -17,13 +18,19 @@ struct FindingRoutes: RouteGroup, RequestHandler {
             "default": .integer(Int64(SARIFSelection.defaultLimit)),
         ])
 
-    let context: APIContext
+    package let context: APIContext
     let tasks: TaskReader
     let files: FileStore?
 
-    var schemas: [NamedSchema] { Schemas.findings }
+    package init(_ context: APIContext, tasks: TaskReader, files: FileStore?) {
+        self.context = context
+        self.tasks = tasks
+        self.files = files
+    }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.findings }
+
+    package var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/tasks/{task_id}/findings", access: .needs(.readTasks),

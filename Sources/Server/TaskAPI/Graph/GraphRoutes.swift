@@ -1,4 +1,5 @@
 package import APICore
+package import APISupport
 import Access
 import Cache
 import ClusterState

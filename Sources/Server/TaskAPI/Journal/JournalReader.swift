@@ -1,12 +1,12 @@
 import APICore
 import ClusterState
 import JSON
-import Orchestration
+package import Orchestration
 import Storage
 import Telemetry
 
 /// Merges a task's journal from the replicated state, this node's buffer and PostgreSQL.
-struct JournalReader: Sendable {
+package struct JournalReader: Sendable {
     struct Page: Sendable {
         var entries: [JournalEntry] = []
         /// The entries that the page's entries name: supplements and messages.
@@ -27,6 +27,11 @@ struct JournalReader: Sendable {
 
     let cluster: any ClusterService
     let recorder: JournalRecorder
+
+    package init(cluster: any ClusterService, recorder: JournalRecorder) {
+        self.cluster = cluster
+        self.recorder = recorder
+    }
 
     /// - Parameters:
     ///   - derived: entries that the caller has taken from the task's executions.

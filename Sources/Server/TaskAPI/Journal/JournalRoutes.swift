@@ -1,24 +1,32 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
 import AgentRuntime
 import ClusterState
 import HTTPTypes
 import JSON
 import Orchestration
-import Storage
+package import Storage
 import Telemetry
 import Workers
 
 /// Shows what a task's agents did, and what its workers returned.
-struct JournalRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct JournalRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let tasks: TaskReader
     let journal: JournalReader
     let files: FileStore?
 
-    var schemas: [NamedSchema] { Schemas.journal }
+    package init(_ context: APIContext, tasks: TaskReader, journal: JournalReader, files: FileStore?) {
+        self.context = context
+        self.tasks = tasks
+        self.journal = journal
+        self.files = files
+    }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.journal }
+
+    package var routes: [Route] {
         let kinds = JournalEntry.Kind.listed.map(\.rawValue).joined(separator: "|")
         let query: [QueryParameter] = [
             .init("limit", "Maximum number of entries per page.", PageRequest.limitSchema),
@@ -117,7 +125,7 @@ struct JournalRoutes: RouteGroup, RequestHandler {
         else { throw Problem(.notFound, "the task has no step of this ID for which a worker has returned a value") }
         guard let file = AgentResult.DataFile(inResult: result) else { return .json(Array(data)) }
         let values = ValueStore(files: try state.require(files), vault: nil)
-        return .json(try await values.offLoop { try await $0.result(file, of: key) })
+        return .json(try await Problem.offLoop { try await values.result(file, of: key) })
     }
 }
 

@@ -1,36 +1,37 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
-import Orchestration
+package import Orchestration
 import Secrets
 import Storage
 import SwiftProtobuf
 import Telemetry
 
 /// Continues a failed task from its checkpoints.
-struct ResumeRoute: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct ResumeRoute: RouteGroup, RequestHandler {
+    package let context: APIContext
     private let commands: TaskCommands
     private let journal: JournalRecorder
     private let resumes: Counter
 
-    init(_ context: APIContext, commands: TaskCommands, journal: JournalRecorder) {
+    package init(_ context: APIContext, commands: TaskCommands, journal: JournalRecorder) {
         self.context = context
         self.commands = commands
         self.journal = journal
         resumes = context.registry.counter("amas_tasks_resumed_total", help: "Failed tasks resumed through this node.")
     }
 
-    var schemas: [NamedSchema] {
+    package var schemas: [NamedSchema] {
         let fields: [String: JSONValue] = [
             "from": Schemas.text(1...Limits.version1.checkpointNameBytes), "step": Schemas.text(1...limits.stepIDBytes),
         ]
         return [("Resumption", Schemas.object(fields, isClosed: true))]
     }
 
-    var routes: [Route] {
+    package var routes: [Route] {
         [
             Route(
                 method: .post, path: "/api/v1/tasks/{task_id}/resume", access: .needsForTask(.executeTasks),

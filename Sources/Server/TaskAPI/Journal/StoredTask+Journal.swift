@@ -1,3 +1,4 @@
+import APISupport
 import AgentRuntime
 import ClusterState
 import JSON

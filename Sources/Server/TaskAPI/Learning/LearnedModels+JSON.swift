@@ -1,3 +1,4 @@
+import APISupport
 import Access
 import AgentRuntime
 import AnalysisKit

@@ -1,16 +1,22 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
 import HTTPTypes
 import JSON
 
 /// The caller's notifications.
-struct NotificationRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct NotificationRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let database: HistoryReader
 
-    var schemas: [NamedSchema] { Schemas.notifications }
+    package init(_ context: APIContext, database: HistoryReader) {
+        self.context = context
+        self.database = database
+    }
 
-    var routes: [Route] {
+    package var schemas: [NamedSchema] { Schemas.notifications }
+
+    package var routes: [Route] {
         [
             Route(
                 method: .get, path: "/api/v1/notifications", access: .needs(.useAccount),

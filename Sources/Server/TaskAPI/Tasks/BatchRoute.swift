@@ -1,4 +1,5 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
 import ClusterState
 import HTTPTypes
@@ -9,7 +10,7 @@ import Telemetry
 
 /// `POST /api/v1/tasks/batch`. Each task is a submission of its own, with the policy, rate limit and audit record of
 /// `POST /api/v1/tasks`.
-final class BatchRoute: RouteGroup, RequestHandler {
+package final class BatchRoute: RouteGroup, RequestHandler {
     private typealias Outcome = Result<TaskCommands.Accepted, Problem>
 
     private static let schemas: [NamedSchema] = [
@@ -39,20 +40,20 @@ final class BatchRoute: RouteGroup, RequestHandler {
 
     private static let maximumOffset: Int64 = 1_000_000_000
 
-    let context: APIContext
+    package let context: APIContext
     private let submission: TaskSubmission
     private let authorizer: RouteAuthorizer
     /// The batches under way share one window, so that together they do not overload the node.
     private let active: Atomic<Int> = Atomic(0)
 
-    init(_ context: APIContext, submission: TaskSubmission, authorizer: RouteAuthorizer) {
+    package init(_ context: APIContext, submission: TaskSubmission, authorizer: RouteAuthorizer) {
         self.context = context
         self.submission = submission
         self.authorizer = authorizer
     }
 
-    var routes: [Route] { [route] }
-    var schemas: [NamedSchema] { Self.schemas }
+    package var routes: [Route] { [route] }
+    package var schemas: [NamedSchema] { Self.schemas }
 
     private var route: Route {
         Route(
@@ -64,20 +65,15 @@ final class BatchRoute: RouteGroup, RequestHandler {
             handler: respond)
     }
 
-    /// Stands for the single route in the checks; its handler does nothing.
-    static let single: Route = Route(
-        method: .post, path: "/api/v1/tasks", access: .needs(.createTasks), operation: "create_task", summary: "",
-        responses: [], handler: { _ in Answer(status: 204) })
-
     private func respond(_ call: Call) async throws(Problem) -> Answer {
         let (bodies, offset): ([ArraySlice<UInt8>], Int) = try tasks(in: call.body)
         let key: String? = try call.idempotencyKey(limits: limits)
         var item: Call = call
-        item.path = Self.single.path
-        item.bind(to: Self.single)
+        item.path = TaskSubmission.route.path
+        item.bind(to: TaskSubmission.route)
         // One trace must not get the spans of thousands of tasks.
         (item.body, item.trace) = ([], call.trace.sampled(false))
-        _ = try await authorizer.guarded(Self.single).handler(item)
+        _ = try await authorizer.guarded(TaskSubmission.route).handler(item)
         let outcomes: [Outcome] = await LogContext.with(trace: item.trace) {
             await submit(bodies, from: offset, as: item, key: key)
         }
@@ -144,7 +140,7 @@ final class BatchRoute: RouteGroup, RequestHandler {
         idempotency?.route += "/batch#\(index)"
         // Otherwise a batch above the rate limit would use it up again with each repetition, and never finish.
         let isRepeated: Bool = idempotency.map { cluster.state.knows($0, tenant: item.tenant) } ?? false
-        if !isRepeated, let rate = context.rates.admit(item, to: Self.single), !rate.isAdmitted {
+        if !isRepeated, let rate = context.rates.admit(item, to: TaskSubmission.route), !rate.isAdmitted {
             metrics.refusals.with("rate").increment()
             return .failure(rate.problem)
         }

@@ -1,19 +1,24 @@
-import APICore
+package import APICore
 import Access
 import ClusterState
 import HTTPTypes
 import JSON
 import Logging
-import Storage
+package import Storage
 import Telemetry
 
 /// Groups failed tasks by their error.
-struct ErrorGroupRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct ErrorGroupRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     /// Nil if the node has no PostgreSQL.
     let store: TaskQueries?
 
-    var routes: [Route] {
+    package init(_ context: APIContext, store: TaskQueries?) {
+        self.context = context
+        self.store = store
+    }
+
+    package var routes: [Route] {
         let limit = QueryParameter("limit", "Maximum number of groups.", PageRequest.limitSchema)
         return [
             Route(
@@ -24,7 +29,7 @@ struct ErrorGroupRoutes: RouteGroup, RequestHandler {
         ]
     }
 
-    var schemas: [NamedSchema] { [("ErrorGroup", Self.groupSchema), ("ErrorGroupList", Self.listSchema)] }
+    package var schemas: [NamedSchema] { [("ErrorGroup", Self.groupSchema), ("ErrorGroupList", Self.listSchema)] }
 
     private func listErrorGroups(_ call: Call) async throws(Problem) -> Answer {
         var filter = TaskFilter(tenant: call.caller.tenant)

@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import AgentRuntime
 import ClusterState
 import JSON
@@ -30,8 +31,6 @@ extension Schemas {
     private static let statuses: JSONValue = [
         "type": "string", "enum": .array(TaskStatus.allCases.map { .string($0.name) }),
     ]
-    static let tokens = record(["input": integer, "output": integer])
-
     private static let reason = text(0...limits.cancelReasonBytes)
     private static let approvalRequest: JSONValue = [
         "type": "string", "minLength": 1, "maxLength": .integer(Int64(limits.approvalRequestBytes)),

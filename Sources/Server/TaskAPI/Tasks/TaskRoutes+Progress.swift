@@ -1,4 +1,5 @@
 import APICore
+import APISupport
 import ClusterState
 import HTTPTypes
 import JSON

@@ -1,13 +1,14 @@
-import APICore
+package import APICore
+package import APISupport
 import Access
 import HTTPTypes
-import Storage
+package import Storage
 import Telemetry
-import Workers
+package import Workers
 
 /// Creates, reads and controls tasks.
-struct TaskRoutes: RouteGroup, RequestHandler {
-    let context: APIContext
+package struct TaskRoutes: RouteGroup, RequestHandler {
+    package let context: APIContext
     let commands: TaskCommands
     let submission: TaskSubmission
     let files: FileStore?
@@ -17,7 +18,7 @@ struct TaskRoutes: RouteGroup, RequestHandler {
     let deletions: Counter
     let messages: Counter
 
-    init(
+    package init(
         _ context: APIContext, commands: TaskCommands, submission: TaskSubmission, files: FileStore?,
         progress: ProgressBoard, workers: WorkerPresence, journal: JournalReader
     ) {
@@ -34,8 +35,8 @@ struct TaskRoutes: RouteGroup, RequestHandler {
     }
 
     var tasks: TaskReader { commands.tasks }
-    var routes: [Route] { lifecycle + decisions + [messageRoute, childrenRoute] }
-    var schemas: [NamedSchema] { Schemas.tasks + Schemas.messagesAndChildren }
+    package var routes: [Route] { lifecycle + decisions + [messageRoute, childrenRoute] }
+    package var schemas: [NamedSchema] { Schemas.tasks + Schemas.messagesAndChildren }
 
     private var lifecycle: [Route] {
         let task = { (status: Int, text: String) in Route.Response(status, text, schema: "Task") }

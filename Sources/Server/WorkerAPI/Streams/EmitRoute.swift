@@ -1,4 +1,5 @@
 package import APICore
+import APISupport
 package import Access
 import ClusterState
 import FoundationEssentials
@@ -7,6 +8,7 @@ import JSON
 import Orchestration
 import SwiftProtobuf
 import Telemetry
+import Workers
 
 /// `POST /api/v1/work/emit`: redacts the items of many leases, and appends them to their streams in one log entry.
 package struct EmitRoute: RouteGroup, RequestHandler {
@@ -141,8 +143,8 @@ package struct EmitRoute: RouteGroup, RequestHandler {
                 continue
             }
             do throws(Problem) {
-                let (token, job) = try await work.lease(write.lease, call)
-                groups[id] = Group(token: token, task: job.task.key, places: [place])
+                let step = try await work.lease(write.lease, call)
+                groups[id] = Group(token: step.token, task: step.key, places: [place])
             } catch {
                 guard error.code == .staleLease else { throw error }
             }

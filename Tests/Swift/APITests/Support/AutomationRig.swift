@@ -1,3 +1,4 @@
+import APISupport
 import Automation
 import ClusterState
 import Foundation
@@ -6,8 +7,6 @@ import LoopbackClient
 import LoopbackServer
 import Synchronization
 import Testing
-
-@testable import API
 
 /// A node that runs automation, and a platform on loopback whose responses a test scripts.
 struct AutomationRig: Sendable {

@@ -8,7 +8,6 @@ import Telemetry
 import TestSupport
 import Testing
 
-@testable import API
 @testable import APICore
 
 /// A node with a real state machine and a real PostgreSQL. It keeps nothing that PostgreSQL has, and no tombstone but

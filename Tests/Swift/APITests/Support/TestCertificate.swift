@@ -2,7 +2,6 @@ import Foundation
 import Glibc
 import NIOSSL
 
-@testable import API
 @testable import APICore
 
 /// A certificate for `localhost` that is its own authority, made by the `openssl` command.

@@ -1,4 +1,3 @@
-import API
 import ClusterState
 import Foundation
 import Raft

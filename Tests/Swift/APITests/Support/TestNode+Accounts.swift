@@ -5,7 +5,6 @@ import LoopbackClient
 import SwiftProtobuf
 import Testing
 
-@testable import API
 @testable import APICore
 
 extension TestNode {

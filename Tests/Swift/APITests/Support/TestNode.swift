@@ -1,4 +1,9 @@
-import API
+import APISupport
+import AdminAPI
+import EventAPI
+import GatewayAPI
+import TaskAPI
+import WorkerAPI
 import Access
 import AgentRuntime
 import Automation
@@ -30,6 +35,7 @@ final class TestNode: Sendable {
     let server: APIServer
     let routeTable: RouteTable
     private let workers: WorkerService
+    private let keyring: KeyringService
     let router: ProviderRouter
     let registry = MetricsRegistry()
     let folder: URL
@@ -83,8 +89,7 @@ final class TestNode: Sendable {
             policy: journalPolicy, store: nil, state: { cluster.state }, registry: registry, logger: logger)
         var services = APIServices(
             accounts: accounts, catalog: .builtIn(), workspace: try Workspace(roots: [folder.path]), router: router,
-            automation: automation, workers: workers.presence, journal: journal)
-        services.catalogue = [CatalogueProvider(id: "far", tier: 3, dialect: "cohere_chat", model: "m")]
+            automation: automation)
         services.store = store
         services.history = history
         services.cache = TieredCache(TieredCache.Settings(), redis: nil, registry: registry, logger: logger)
@@ -94,27 +99,54 @@ final class TestNode: Sendable {
         services.files = files
         if others.allowsLoopback { services.egress = { client.policy } }
         services.paths = others.paths
-        services.dashboard = dashboard
         let context = APIContext(
             configuration, cluster: cluster, access: access ?? accounts, trail: trail, policy: others.policy,
             registry: registry, tracer: nil, logger: logger)
         api = BaseAPI(context, services)
         let work = WorkRoutes(
             context, workers: workers, tasks: api.tasks, files: files, journal: journal, children: api.children)
-        server = api.makeServer(
-            adding: [
-                UploadRoutes(context, files: services.files), SecretRoutes(context, vault: vault),
-                AutomationRoutes(context, automation: automation, intake: api.submission),
-                GraphRoutes(context, service: others.graph, tasks: api.tasks, cache: api.queryCache),
-                MCPServerRoutes(context, mcp: nil),
-                MCPEndpoint(routes: api.routes, authorizer: api.authorizer, workers: workers.presence),
-                FeedbackRoutes(context, submission: api.submission, history: history),
-                ModelRoutes(
-                    context, learner: services.learner, store: history?.learning, sizes: api.sizes,
-                    catalog: services.catalog),
-                work, EmitRoute(work, redactor: .ofSecrets),
-                QueueRoutes(context, presence: workers.presence),
-            ], health: { [] })
+        // Every pass of a reseal ends as early as it can, so that tests cover the cursor.
+        keyring = KeyringService(
+            cluster: cluster, vault: vault, files: files, journal: nil, registry: registry, passDuration: .zero)
+        let reader = JournalReader(cluster: cluster, recorder: journal)
+        let catalogue = [CatalogueProvider(id: "far", tier: 3, dialect: "cohere_chat", model: "m")]
+        var groups: [any RouteGroup] = [
+            SystemRoutes(context, components: { [] }),
+            TaskRoutes(
+                context, commands: api.commands, submission: api.submission, files: files, progress: api.progress,
+                workers: workers.presence, journal: reader),
+            BatchRoute(context, submission: api.submission, authorizer: api.authorizer),
+            FindingRoutes(context, tasks: api.tasks, files: files),
+            DeadLetterRoutes(context, commands: api.commands), ErrorGroupRoutes(context, store: history?.tasks),
+            EventRoutes(context, tasks: api.tasks, history: history, accounts: accounts, progress: api.progress),
+            GatewayRoutes(context, router: router, journal: journal, files: files),
+            ProviderRoutes(context, router: router, catalogue: catalogue), ProviderChecks(context, router: router),
+            AgentRoutes(context, catalog: services.catalog, router: router, mcp: nil, database: api.database),
+            ClusterRoutes(context, catalog: services.catalog),
+            AccountRoutes(context, accounts: accounts), BrowserSessions(context, accounts: accounts),
+            TeamRoutes(context),
+            StartedWorkRoutes(
+                context, accounts: accounts, automation: automation, intake: api.submission, files: files),
+            AuditRoutes(context, auditStore: nil),
+            AnalyticsRoutes(context, database: api.database, queryCache: api.queryCache),
+            NotificationRoutes(context, database: api.database), DashboardFiles(dashboard),
+            UploadRoutes(context, files: files), SecretRoutes(context, vault: vault),
+            KeyringRoutes(context, keyring: keyring),
+            AutomationRoutes(context, automation: automation, intake: api.submission),
+            GraphRoutes(context, service: others.graph, tasks: api.tasks, cache: api.queryCache),
+            MCPServerRoutes(context, mcp: nil),
+            FeedbackRoutes(context, submission: api.submission, history: history),
+            ModelRoutes(
+                context, learner: services.learner, store: history?.learning, sizes: api.sizes,
+                catalog: services.catalog),
+            work, EmitRoute(work, redactor: .ofSecrets), QueueRoutes(context, presence: workers.presence),
+            JournalRoutes(context, tasks: api.tasks, journal: reader, files: files),
+            ResumeRoute(context, commands: api.commands, journal: journal),
+            UsageRoutes(context, database: api.database), LimitRoutes(context),
+        ]
+        groups.append(
+            MCPEndpoint(routes: groups.flatMap { $0.routes }, authorizer: api.authorizer, workers: workers.presence))
+        server = APIServer(context, groups: groups, authorizer: api.authorizer)
         routeTable = RouteTable(server.routes)
     }
 
@@ -130,6 +162,7 @@ final class TestNode: Sendable {
             logins: logins, dashboard: dashboard, configure)
         let background = [
             Task { await node.workers.run() },
+            Task { await node.keyring.run() },
             Task { await node.workers.leases.duty.run(on: cluster, logger: node.api.context.logger) },
         ]
         defer { for task in background { task.cancel() } }

@@ -4,7 +4,6 @@ import LoopbackClient
 import LoopbackServer
 import Providers
 
-@testable import API
 
 extension ProviderRouter {
     static func testing(

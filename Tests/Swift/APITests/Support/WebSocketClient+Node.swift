@@ -2,7 +2,6 @@ import JSON
 import LoopbackClient
 import Testing
 
-@testable import API
 
 extension WebSocketClient {
     static func open(

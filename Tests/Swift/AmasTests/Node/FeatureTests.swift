@@ -1,5 +1,5 @@
-import API
 import APICore
+import APISupport
 import Access
 import ClusterState
 import Foundation
@@ -22,8 +22,6 @@ private struct CensusSettings: SettingGroup {
     let seats: Int
 
     init(_ reader: inout SettingReader, files: SettingFiles) { seats = reader.integer("census.seats") }
-
-    var description: [String] { ["census:", "  seats: \(seats)"] }
 }
 
 /// The example of `docs/contributing.md`: the leader counts the users, and a route reports the free seats.

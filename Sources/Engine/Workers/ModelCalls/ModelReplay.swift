@@ -1,0 +1,55 @@
+package import ClusterState
+package import Orchestration
+package import Storage
+import SwiftProtobuf
+package import Telemetry
+
+/// Finds the stored responses to the model calls of agents with `replay_model_calls`.
+package struct ModelReplay: Sendable {
+    package enum Lookup: Sendable {
+        case stored(ReplayableCall.Response)
+        /// The call goes to a provider, and must store its response.
+        case missing(ReplayableCall)
+    }
+
+    private let cluster: any ClusterService
+    private let journal: JournalRecorder
+    private let values: ValueStore?
+    private let outcomes: CounterFamily
+
+    package init(cluster: any ClusterService, journal: JournalRecorder, files: FileStore?, registry: MetricsRegistry) {
+        self.cluster = cluster
+        self.journal = journal
+        values = files.map { ValueStore(files: $0, vault: journal.policy.vault) }
+        outcomes = registry.counters(
+            "amas_worker_model_calls_total",
+            help: "Finished model calls of agents with replay_model_calls through this node, by outcome.",
+            labels: [.known("outcome", ["stored", "replayed", "changed"])])
+    }
+
+    /// The leased job of a step, or nil if the step's agent does not replay its model calls.
+    package func replayedJob(ofStep step: UInt32, of key: TaskKey) throws(WorkerError) -> JobRecord? {
+        let state = cluster.state
+        guard let task = state.task(key), let job = task.record.job(ofStep: step), job.hasLease else {
+            throw .modelCallClosed
+        }
+        let agent = state.agent(tenant: key.tenant, id: task.spec.steps[Int(step)].agent)
+        // The running steps of a deleted agent may rely on it.
+        return agent?.record.spec.replayModelCalls ?? state.supportsModelReplay ? job : nil
+    }
+
+    package func lookUp(
+        _ identity: ModelCallIdentity, of key: TaskKey, job: JobRecord, holder: StepHolder
+    ) async throws(WorkerError) -> Lookup {
+        var call = ReplayableCall(
+            cluster: cluster, values: values,
+            journal: journal.journal(ofStep: holder.step, attempt: job.claims, of: key), outcomes: outcomes, key: key,
+            holder: holder, identity: identity)
+        if let stored = try await call.replay() { return .stored(stored) }
+        if job.claims > 1 {
+            call.superseded = cluster.state.skippedModelResponse(
+                withPrefix: identity.prefix, by: identity.caller, of: key, step: holder.step)
+        }
+        return .missing(call)
+    }
+}
