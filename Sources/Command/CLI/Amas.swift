@@ -1,4 +1,4 @@
-import API
+import AdminAPI
 import ArgumentParser
 import ClusterState
 import Glibc
@@ -31,7 +31,8 @@ struct Amas: AsyncParsableCommand {
                 name: "Task and agent",
                 subcommands: [
                     TaskCommand.self, AgentsCommand.self, WorkersCommand.self, QueuesCommand.self,
-                    DeadLettersCommand.self, UploadsCommand.self, SecretsCommand.self, MCPCommand.self,
+                    DeadLettersCommand.self, UploadsCommand.self, SecretsCommand.self, KeyringCommand.self,
+                    MCPCommand.self,
                 ]),
             CommandGroup(
                 name: "Provider", subcommands: [ProvidersCommand.self, BreakersCommand.self, UsageCommand.self]),

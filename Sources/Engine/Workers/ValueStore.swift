@@ -38,10 +38,12 @@ package struct ValueStore: Sendable {
     package func store(checkpoint value: [UInt8], of task: TaskView) async throws(Failure) -> ValueFile {
         var sealed = SealedBytes(keyID: "", bytes: value)
         do throws(SecretError) {
-            if let vault { sealed = try await vault.seal(value, context: Self.context(of: task.key)) }
+            if let vault { sealed = try await vault.seal(value, context: CheckpointFile.context(of: task.key)) }
         } catch {
             throw .sealing(error)
         }
+        vault?.activity.beginWrite(with: sealed.keyID)
+        defer { vault?.activity.endWrite(with: sealed.keyID) }
         var file = ValueFile()
         file.id = try await write(sealed.bytes, as: .checkpoint, of: task).id
         file.length = UInt64(value.count)
@@ -50,16 +52,41 @@ package struct ValueStore: Sendable {
         return file
     }
 
-    package func checkpoint(_ file: ValueFile, of task: TaskKey) async throws(Failure) -> [UInt8] {
-        let sealed = SealedBytes(keyID: file.keyID, bytes: try await read(file.id, .checkpoint, of: task).bytes)
-        let value: [UInt8]
+    /// A reseal can replace the file during the read, so the files are looked up again after a failure.
+    package func checkpoint(_ reference: ValueFile, of task: TaskKey) async throws(Failure) -> [UInt8] {
+        var tried: Set<String> = []
+        var failure = Failure.lost
+        while let file = try await file(for: reference, of: task, except: tried) {
+            tried.insert(file.stored.id)
+            do throws(Failure) {
+                let value = try await open(file)
+                guard Data(Digest.sha256(value)) == reference.sha256 else { throw .lost }
+                return value
+            } catch {
+                failure = error
+            }
+        }
+        throw failure
+    }
+
+    private func file(
+        for reference: ValueFile, of task: TaskKey, except tried: Set<String>
+    ) async throws(Failure) -> CheckpointFile? {
+        do throws(FileStoreError) {
+            return try await files.checkpointFiles(for: [reference])
+                .first { $0.task == task && !tried.contains($0.stored.id) }
+        } catch {
+            throw .store(error)
+        }
+    }
+
+    private func open(_ file: CheckpointFile) async throws(Failure) -> [UInt8] {
+        let sealed = SealedBytes(keyID: file.keyID, bytes: try await content(of: file.stored))
         do throws(SecretError) {
-            value = try await vault?.open(sealed, context: Self.context(of: task)) ?? sealed.bytes
+            return try await vault?.open(sealed, context: CheckpointFile.context(of: file.task)) ?? sealed.bytes
         } catch {
             throw error == .damaged ? .lost : .sealing(error)
         }
-        guard Data(Digest.sha256(value)) == file.sha256 else { throw .lost }
-        return value
     }
 
     package func store(result value: [UInt8], of task: TaskView) async throws(Failure) -> AgentResult.DataFile {
@@ -68,15 +95,18 @@ package struct ValueStore: Sendable {
     }
 
     package func result(_ file: AgentResult.DataFile, of task: TaskKey) async throws(Failure) -> [UInt8] {
-        let (stored, bytes) = try await read(file.id, .result, of: task)
-        guard stored.sha256 == file.sha256 else { throw .lost }
-        return bytes
+        let stored: StoredFile?
+        do throws(FileStoreError) {
+            stored = try await files.file(file.id, .result, tenant: task.tenant)
+        } catch {
+            throw .store(error)
+        }
+        guard let stored, stored.name == task.id, stored.sha256 == file.sha256 else { throw .lost }
+        return try await content(of: stored)
     }
 
     /// Frees a file that the log does not name. If that fails, it goes with its task.
     package func discard(_ id: String) async { try? await files.discard(id) }
-
-    private static func context(of task: TaskKey) -> String { "checkpoint\0\(task.tenant)\0\(task.id)" }
 
     private func write(_ bytes: [UInt8], as kind: StoredFile.Kind, of task: TaskView) async throws(Failure)
         -> StoredFile
@@ -94,18 +124,9 @@ package struct ValueStore: Sendable {
         }
     }
 
-    private func read(_ id: String, _ kind: StoredFile.Kind, of task: TaskKey) async throws(Failure) -> (
-        file: StoredFile, bytes: [UInt8]
-    ) {
+    private func content(of file: StoredFile) async throws(Failure) -> [UInt8] {
         do throws(FileStoreError) {
-            guard let file = try await files.file(id, kind, tenant: task.tenant), file.name == task.id else {
-                throw FileStoreError.damaged
-            }
-            var reader = files.reader(of: file)
-            var bytes: [UInt8] = []
-            bytes.reserveCapacity(file.bytes)
-            while let chunk = try await reader.next() { bytes += chunk }
-            return (file, bytes)
+            return try await files.content(of: file)
         } catch {
             throw error == .damaged ? .lost : .store(error)
         }

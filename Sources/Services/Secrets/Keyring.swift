@@ -28,6 +28,9 @@ public struct Keyring: Sendable {
         self.keys = keys
     }
 
+    /// In the order of the file. An ID is the start of its key's SHA-256 digest, and is not secret.
+    var keyIDs: [String] { keys.map(\.id) }
+
     /// - Parameter context: authenticated with the value, so that it cannot be opened in another context.
     func seal(_ plain: [UInt8], context: [UInt8]) -> (keyID: String, sealed: [UInt8]) {
         let nonce = Self.random(Self.nonceBytes)
@@ -77,6 +80,6 @@ public struct Keyring: Sendable {
 }
 
 extension Keyring: CustomReflectable, CustomStringConvertible {
-    public var description: String { "keyring with \(keys.map(\.id).joined(separator: ", "))" }
+    public var description: String { "keyring with \(keyIDs.joined(separator: ", "))" }
     public var customMirror: Mirror { Mirror(self, children: []) }
 }

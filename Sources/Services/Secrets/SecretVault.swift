@@ -13,7 +13,7 @@ public enum SecretError: Error, Sendable, Equatable, CustomStringConvertible {
         switch self {
         case .noKeyring(let reason): "this node has no usable keyring (secrets.keyring_file): \(reason)"
         case .unknownKey(let id): "this node's keyring lacks the key \(id); all nodes need the same keyring"
-        case .damaged: "the stored value fails authentication; set the secret again"
+        case .damaged: "the stored value fails authentication; if it is a secret, set it again"
         }
     }
 }
@@ -29,10 +29,13 @@ public struct SealedBytes: Sendable {
     }
 }
 
-/// Seals and opens named secrets. The keyring is read at each use, so a new key needs no restart.
+/// Seals and opens values. The keyring is read at each use, so a new key needs no restart.
+///
+/// `KeyringInventory` and `Resealer` must know every place that stores a sealed value.
 public struct SecretVault: Sendable {
     private static let threads = BlockingThreads(name: "amas-keyring", threads: 1, waiting: 1_024)
 
+    public let activity = KeyActivity()
     private let keyringFile: String
 
     public init(keyringFile: String) { self.keyringFile = keyringFile }
@@ -41,9 +44,9 @@ public struct SecretVault: Sendable {
     public func seal(
         _ value: Secret, in record: inout SecretRecord, tenant: String, name: String
     ) async throws(SecretError) {
-        let (keyID, sealed) = try await keyring()
-            .seal(Array(value.reveal().utf8), context: Self.context(record, tenant, name))
-        (record.keyID, record.sealed) = (keyID, Data(sealed))
+        let sealed = try await encrypt(Array(value.reveal().utf8), context: Self.context(record, tenant, name))
+        record.keyID = sealed.keyID
+        record.sealed = Data(sealed.bytes)
     }
 
     public func open(_ record: SecretRecord, tenant: String, name: String) async throws(SecretError) -> Secret {
@@ -52,17 +55,32 @@ public struct SecretVault: Sendable {
         return Secret(String(decoding: plain, as: UTF8.self))
     }
 
+    /// Seals the record's value again with the first key.
+    public func reseal(_ record: inout SecretRecord, tenant: String, name: String) async throws(SecretError) {
+        let value = try await open(record, tenant: tenant, name: name)
+        try await seal(value, in: &record, tenant: tenant, name: name)
+    }
+
     /// Seals bytes that are stored outside the state. Without a keyring file they stay as they are.
     public func seal(_ plain: [UInt8], context: String) async throws(SecretError) -> SealedBytes {
-        let hasKeyring = await Self.threads.run { FileManager.default.fileExists(atPath: keyringFile) }
-        guard hasKeyring != false else { return SealedBytes(keyID: "", bytes: plain) }
-        let (keyID, sealed) = try await keyring().seal(plain, context: Array(context.utf8))
-        return SealedBytes(keyID: keyID, bytes: sealed)
+        guard await hasKeyring else { return SealedBytes(keyID: "", bytes: plain) }
+        return try await encrypt(plain, context: Array(context.utf8))
     }
 
     public func open(_ sealed: SealedBytes, context: String) async throws(SecretError) -> [UInt8] {
         guard !sealed.keyID.isEmpty else { return sealed.bytes }
         return try await keyring().open(sealed.bytes, keyID: sealed.keyID, context: Array(context.utf8))
+    }
+
+    /// Seals the same value with the first key. Unlike `seal`, it fails without a keyring file.
+    public func reseal(_ sealed: SealedBytes, context: String) async throws(SecretError) -> SealedBytes {
+        try await encrypt(try await open(sealed, context: context), context: Array(context.utf8))
+    }
+
+    /// The IDs of the keys, starting with the one that seals. Empty without a keyring file.
+    public func keyIDs() async throws(SecretError) -> [String] {
+        guard await hasKeyring else { return [] }
+        return try await keyring().keyIDs
     }
 
     /// One key for each key of the keyring, the newest first. They are the same on every node.
@@ -72,6 +90,17 @@ public struct SecretVault: Sendable {
 
     private static func context(_ record: SecretRecord, _ tenant: String, _ name: String) -> [UInt8] {
         Array([tenant, name, record.origin].joined(separator: "\0").utf8)
+    }
+
+    private func encrypt(_ plain: [UInt8], context: [UInt8]) async throws(SecretError) -> SealedBytes {
+        let (keyID, bytes) = try await keyring().seal(plain, context: context)
+        activity.recordUse(of: keyID)
+        return SealedBytes(keyID: keyID, bytes: bytes)
+    }
+
+    /// True also if the check could not run, so that nothing is stored unencrypted by mistake.
+    private var hasKeyring: Bool {
+        get async { await Self.threads.run { FileManager.default.fileExists(atPath: keyringFile) } ?? true }
     }
 
     private func keyring() async throws(SecretError) -> Keyring {

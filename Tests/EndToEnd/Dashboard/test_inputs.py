@@ -1,4 +1,4 @@
-"""Uploads, secrets and the full list of findings."""
+"""Uploads, secrets, the keyring and the full list of findings."""
 
 import json
 
@@ -44,3 +44,11 @@ def test_a_secret_is_stored_and_never_shown(page):
     page.get_by_role("button", name="Save").click()
     expect(page.get_by_role("row", name="forge")).to_contain_text("git.example.org")
     assert "the-token" not in page.content()
+
+
+def test_an_administrator_sees_the_keyring_and_reseals(page):
+    log_in(page, "/ui/inputs", "admin")
+    expect(page.get_by_role("table", name="Keys")).to_contain_text("active", ignore_case=True)
+    page.get_by_role("button", name="Reseal").click()
+    page.get_by_role("dialog").get_by_role("button", name="Reseal").click()
+    expect(page.get_by_text("Values resealed: 0.")).to_be_visible()

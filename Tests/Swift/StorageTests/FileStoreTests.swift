@@ -1,6 +1,8 @@
 import ClusterState
 import Foundation
 import Postgres
+import Secrets
+import SwiftProtobuf
 import Synchronization
 import Telemetry
 import TestSupport
@@ -28,10 +30,21 @@ struct FileStoreTests {
             }
         }
 
-        func content(_ file: StoredFile) async throws -> [UInt8] {
-            var (reader, bytes) = (store.reader(of: file), [UInt8]())
-            while let chunk = try await reader.next() { bytes += chunk }
-            return bytes
+        func content(_ file: StoredFile) async throws -> [UInt8] { try await store.content(of: file) }
+
+        /// Stores a checkpoint that the key `old` seals.
+        func checkpoint(_ bytes: [UInt8]) async throws -> ValueFile {
+            var pieces = [bytes]
+            var reference = ValueFile()
+            reference.id = try await store.write(
+                .checkpoint, name: "task", tenant: "default", owner: "ann", expectedBytes: bytes.count
+            ) { pieces.popLast() }.id
+            reference.keyID = "old"
+            return reference
+        }
+
+        func keyIDs(_ reference: ValueFile) async throws -> [String] {
+            try await store.checkpointFiles(for: [reference]).map(\.keyID).sorted()
         }
 
         func ids() async throws -> [String] { try await store.uploads(tenant: "default", owner: "ann").map(\.id) }
@@ -105,6 +118,56 @@ struct FileStoreTests {
             #expect(try await subject.store.removeExpired { [needed.id] } == 1)
             #expect(try await Set(subject.ids()) == [needed.id, named.id])
             #expect(try await !subject.store.keep(idle.id))
+        }
+    }
+
+    @Test("a resealed checkpoint keeps its reference and its lifetime, whatever the quota", arguments: [true, false])
+    func resealedCheckpoint(postgres: Bool) async throws {
+        try await with(postgres: postgres) { subject async throws in
+            let store = subject.store
+            let other = try await subject.checkpoint([7])
+            let reference = try await subject.checkpoint([UInt8](repeating: 1, count: 3 << 20))
+            #expect(try await store.keep(reference.id))
+            let resealed = [UInt8](repeating: 2, count: 3 << 20)
+            for keyID in ["new", "newer"] {
+                let source = try #require(try await store.checkpointFiles(for: [reference]).first)
+                let copy = try await store.writeCopy(of: source, as: SealedBytes(keyID: keyID, bytes: resealed))
+                // A crash at this point leaves both files, and both keys in use.
+                #expect(try await subject.keyIDs(reference) == [source.keyID, keyID].sorted())
+                #expect(try await store.replace(source, with: copy))
+                #expect(try await subject.keyIDs(reference) == [keyID])
+            }
+            #expect(try await subject.keyIDs(other) == ["old"])
+
+            subject.clock.hours.store(20, ordering: .relaxed)
+            _ = try await store.removeExpired { [] }
+            #expect(try await subject.keyIDs(other) == [])
+            subject.clock.hours.store(30, ordering: .relaxed)
+            #expect(try await store.removeExpired { [reference.id] } == 0)
+            let file = try #require(try await store.checkpointFiles(for: [reference]).first)
+            #expect(try await store.content(of: file.stored) == resealed)
+        }
+    }
+
+    @Test("concurrent reseals leave one copy, and none of a deleted checkpoint", arguments: [true, false])
+    func concurrentReseals(postgres: Bool) async throws {
+        try await with(postgres: postgres) { subject async throws in
+            let store = subject.store
+            let reference = try await subject.checkpoint([1])
+            let sealed = SealedBytes(keyID: "new", bytes: [2])
+            let original = try #require(try await store.checkpointFiles(for: [reference]).first)
+            let first = try await store.writeCopy(of: original, as: sealed)
+            let second = try await store.writeCopy(of: original, as: sealed)
+            #expect(try await store.replace(original, with: first))
+            #expect(try await !store.replace(original, with: second))
+            let files = try await store.checkpointFiles(for: [reference])
+            #expect(files.map(\.stored.id) == [first.id])
+
+            let source = try #require(files.first)
+            let late = try await store.writeCopy(of: source, as: sealed)
+            try await store.discard(first.id)
+            #expect(try await !store.replace(source, with: late))
+            #expect(try await subject.keyIDs(reference) == [])
         }
     }
 

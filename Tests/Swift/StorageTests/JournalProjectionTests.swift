@@ -66,4 +66,45 @@ struct JournalProjectionTests {
             #expect(entries.map(\.kind.rawValue).sorted() == ["attempt", "attempt", "checkpoint", "resume"])
         }
     }
+
+    @Test("resume data is listed by key, and resealed without a change of its content or its expiry")
+    func resealing() async throws {
+        let keyring = FileManager.default.temporaryDirectory.appending(path: "keyring-\(UUID())")
+        defer { try? FileManager.default.removeItem(at: keyring) }
+        let vault = SecretVault(keyringFile: keyring.path)
+        var policy = JournalPolicy()
+        policy.vault = vault
+        try await Database.with { [policy] database in
+            var log = try LoggedState()
+            let cluster = try #require(ClusterIdentity(log.state))
+            let projection = TaskProjection(pool: database.writer, logger: .silent, journal: policy)
+            let store = JournalStore(pool: database.pool)
+            try log.submit("failed") { $0.steps[0].queue = "q" }
+            try work(on: "failed", .failed, in: &log)
+            _ = try await projection.write(log.outbox, of: log.state, after: projection.watermark(of: cluster))
+            let task = try log.view("failed")
+            func keyIDs() async throws -> [[String]] {
+                try await store.resumableTasks(from: "", tenant: task.key.tenant, in: cluster).tasks.map(\.keyIDs)
+            }
+            let expiry = "SELECT sum(extract(epoch FROM expires_at))::bigint FROM task_resumes"
+            let expiryBefore = try await database.count(expiry)
+            #expect(try await keyIDs() == [[""]])
+
+            let old = String(repeating: "7", count: 64)
+            let new = String(repeating: "8", count: 64)
+            for keys in [old, "\(new)\n\(old)"] {
+                try Data(keys.utf8).write(to: keyring)
+                let keyID = try #require(try await vault.keyIDs().first)
+                #expect(try await store.resealParts(of: task.key, exceptKey: keyID, in: cluster, vault: vault))
+                #expect(try await !store.resealParts(of: task.key, exceptKey: keyID, in: cluster, vault: vault))
+                #expect(try await keyIDs() == [[keyID]])
+            }
+            try Data(new.utf8).write(to: keyring)
+            let parts = try await store.resumeParts(of: task.key, in: cluster, vault: vault, includesExpired: false)
+            #expect(try parts == log.state.resumeParts(of: task))
+            #expect(try await database.count(expiry) == expiryBefore)
+            #expect(
+                try await database.count("SELECT count(*) FROM task_resumes WHERE position('4111' IN data) > 0") == 0)
+        }
+    }
 }

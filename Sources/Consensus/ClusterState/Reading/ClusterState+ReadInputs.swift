@@ -27,15 +27,19 @@ extension ClusterState {
         return uploads
     }
 
-    /// The files with checkpoints of tasks that run or can be resumed. Reads every task.
-    public var checkpointFilesInUse: Set<String> {
-        var files: Set<String> = []
+    /// The large checkpoints of the tasks that run or can be resumed. Reads every task.
+    public var largeCheckpoints: [(task: TaskKey, files: [ValueFile])] {
+        var found: [(task: TaskKey, files: [ValueFile])] = []
         for (key, row) in tables.tasks.rows
         where row.record.checkpointFileBytes > 0 && (!row.record.status.isTerminal || row.record.isResumable) {
-            files.formUnion(checkpointRows(of: key, step: nil).map(\.value.record.details.file.id))
+            let details = checkpointRows(of: key, step: nil).map(\.value.record.details)
+            found.append((key, details.filter(\.hasFile).map(\.file)))
         }
-        return files
+        return found
     }
+
+    /// The IDs of the files of `largeCheckpoints`.
+    public var checkpointFilesInUse: Set<String> { Set(largeCheckpoints.flatMap(\.files).map(\.id)) }
 }
 
 extension SecretRecord {

@@ -25,6 +25,8 @@ const slowOperations: Partial<Record<Operation, number>> = {
   "POST /api/v1/mcp/servers": 60,
   "PATCH /api/v1/mcp/servers/{server_name}": 60,
   "POST /api/v1/mcp/servers/{server_name}/refresh": 60,
+  "GET /api/v1/keyring": 60,
+  "POST /api/v1/keyring/reseal": 60,
   "GET /api/v1/tasks/{task_id}/data": 60,
   "GET /api/v1/tasks/{task_id}/stream": 10,
 };

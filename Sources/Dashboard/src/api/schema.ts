@@ -916,6 +916,19 @@ export interface Schemas {
   "KeySet": {
     "keys": Array<Record<string, unknown>>;
   };
+  "Keyring": {
+    "keys": Array<{
+      "key_id": string;
+      "seals": Schemas["SealedCounts"];
+      "status": "active" | "in_use" | "missing" | "unused" | "unknown";
+    }>;
+    "nodes": Array<{
+      "key_ids": Array<string> | null;
+      "name": string;
+    }>;
+    "unchecked": Array<string>;
+    "unsealed": Schemas["SealedCounts"];
+  };
   "LeadershipTransfer": {
     "member_id"?: number;
   };
@@ -1393,6 +1406,19 @@ export interface Schemas {
   } | {
     "incarnation": string;
   };
+  "ResealRequest": {
+    "cursor"?: string;
+  };
+  "ResealResult": {
+    "failures": Array<{
+      "kind": "secrets" | "integrations" | "mcp_servers" | "checkpoints" | "resume_data";
+      "name": string;
+      "reason": string;
+    }>;
+    "key_id": string;
+    "next_cursor": string | null;
+    "resealed": Schemas["SealedCounts"];
+  };
   "Resolution": {
     "status": "delivered" | "failed";
   };
@@ -1547,6 +1573,13 @@ export interface Schemas {
     "next_cursor": string | null;
     "schedules": Array<Schemas["Schedule"]>;
     "total": number;
+  };
+  "SealedCounts": {
+    "checkpoints": number;
+    "integrations": number;
+    "mcp_servers": number;
+    "resume_data": number;
+    "secrets": number;
   };
   "Secret": {
     "host": string;
@@ -2465,6 +2498,10 @@ export interface Operations {
     };
     "response": Schemas["InboundEventList"];
   };
+  "GET /api/v1/keyring": {
+    "options": Record<string, unknown>;
+    "response": Schemas["Keyring"];
+  };
   "GET /api/v1/mcp/servers": {
     "options": {
       "query"?: {
@@ -3313,6 +3350,12 @@ export interface Operations {
       "body": Schemas["Trigger"];
     };
     "response": Schemas["Delivery"];
+  };
+  "POST /api/v1/keyring/reseal": {
+    "options": {
+      "body"?: Schemas["ResealRequest"];
+    };
+    "response": Schemas["ResealResult"];
   };
   "POST /api/v1/mcp/servers": {
     "options": {

@@ -7,6 +7,7 @@ import { DialogButton } from "../components/Dialog";
 import { Loaded } from "../components/Feedback";
 import { FileDrop } from "../components/FileDrop";
 import { Field, type FormValues } from "../components/Form";
+import { Keyring } from "../components/Keyring";
 import { Card, Page } from "../components/Layout";
 import { Table } from "../components/Table";
 import { Time } from "../components/Values";
@@ -21,6 +22,7 @@ export function Inputs(): ReactElement {
     <Page title="Inputs">
       {may("task:create") && <Uploads />}
       {may(["secret:use", "secret:admin"]) && <Secrets />}
+      {may("secret:admin") && <Keyring />}
     </Page>
   );
 }

@@ -13,6 +13,7 @@ public enum EphemeralTopic: UInt8, Sendable {
     case serviceLevels = 8
     case heartbeats = 9
     case workers = 10
+    case keyring = 11
 }
 
 /// Delivers ephemeral messages, of this node and of others, by topic. A message is its topic (1 byte) and its bytes.

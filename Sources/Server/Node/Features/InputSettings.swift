@@ -72,8 +72,9 @@ struct InputSettings: SettingGroup {
                 meaning: "Where fetched input is kept while a step runs. Empty: $TMPDIR or /tmp."),
             Setting(
                 key: "secrets.keyring_file", kind: .text, standard: "",
-                meaning: "Keys that encrypt named secrets; the same on every node. Empty: the file `keyring` beside "
-                    + "http.api_key_file. Without it, only secrets are unavailable."),
+                meaning: "Keys that encrypt secrets, large checkpoints and resume data; the same on every node. "
+                    + "Empty: the file `keyring` beside http.api_key_file. Without it, secrets are unavailable and "
+                    + "the rest is stored unencrypted."),
         ]
 
     private let values: [String: Int]
@@ -142,18 +143,6 @@ struct InputSettings: SettingGroup {
         limits.processorSeconds = UInt32(self["agents.tool_cpu_seconds"])
         limits.memoryBytes = UInt(self["agents.tool_megabytes"]) << 20
         return limits
-    }
-
-    /// As lines of YAML.
-    var description: [String] {
-        func lines(_ section: String) -> [String] {
-            ["\(section):"]
-                + Self.numbers.filter { $0.key.hasPrefix(section) }.map {
-                    "  \($0.key.dropFirst(section.count + 1)): \(self[$0.key])"
-                }
-        }
-        return lines("inputs") + ["  scratch_directory: \"\(scratchDirectory)\""] + lines("agents")
-            + ["  send_source: \(sendsSource)", "secrets:", "  keyring_file: \"\(keyring)\""]
     }
 }
 

@@ -77,6 +77,13 @@ public final class DiskFiles: FileBackend {
 
     public func file(_ id: String) async throws(StorageError) -> StoredFile? { try await withIndex { $0[id] } }
 
+    public func filesAndCopies(_ ids: [String]) async throws(StorageError) -> [StoredFile] {
+        let wanted = Set(ids)
+        return try await withIndex { index in
+            index.values.filter { $0.sha256 != nil && wanted.contains(CheckpointFile.originalID(of: $0.id)) }
+        }
+    }
+
     public func chunk(at start: Int, of id: String) async throws(StorageError) -> [UInt8]? {
         try await withIndex { [self] index in
             guard index[id] != nil, access(path(id), F_OK) == 0 else { return nil }

@@ -38,6 +38,8 @@ public protocol FileBackend: Sendable {
     func remove(_ id: String, ifExpiredAt time: Int64) async throws(StorageError)
 
     func file(_ id: String) async throws(StorageError) -> StoredFile?
+    /// The complete files that have one of these IDs, or are copies of such a file (see `CheckpointFile`).
+    func filesAndCopies(_ ids: [String]) async throws(StorageError) -> [StoredFile]
     /// The bytes from an offset at which a chunk was appended; nil if they are missing.
     func chunk(at start: Int, of id: String) async throws(StorageError) -> [UInt8]?
     /// Complete uploads, newest first.

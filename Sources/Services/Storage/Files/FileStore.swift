@@ -47,6 +47,9 @@ public struct FileStore: Sendable {
         (self.backend, self.limits, self.clock) = (backend, limits, clock)
     }
 
+    /// False if each node of the cluster sees only the files on its own disk.
+    public var isShared: Bool { backend.reachesAllNodes }
+
     /// Nil unless the file is complete and of this tenant and kind.
     public func file(
         _ id: String, _ kind: StoredFile.Kind, tenant: String
@@ -86,7 +89,7 @@ public struct FileStore: Sendable {
         let spared = expired.isEmpty ? [] : inUse()
         var removed = 0
         for id in expired {
-            if spared.contains(id), try await keep(id) { continue }
+            if spared.contains(CheckpointFile.originalID(of: id)), try await keep(id) { continue }
             try await call { backend throws(StorageError) in try await backend.remove(id, ifExpiredAt: now) }
             removed += 1
         }
@@ -97,7 +100,7 @@ public struct FileStore: Sendable {
         clock().microsecondsSince1970 + Int64(duration / .microseconds(1))
     }
 
-    private func call<Value>(
+    func call<Value>(
         _ body: (any FileBackend) async throws(StorageError) -> Value
     ) async throws(FileStoreError) -> Value {
         do throws(StorageError) {
@@ -117,12 +120,23 @@ extension FileStore {
         _ kind: StoredFile.Kind, name: String, tenant: String, owner: String, expectedBytes: Int = 0,
         next: () async throws -> [UInt8]?
     ) async throws -> StoredFile {
-        guard backend.reachesAllNodes else { throw FileStoreError.noSharedStore }
-        let id = "\(kind.rawValue)_" + Hexadecimal.text((0..<16).map { _ in UInt8.random(in: .min ... .max) })
-        var file = StoredFile(
+        guard isShared else { throw FileStoreError.noSharedStore }
+        let file = newFile("\(kind.rawValue)_\(Self.randomName())", kind, name: name, tenant: tenant, owner: owner)
+        try await requireRoom(for: expectedBytes, in: file, isNew: true)
+        return try await write(file, next: next)
+    }
+
+    static func randomName() -> String { Hexadecimal.text((0..<16).map { _ in UInt8.random(in: .min ... .max) }) }
+
+    func newFile(_ id: String, _ kind: StoredFile.Kind, name: String, tenant: String, owner: String) -> StoredFile {
+        StoredFile(
             id: id, kind: kind, tenant: tenant, owner: owner, name: name, bytes: 0, createdAt: time(in: .zero),
             expiresAt: time(in: Self.stallTimeout))
-        try await requireRoom(for: expectedBytes, in: file, isNew: true)
+    }
+
+    /// Checks the quota only for an upload.
+    func write(_ newFile: StoredFile, next: () async throws -> [UInt8]?) async throws -> StoredFile {
+        var file = newFile
         try await call { backend throws(StorageError) in try await backend.create(file) }
         do {
             var (pending, digest, isAtEnd) = ([UInt8](), StreamDigest(), false)
@@ -136,12 +150,12 @@ extension FileStore {
                 }
             }
             file.sha256 = digest.text
-            file.expiresAt = time(in: lifetime(of: kind))
+            file.expiresAt = time(in: lifetime(of: file.kind))
             try await requireOpen(call { backend throws(StorageError) in try await backend.complete(file) })
             return file
         } catch {
             // In a task of its own, because this one may be cancelled. If it fails, the file expires.
-            await Task { try? await discard(id) }.value
+            await Task { try? await discard(newFile.id) }.value
             throw error
         }
     }
@@ -209,4 +223,13 @@ extension FileStore {
     }
 
     public func reader(of file: StoredFile) -> Reader { Reader(store: self, file: file) }
+
+    /// Reads a whole file into memory.
+    public func content(of file: StoredFile) async throws(FileStoreError) -> [UInt8] {
+        var reader = reader(of: file)
+        var bytes: [UInt8] = []
+        bytes.reserveCapacity(file.bytes)
+        while let chunk = try await reader.next() { bytes += chunk }
+        return bytes
+    }
 }

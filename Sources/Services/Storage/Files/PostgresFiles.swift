@@ -72,6 +72,18 @@ public struct PostgresFiles: FileBackend {
         try await rows("SELECT * FROM files WHERE file_id = $1", [.text(id)]).decoded(Self.file).first
     }
 
+    public func filesAndCopies(_ ids: [String]) async throws(StorageError) -> [StoredFile] {
+        // The ID of a copy continues with a dot, and the slash is the next character. The sorted subquery makes the
+        // planner expect a narrow range, so that it uses the primary key.
+        try await rows(
+            """
+            SELECT f.* FROM unnest($1::text[]) AS wanted (id), LATERAL (
+                SELECT * FROM files WHERE file_id >= wanted.id AND file_id < wanted.id || '/' AND sha256 IS NOT NULL
+                ORDER BY file_id) f
+            """, [.textArray(ids)]
+        ).decoded(Self.file)
+    }
+
     public func chunk(at start: Int, of id: String) async throws(StorageError) -> [UInt8]? {
         let stored = try await rows(
             "SELECT data FROM file_chunks WHERE file_id = $1 AND start = $2", [.text(id), .int8(Int64(start))]

@@ -12,10 +12,10 @@ public struct JournalStore: Sendable {
     }
 
     private static let timeout = Duration.seconds(5)
-    private static let partsTimeout = Duration.seconds(30)
+    static let partsTimeout = Duration.seconds(30)
     private static let expiryBatch = 100
 
-    private let pool: PostgresPool
+    let pool: PostgresPool
 
     public init(pool: PostgresPool) { self.pool = pool }
 
@@ -80,20 +80,7 @@ public struct JournalStore: Sendable {
     public func resumeParts(
         of task: TaskKey, in cluster: ClusterIdentity, vault: SecretVault?, includesExpired: Bool
     ) async throws(ResumeError) -> [[UInt8]] {
-        let statement = PostgresStatement(
-            """
-            SELECT key_id, data FROM task_resumes WHERE tenant = $1 AND task_id = $2 AND ($3 OR expires_at > now())
-            ORDER BY part
-            """, [.text(task.tenant.storable), .text(task.id), .bool(includesExpired)])
-        let sealed: [SealedBytes]
-        do throws(StorageError) {
-            sealed = try await pool.rows(statement, of: cluster, operation: "resume_read", timeout: Self.partsTimeout)
-                .decoded { row throws(PostgresError) in
-                    SealedBytes(keyID: try row.decode("key_id"), bytes: try row.decode("data"))
-                }
-        } catch {
-            throw .store(error)
-        }
+        let sealed = try await sealedParts(of: task, in: cluster, includesExpired: includesExpired)
         guard !sealed.isEmpty else { throw .missing }
         var parts: [[UInt8]] = []
         do throws(SecretError) {
@@ -105,6 +92,24 @@ public struct JournalStore: Sendable {
             throw .sealed(error)
         }
         return parts
+    }
+
+    func sealedParts(
+        of task: TaskKey, in cluster: ClusterIdentity, includesExpired: Bool
+    ) async throws(ResumeError) -> [SealedBytes] {
+        let statement = PostgresStatement(
+            """
+            SELECT key_id, data FROM task_resumes WHERE tenant = $1 AND task_id = $2 AND ($3 OR expires_at > now())
+            ORDER BY part
+            """, [.text(task.tenant.storable), .text(task.id), .bool(includesExpired)])
+        do throws(StorageError) {
+            return try await pool.rows(statement, of: cluster, operation: "resume_read", timeout: Self.partsTimeout)
+                .decoded { row throws(PostgresError) in
+                    SealedBytes(keyID: try row.decode("key_id"), bytes: try row.decode("data"))
+                }
+        } catch {
+            throw .store(error)
+        }
     }
 
     /// Deletes the parts of some tasks that can no longer be resumed, and returns how many parts.
