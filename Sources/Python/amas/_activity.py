@@ -17,7 +17,8 @@ from dataclasses import dataclass
 from types import FrameType
 from typing import Any
 
-from ._branches import Level, branch_of_context, is_on_event_loop, tick
+from ._branches import Level, tick
+from ._current import branch_of_context, is_on_event_loop
 
 # How far above a blocked thread's innermost frame the call that blocks it can be.
 JOIN_DEPTH: int = 5

@@ -6,8 +6,7 @@ from typing import Any
 
 from . import _cancellation
 from ._attempt import Attempt
-from ._branches import UNKNOWN
-from ._call import Call
+from ._branches import UNKNOWN, Call
 from ._history import APPROVAL_PREFIX, NAME_BYTES, invalid_name
 from ._lease import checked_json
 from ._matching import AmbiguousCall, Matcher

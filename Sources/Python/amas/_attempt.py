@@ -4,12 +4,12 @@ import asyncio
 import threading
 import time
 from collections.abc import Callable
-from typing import TYPE_CHECKING, NoReturn
+from typing import NoReturn, Protocol
 
 from ._activity import Activity
-from ._branches import Branch, Inside, Level, current_branch
-from ._call import Call
+from ._branches import Branch, Call, Level
 from ._caught import CaughtErrors
+from ._current import Inside, current_branch
 from ._emitter import Emitter
 from ._failures import SpreadingFailures
 from ._history import History
@@ -22,13 +22,16 @@ from ._relays import Relays
 from ._slots import Slots
 from .errors import Interrupted
 
-if TYPE_CHECKING:
-    from .context import Context
-
 POLL_SECONDS: float = 0.01
 RELEASE: dict[str, object] = {"release": True}
 # The completion to send, or the error to fail with.
 Suspension = dict[str, object] | BaseException
+
+
+class AgentContext(Protocol):
+    """What the layers below `amas.Context` need from it."""
+
+    def _reserve(self, call: Call) -> None: ...
 
 
 class Attempt:
@@ -37,7 +40,7 @@ class Attempt:
     ) -> None:
         self.lease: Lease = lease
         self.slots: Slots = slots
-        self.context: Context | None = None
+        self.context: AgentContext | None = None
         # The top-level package of the agent's function.
         self.package: str = ""
         self.history: History = History()
@@ -45,15 +48,15 @@ class Attempt:
         self.prefixes: PrefixCache = PrefixCache()
         self.failures: SpreadingFailures = SpreadingFailures()
         self.lines: LogBuffer = LogBuffer(lease)
-        self.stream: Emitter = Emitter(self)
-        self.queues: Queues = Queues()
-        self.relays: Relays = Relays(self)
+        self.relays: Relays = Relays(lease, self.lines)
+        self.queues: Queues = Queues(self.relays)
+        self.stream: Emitter = Emitter(self, self.relays)
         self.top: Level = Level(self, None)
         self.activity: Activity = Activity(self.top)
         self.running: set[Call] = set()
         # The checkpoints and waits that it has begun, also those that it has replayed.
         self.calls: int = 0
-        self.model_calls: ModelCalls = ModelCalls()
+        self.model_calls: ModelCalls = ModelCalls(lease, self.running)
         # When a wait or a checkpoint last began, ended or ran.
         self.worked_at: float = 0
         self.has_raised_cancelled: bool = False
@@ -168,3 +171,10 @@ class Attempt:
             for call in self.running if cancels_checkpoints else ():
                 if call.cancel:
                     call.cancel()
+
+
+def attempt_of(branch: Branch) -> Attempt:
+    """For code that has only the caller's branch, such as a wrapped method."""
+    attempt = branch.level.attempt
+    assert isinstance(attempt, Attempt)
+    return attempt

@@ -1,26 +1,30 @@
-"""Where in an agent the running code is: inside which checkpoint, and in which parallel branch."""
+"""The tree of one attempt: a level has branches, a branch makes calls, and a running call has a level inside it."""
 
 import asyncio
 import hashlib
 import itertools
-import threading
-import weakref
-from collections.abc import Hashable, Mapping
-from contextvars import ContextVar
-from typing import TYPE_CHECKING, Any, NamedTuple
+import sys
+from collections.abc import Callable, Hashable, Mapping, Sized
+from concurrent.futures import Future
+from typing import NamedTuple, Protocol
 
-from ._cancellation import is_compensating
-from .errors import Interrupted
-
-if TYPE_CHECKING:
-    from ._attempt import Attempt
-    from ._call import Call
-    from ._matching import Matcher
-    from ._order import Order
+from ._collections import collections_in
+from ._entry import Entry
+from ._exceptions import members_of
+from ._fingerprint import MUTATED, Fingerprint, fingerprint
+from ._handlers import caught_error
+from ._identity import Identity, describe_site
+from ._lease import Lease
+from ._order import Order
+from ._prefixes import PrefixCache
+from ._subjects import subjects_of
+from .checkpoint import Checkpoint
+from .errors import Cancelled, Interrupted
 
 # The path of the threads and tasks whose start was not observed.
 UNKNOWN: str = "?"
 PATH_CHARACTERS: int = 160
+MOST_CONTEXTS: int = 16
 # A logical clock that orders the events of this process.
 tick = itertools.count(1).__next__
 
@@ -32,11 +36,30 @@ class Source(NamedTuple):
     started: int
 
 
+class Owner(Protocol):
+    """What a tree needs from its attempt."""
+
+    lease: Lease
+    package: str
+    prefixes: PrefixCache
+    has_raised_cancelled: bool
+
+
+class CallMatcher(Protocol):
+    """Gives the calls of one level their stored names."""
+
+    is_reordered: bool
+
+    def begin(self, call: "Call") -> None: ...
+
+    def resolve(self, call: "Call", may_wait: bool) -> bool: ...
+
+
 class Level:
     """The top of an agent, or the inside of one checkpoint's function. Each level numbers its own calls."""
 
-    def __init__(self, attempt: "Attempt", call: "Call | None") -> None:
-        self.attempt: Attempt = attempt
+    def __init__(self, attempt: Owner, call: "Call | None") -> None:
+        self.attempt: Owner = attempt
         self.call: Call | None = call
         self.prefix: str = f"{call.name}/" if call else ""
         self.is_open: bool = True
@@ -50,8 +73,8 @@ class Level:
         self.root.is_compensating = bool(call and call.is_compensation)
         self.branches: dict[str, Branch] = {"": self.root}
         # These are created by the first call, because most checkpoints have none inside.
-        self.checkpoints: Matcher | None = None
-        self.approvals: Matcher | None = None
+        self.checkpoints: CallMatcher | None = None
+        self.approvals: CallMatcher | None = None
         self.order: Order | None = None
 
     @property
@@ -204,68 +227,113 @@ class Branch:
         return calls
 
 
-class _ThreadState(threading.local):
-    branch: Branch | None = None
+class Call:
+    """One call of a checkpoint, a wait or an approval request."""
+
+    def __init__(
+        self,
+        options: Checkpoint,
+        branch: Branch,
+        function: Callable[..., object],
+        args: tuple[object, ...],
+        kwargs: Mapping[str, object],
+        site: tuple[str, int],
+    ) -> None:
+        self.options: Checkpoint = options
+        self.branch: Branch = branch
+        self.function: Callable[..., object] = function
+        self.started: int = tick()
+        # Set for a call from an `except` clause.
+        self.reacts_to: BaseException | None = caught_error()
+        self.is_compensation: bool = is_compensating(branch)
+        prefixes = branch.level.attempt.prefixes
+        reading = fingerprint(function, args, kwargs, prefixes)
+        digests = reading.digests
+        self.has_data: bool = reading.has_data
+        # Kept until the matcher has read their details. The plain digest says everything about scalar arguments.
+        self.variables: list[object] = reading.variables if reading.is_mutable else []
+        subjects = subjects_of(self.variables, prefixes) if self.variables else ()
+        # Kept until the function ends, and only if they can change.
+        self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
+        if reading.is_mutable:
+            self.arguments = args, kwargs
+        # Kept until the function starts, and then replaced by the collections in them, with their sizes.
+        self.shared: list[object] = self.variables
+        self.collections: list[tuple[Sized, int]] = []
+        place = describe_site(*site)
+        # The matcher counts the call, and gives it its stored name.
+        self.identity: Identity = Identity(
+            branch.level.prefix, options.name, branch.path, 0, 0, digests, subjects, place
+        )
+        self.name: str = ""
+        self.entry: Entry | None = None
+        self.is_first_of_name: bool = False
+        # True while a replay could give the name, and so the idempotency key, to another call.
+        self.needs_reservation: bool = False
+        self.is_reserved: bool = False
+        # The job that writes the reservation of an async function.
+        self.reservation: Future[None] | None = None
+        # False for the package's own calls, which use no idempotency key.
+        self.has_key: bool = True
+        self.has_read_key: bool = False
+        # True once its function was interrupted. Whatever the function then returns is not its real value.
+        self.is_spoiled: bool = False
+        self.started_seconds: float = 0
+        # The inside of its latest try, while it runs.
+        self.level: Level | None = None
+        # Set while an async function runs.
+        self.cancel: Callable[[], object] | None = None
+        self.is_cancelled: bool = False
+        self.has_returned: bool = False
+        self.is_stored: bool = False
+        # True for a call from an `except` or `finally` clause during an exception.
+        self.is_unwinding: bool = False
+        # True if its function has raised, and the stream may lack or repeat some of its items.
+        self.has_doubtful_stream: bool = False
+        # The concurrent branches that had finished when it began.
+        self.finished_forks: list[Fork] = []
+
+    def measure_collections(self) -> None:
+        found = collections_in(self.shared, self.branch.level.attempt.package)
+        self.collections = [(each, len(each)) for each in found]
+        self.shared = []
+
+    def discount_mutations(self) -> None:
+        """A replay skips the function, so a list or a counter that the function changes will differ there."""
+        if arguments := self.arguments:
+            self.arguments = None
+            prefixes = self.branch.level.attempt.prefixes
+            reading = fingerprint(self.function, *arguments, prefixes)
+            self.identity = self.identity._replace(
+                digests=Fingerprint(*_unchanged(self.identity.digests, reading.digests)),
+                subjects=_unchanged(self.identity.subjects, subjects_of(reading.variables, prefixes)),
+            )
+
+    @property
+    def is_inside_retry(self) -> bool:
+        return bool(self.branch.level.call) and any(outer.options.retry for outer in self.branch.enclosing_calls())
 
 
-# Frameworks run their tasks and jobs in copies of another context, so the task or thread takes precedence.
-_of_context: ContextVar[Branch | None] = ContextVar("amas_branch", default=None)
-_of_task: "weakref.WeakKeyDictionary[asyncio.Task[Any], Branch | None]" = weakref.WeakKeyDictionary()
-_of_thread: _ThreadState = _ThreadState()
-
-
-def is_on_event_loop() -> bool:
-    return asyncio._get_running_loop() is not None
-
-
-def current_branch() -> Branch | None:
-    """None outside of agents."""
-    inherited = _of_context.get()
-    if is_on_event_loop():
-        task = asyncio.current_task()
-        branch = _of_task.get(task) if task else None
-    else:
-        branch = _of_thread.branch
-        if branch and branch.is_shared and inherited and inherited is not branch:
-            # A pool's thread is running a job in the context of its submitter.
-            branch = None
-        if not branch and inherited and inherited.is_task and not inherited.is_finished:
-            # The task awaits the job, as with AnyIO's threads, so the job continues its branch.
-            branch = inherited
-    if branch or not inherited:
-        return branch
-    return inherited if inherited.is_shared else inherited.level.unknown_branch()
-
-
-def branch_of_context(context: Mapping[Any, Branch | None]) -> Branch | None:
-    return context.get(_of_context)
-
-
-class Inside:
-    """Runs a block of the current task or thread as a branch. With None, the block belongs to no agent."""
-
-    def __init__(self, branch: Branch | None) -> None:
-        self._branch: Branch | None = branch
-        self._task: asyncio.Task[Any] | None = asyncio.current_task() if is_on_event_loop() else None
-        self._outer: Branch | None = _of_task.get(self._task) if self._task else _of_thread.branch
-        self._outer_context: Branch | None = _of_context.get()
-
-    def __enter__(self) -> None:
-        self._set(self._branch)
-        _of_context.set(self._branch)
-
-    def __exit__(self, kind: type[BaseException] | None, *_: object) -> None:
-        # The garbage collector closes an abandoned coroutine in whatever thread and context it runs in.
-        if kind is not GeneratorExit or not self._task:
-            self._set(self._outer)
-            _of_context.set(self._outer_context)
-
-    def _set(self, branch: Branch | None) -> None:
-        if self._task:
-            _of_task[self._task] = branch
-        else:
-            _of_thread.branch = branch
+def is_compensating(branch: Branch) -> bool:
+    """Whether the branch, which must be the caller's, has had `Cancelled` or handles that of another branch."""
+    attempt = branch.level.attempt
+    if attempt.has_raised_cancelled and not branch.is_compensating:
+        branch.is_compensating = _stems_from_cancellation(sys.exc_info()[1], MOST_CONTEXTS)
+    return branch.is_compensating
 
 
 def digest(text: str) -> str:
     return hashlib.blake2b(text.encode(errors="replace"), digest_size=5).hexdigest()
+
+
+def _stems_from_cancellation(error: BaseException | None, depth: int) -> bool:
+    """A task group turns the `Cancelled` of one task into a `CancelledError` in the others."""
+    if error is None or not depth:
+        return False
+    if isinstance(error, Cancelled | asyncio.CancelledError):
+        return True
+    return any(_stems_from_cancellation(other, depth - 1) for other in [error.__context__, *members_of(error)])
+
+
+def _unchanged(before: tuple[str, ...], after: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(first if first == second else MUTATED for first, second in zip(before, after, strict=True))

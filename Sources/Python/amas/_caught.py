@@ -2,8 +2,7 @@
 
 from dataclasses import dataclass
 
-from ._branches import Branch, tick
-from ._call import Call
+from ._branches import Branch, Call, tick
 from ._exceptions import members_of
 from .errors import RetryLater
 

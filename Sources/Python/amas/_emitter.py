@@ -6,18 +6,15 @@ replay does not send the parts that have ended, and the cluster discards the oth
 
 import sys
 from dataclasses import dataclass
-from typing import TYPE_CHECKING
+from typing import NoReturn, Protocol
 
-from ._branches import UNKNOWN, Branch, Fork, is_on_event_loop, tick
-from ._call import Call
+from ._branches import UNKNOWN, Branch, Call, Fork, Level, tick
+from ._current import is_on_event_loop
 from ._kept_parts import SEQUENTIAL, Content, KeptParts
-from ._lease import checked_json
-from ._relays import EXPECTED, expectation
+from ._lease import Lease, checked_json
+from ._relays import EXPECTED, Relays, expectation
 from ._sender import Outbox, Part
 from .errors import NonRetryableError
-
-if TYPE_CHECKING:
-    from ._attempt import Attempt
 
 ITEM_BYTES: int = 64 << 10
 # A longer string becomes several items. A character takes at most six bytes of JSON.
@@ -51,11 +48,28 @@ class _Segment:
     is_expected: bool = False
 
 
+class EmittingAttempt(Protocol):
+    """What an emitter needs from its attempt."""
+
+    lease: Lease
+    top: Level
+    running: set[Call]
+    suspension: dict[str, object] | BaseException | None
+    may_have_uncaught_error: bool
+
+    def known_branch(self) -> Branch | None: ...
+
+    def check(self) -> None: ...
+
+    def suspend(self, suspension: BaseException) -> NoReturn: ...
+
+
 class Emitter:
     """The attempt's lock guards it."""
 
-    def __init__(self, attempt: "Attempt") -> None:
-        self._attempt: Attempt = attempt
+    def __init__(self, attempt: EmittingAttempt, relays: Relays) -> None:
+        self._attempt: EmittingAttempt = attempt
+        self._relays: Relays = relays
         # Most items are tokens, which are too short to hold the lease or the worker's key.
         self._shortest_secret: int = min(len(attempt.lease.token), len(attempt.lease.transport.token))
         # Created by the first item.
@@ -76,7 +90,7 @@ class Emitter:
 
     def add_stored_part(self, name: str, note: str) -> None:
         if note.startswith(EXPECTED):
-            self._attempt.relays.expect(note)
+            self._relays.expect(note)
         else:
             self.kept.add(name, note)
 
@@ -160,7 +174,7 @@ class Emitter:
             if outbox := self._outbox:
                 self._end_before(call, outbox, is_wait)
         if outbox:
-            self._attempt.relays.report()
+            self._relays.report()
             outbox.flush()
             if outbox.failure:
                 self._attempt.suspend(outbox.failure)
@@ -174,7 +188,7 @@ class Emitter:
             problem = self.kept.problem(call, is_cut_short=not has_returned)
             self.kept.forget_run(call)
             if has_returned and call.level:
-                self._attempt.relays.check_replay(call.level)
+                self._relays.check_replay(call.level)
             if problem and not has_returned and self._attempt.suspension is None:
                 self.kept.distrust(call)
         if problem and has_returned:
@@ -206,7 +220,7 @@ class Emitter:
             has_replayed = suspension is None or (is_waiting and not self._attempt.may_have_uncaught_error)
             problem = self.kept.problem(None) if has_replayed else None
             if has_replayed:
-                self._attempt.relays.check_replay(self._attempt.top)
+                self._relays.check_replay(self._attempt.top)
             if not (outbox := self._outbox):
                 return problem
             for segment in self._segments:
@@ -292,7 +306,7 @@ class Emitter:
         previous = next((each.last_call for each in lineage if each.level is branch.level and each.last_call), None)
         part = Part(self._attempt.lease, identity, self._versions.get(identity, 0))
         is_kept, content = self.kept.open(part.name, branch)
-        self._attempt.relays.note_part(branch)
+        self._relays.note_part(branch)
         segment = _Segment(part, branch, previous, sys.exc_info()[1] is not None, is_kept, content)
         self._current[branch] = segment
         if not is_kept:
@@ -350,7 +364,7 @@ class Emitter:
         """The items may come from the checkpoint. A replay shows that, because it then does not emit them."""
         if not call.level or segment.last_emitted < call.level.root.started:
             return
-        self._attempt.relays.check_overlap(segment.branch, call)
+        self._relays.check_overlap(segment.branch, call)
         # A closed segment's branch has gone on to another place.
         if not segment.is_expected and self._current.get(segment.branch) is segment:
             segment.is_expected = True

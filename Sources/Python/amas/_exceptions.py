@@ -9,7 +9,7 @@ import traceback
 from collections.abc import Iterator
 from typing import Any, cast
 
-from . import _values
+from . import _values, errors
 from ._json import clean, encode
 from .errors import NonRetryableError
 
@@ -45,11 +45,17 @@ def traceback_of(error: BaseException) -> str:
 
 
 def _remove_own_frames(trace: traceback.TracebackException) -> None:
-    package = os.path.dirname(__file__)
-    trace.stack[:] = [frame for frame in trace.stack if os.path.dirname(frame.filename) != package]
+    trace.stack[:] = [frame for frame in trace.stack if not _is_own_file(frame.filename)]
     for related in (trace.__cause__, trace.__context__, *(getattr(trace, "exceptions", None) or ())):
         if related is not None:
             _remove_own_frames(related)
+
+
+def _is_own_file(path: str) -> bool:
+    """True for the package's modules and private subpackages. The frames of adapters and `amas.testing` stay."""
+    package = os.path.dirname(errors.__file__)
+    directory = os.path.dirname(path)
+    return directory == package or directory.startswith(os.path.join(package, "_"))
 
 
 def describe(error: BaseException) -> dict[str, Any]:

@@ -3,10 +3,10 @@
 import itertools
 from collections import defaultdict
 from collections.abc import Callable
-from dataclasses import dataclass
 from typing import Any
 
-from ._call import Call, Identity
+from ._entry import Entry
+from ._identity import Identity
 from ._json import clean
 from ._lease import Lease
 from .errors import NonRetryableError
@@ -14,33 +14,6 @@ from .errors import NonRetryableError
 NAME_BYTES: int = 256
 # A request from a parallel branch stores a checkpoint with this prefix, which says whose request it is.
 APPROVAL_PREFIX: str = "(approval) "
-
-
-@dataclass(eq=False)
-class Entry:
-    name: str
-    identity: Identity | None
-    sequence: int
-    # Exactly one of `value`, `value_bytes`, `error` and `pending`, as in the protocol.
-    content: dict[str, Any]
-    taken_by: Call | None = None
-
-    @property
-    def is_pending(self) -> bool:
-        return bool(self.content.get("pending"))
-
-    @property
-    def error(self) -> dict[str, Any] | None:
-        return self.content.get("error")
-
-    @property
-    def was_abandoned(self) -> bool:
-        """Whether the agent cancelled the call, by a timeout or because it lost a race."""
-        return bool(self.error and self.error.get("type") == "CancelledError" and self.attribute("seconds") is not None)
-
-    def attribute(self, name: str) -> Any:
-        """A plain attribute of the stored error, or None."""
-        return (self.error or {}).get("attributes", {}).get(name, {}).get("value")
 
 
 class Names:

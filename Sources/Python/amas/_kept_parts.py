@@ -10,8 +10,7 @@ from collections import defaultdict
 from dataclasses import dataclass, field
 from typing import NamedTuple
 
-from ._branches import Branch, Fork, Level, digest
-from ._call import Call
+from ._branches import Branch, Call, Fork, Level, digest
 from .errors import NonRetryableError
 
 # The note of a part that no concurrent branch can affect.

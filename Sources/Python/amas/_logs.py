@@ -1,14 +1,11 @@
-"""Collects what agents write to `logging`, for the journal."""
+"""Sends the log lines of an attempt to its task's journal."""
 
-import contextlib
-import functools
 import logging
 import os
 import time
 from collections import deque
 from typing import Any
 
-from ._branches import current_branch
 from ._json import clean
 from ._lease import Lease
 
@@ -20,34 +17,6 @@ BUFFER_LINES: int = 10_000
 BUFFER_CHARACTERS: int = 4_000_000
 MOST_LINES: int = 100_000
 _FORMATTER: logging.Formatter = logging.Formatter()
-
-
-@functools.cache
-def capture_logging() -> None:
-    """A root handler would disable `basicConfig` and `lastResort`, and miss the loggers that do not propagate.
-
-    `callHandlers` gets each record that has passed its logger's level and filters.
-    """
-    original = logging.Logger.callHandlers
-
-    @functools.wraps(original)
-    def call_handlers(logger: logging.Logger, record: logging.LogRecord) -> None:
-        try:
-            original(logger, record)
-        finally:
-            # This comes second, because the filters of handlers may redact the record.
-            _capture(record)
-
-    logging.Logger.callHandlers = call_handlers  # type: ignore[method-assign, assignment]
-
-
-def _capture(record: logging.LogRecord) -> None:
-    branch = current_branch()
-    # A plain thread may be working for another task by now.
-    if branch and not branch.is_shared and record.name != "amas":
-        # A faulty format string is the handlers' to report.
-        with contextlib.suppress(Exception):
-            branch.level.attempt.lines.add(record, branch.level.call.name if branch.level.call else None)
 
 
 class LogBuffer:

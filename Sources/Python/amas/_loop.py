@@ -7,7 +7,9 @@ import time
 from collections.abc import Awaitable
 from concurrent.futures import ThreadPoolExecutor
 
-from ._branches import Branch, Inside
+from ._attempt import attempt_of
+from ._branches import Branch
+from ._current import Inside
 from ._lease import Lease
 
 
@@ -28,7 +30,7 @@ class EventLoop:
         async def guarded() -> tuple[object, BaseException | None]:
             task = asyncio.current_task()
             assert task
-            branch.level.attempt.activity.add_task(task)
+            attempt_of(branch).activity.add_task(task)
             lease.on_end = lambda: self._loop.call_soon_threadsafe(task.cancel)
             if lease.ended.is_set():
                 task.cancel()

@@ -15,11 +15,12 @@ from collections import Counter, defaultdict, deque
 from collections.abc import Hashable, Iterable
 from typing import cast
 
-from ._branches import UNKNOWN, Branch, Level
-from ._call import Call, Identity
+from ._branches import UNKNOWN, Branch, Call, Level
 from ._details import ContentReader, DetailIndex, Details
+from ._entry import Entry, Identified
 from ._fingerprint import MUTATED
-from ._history import Entry, Names
+from ._history import Names
+from ._identity import Identity
 from ._subjects import are_compatible
 
 # The arguments of a name that was used once stay in memory until this many other names have been used.
@@ -29,7 +30,7 @@ RECENT_NAMES: int = 16
 class AmbiguousCall(Exception):
     """It cannot be known whether a stored checkpoint belongs to a call."""
 
-    def __init__(self, call: Call, entry: Entry) -> None:
+    def __init__(self, call: Identified, entry: Entry) -> None:
         if entry.taken_by and entry.taken_by is not call:
             problem = f"but {entry.taken_by.identity.describe()} has already replayed it"
             relation = "has the arguments of"

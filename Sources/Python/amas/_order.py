@@ -6,7 +6,7 @@ import threading
 import time
 from collections.abc import Callable, Iterable
 
-from ._call import Ticket
+from ._identity import Ticket
 
 # How long the calls wait for an earlier one that does not come, for example because the code has changed.
 FIRST_STALL_SECONDS: float = 2

@@ -13,8 +13,8 @@ from typing import Any
 
 from ._activity import current_runner
 from ._attempt import RELEASE, Attempt
-from ._branches import Inside
-from ._call import Call
+from ._branches import Call
+from ._current import Inside
 from ._transport import log
 from .errors import Error, Interrupted, NonRetryableError
 

@@ -13,9 +13,10 @@ import weakref
 from collections.abc import Iterator
 from http.server import BaseHTTPRequestHandler
 
-from . import _model_calls
 from ._attempt import Attempt
-from ._branches import Inside
+from ._current import Inside
+from ._model_calls import ModelCall
+from ._model_labels import label_requests
 from ._transport import CONNECTION_ERRORS, Endpoint, Refusal, log, within
 from .errors import Unavailable
 
@@ -51,7 +52,7 @@ def loopback_url() -> str:
     with _lock:
         _server = _server or _start()
         port = _server.server_address[1]
-        _model_calls.label_requests(HOST, port)
+        label_requests(HOST, port)
     return f"http://{HOST}:{port}/v1"
 
 
@@ -107,7 +108,7 @@ class _Handler(BaseHTTPRequestHandler):
             self._refuse(404, "not_found", "ctx.base_url serves only the model API under /v1")
         else:
             headers = {name.lower(): value for name, value in self.headers.items() if name.lower() not in HOP_HEADERS}
-            with attempt.model_calls.running(attempt, headers, body) as call:
+            with attempt.model_calls.running(headers, body) as call:
                 self._fail_over(attempt, call)
 
     def do_GET(self) -> None:
@@ -131,7 +132,7 @@ class _Handler(BaseHTTPRequestHandler):
             if not is_chunked or not size:
                 return
 
-    def _fail_over(self, attempt: Attempt, call: _model_calls.ModelCall) -> None:
+    def _fail_over(self, attempt: Attempt, call: ModelCall) -> None:
         lease = attempt.lease
         has_time = None
 
@@ -145,7 +146,7 @@ class _Handler(BaseHTTPRequestHandler):
         except Unavailable as error:
             self._refuse(503, "not_ready", str(error))
 
-    def _forward(self, endpoint: Endpoint, attempt: Attempt, call: _model_calls.ModelCall) -> None:
+    def _forward(self, endpoint: Endpoint, attempt: Attempt, call: ModelCall) -> None:
         """Raises a connection error only while the client has received nothing."""
         with contextlib.closing(endpoint.open()) as upstream, self._watching(upstream.sock, endpoint, attempt):
             # A node that rejects a large body responds and closes before it has read all of it.
@@ -159,7 +160,7 @@ class _Handler(BaseHTTPRequestHandler):
                 with contextlib.suppress(OSError):
                     self._relay(response, first, call)
 
-    def _relay(self, response: http.client.HTTPResponse, piece: bytes, call: _model_calls.ModelCall) -> None:
+    def _relay(self, response: http.client.HTTPResponse, piece: bytes, call: ModelCall) -> None:
         headers = [header for header in response.getheaders() if header[0].lower() not in HOP_HEADERS]
         if not response.chunked:
             self._respond(response.status, headers, piece)

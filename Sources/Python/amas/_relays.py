@@ -7,14 +7,12 @@ import contextlib
 import logging
 from collections import defaultdict, deque
 from enum import Enum
-from typing import TYPE_CHECKING
 
-from ._branches import Branch, Inside, Level, digest
-from ._call import Call
+from ._branches import Branch, Call, Level, digest
 from ._collections import collections_in
-
-if TYPE_CHECKING:
-    from ._attempt import Attempt
+from ._current import Inside
+from ._lease import Lease
+from ._logs import LogBuffer
 
 # Starts the note of the empty part that says that a branch was emitting when another one's checkpoint was stored.
 EXPECTED: str = "expected"
@@ -51,8 +49,9 @@ class Relay(Enum):
 class Relays:
     """Reports each kind of relay once in an attempt, in the worker's log and in the task's journal."""
 
-    def __init__(self, attempt: "Attempt") -> None:
-        self._attempt: Attempt = attempt
+    def __init__(self, lease: Lease, lines: LogBuffer) -> None:
+        self._lease: Lease = lease
+        self._lines: LogBuffer = lines
         self._noted: set[Relay] = set()
         self._unreported: deque[str] = deque()
         # By level: the places at which an earlier attempt was emitting, and at which this one has not yet emitted.
@@ -68,16 +67,16 @@ class Relays:
         while self._unreported and _log.isEnabledFor(logging.WARNING):
             with contextlib.suppress(IndexError), Inside(None):
                 message = self._unreported.popleft()
-                self._attempt.lines.add(logging.LogRecord(_log.name, logging.WARNING, "", 0, message, None, None), None)
-                _log.warning("%s: %s", self._attempt.lease.job["task_id"], message)
+                self._lines.add(logging.LogRecord(_log.name, logging.WARNING, "", 0, message, None, None), None)
+                _log.warning("%s: %s", self._lease.job["task_id"], message)
 
-    def check_function(self, call: Call, value: object) -> None:
+    def check_function(self, call: Call, value: object, has_unread_items: bool) -> None:
         """Call it when a checkpoint's function has ended."""
         if grown := {id(collection) for collection, size in call.collections if len(collection) > size}:
             returned = value if type(value) is tuple else (value,)
-            if grown - set(map(id, collections_in(returned, self._attempt.package))):
+            if grown - set(map(id, collections_in(returned, call.branch.level.attempt.package))):
                 self.note(Relay.COLLECTION, call.name)
-        if self._attempt.queues.has_unread_items(call):
+        if has_unread_items:
             self.note(Relay.UNREAD_QUEUE, call.name)
         self.report()
 

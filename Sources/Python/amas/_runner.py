@@ -10,7 +10,7 @@ from collections.abc import Callable, Mapping
 from concurrent.futures import ThreadPoolExecutor
 
 from ._attempt import RELEASE, Attempt
-from ._branches import Inside
+from ._current import Inside
 from ._lease import DOWNLOAD_SECONDS, Lease
 from ._loop import EventLoop
 from ._slots import Slots

@@ -9,7 +9,7 @@ import time
 import weakref
 from dataclasses import dataclass
 
-from ._branches import Inside
+from ._current import Inside
 from ._json import encode
 from ._lease import CALL_SECONDS, REJECTED_STATUSES, Lease
 from ._transport import Transport

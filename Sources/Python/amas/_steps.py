@@ -9,10 +9,12 @@ from concurrent.futures import Executor, Future, wait
 from typing import TypeVar
 
 from . import _cancellation
-from ._attempt import POLL_SECONDS, RELEASE, Attempt
-from ._branches import Inside, Level, current_branch, is_on_event_loop, tick
-from ._call import Call, Ticket
-from ._history import Entry, invalid_name
+from ._attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
+from ._branches import Call, Level, tick
+from ._current import Inside, current_branch, is_on_event_loop
+from ._entry import Entry
+from ._history import invalid_name
+from ._identity import Ticket
 from ._matching import AmbiguousCall, Matcher
 from ._order import Order
 from ._store import Store
@@ -129,7 +131,7 @@ class Steps:
         self._admit(call)
         try:
             self.store.prepare(call)
-            if _cancellation.replaces(call):
+            if _cancellation.replaces(call, self._attempt.history):
                 raise Cancelled
             with checkpoint_span(self._attempt.lease, call.name):
                 value = self._try_repeatedly(call, function)
@@ -199,7 +201,7 @@ class Steps:
             if not self.store.is_prepared(call):
                 call.reservation = self._submit(call, self._prepare_and_reserve, call)
                 await asyncio.shield(asyncio.wrap_future(call.reservation))
-            if _cancellation.replaces(call):
+            if _cancellation.replaces(call, self._attempt.history):
                 raise Cancelled
             with checkpoint_span(self._attempt.lease, call.name):
                 value = await self._try_repeatedly_async(call, function)
@@ -285,7 +287,7 @@ class Steps:
                 raise Interrupted("the step continues in a later claim")
             self._attempt.stream.check_replay(call, has_returned=error is None)
             call.discount_mutations()
-            self._attempt.relays.check_function(call, value)
+            self._attempt.relays.check_function(call, value, self._attempt.queues.has_unread_items(call))
             if error is None:
                 self.take_ticket(call)
                 try:
@@ -365,10 +367,11 @@ async def wait_for_turn_async(call: Call) -> None:
 
 
 def pass_turn(call: Call) -> None:
-    with call.branch.level.attempt.lease.lock:
+    attempt = attempt_of(call.branch)
+    with attempt.lease.lock:
         call.has_returned = True
         call.branch.waiting = None
-        if call not in call.branch.level.attempt.running:
+        if call not in attempt.running:
             call.arguments = None
             call.shared = []
             call.collections = []

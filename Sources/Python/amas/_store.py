@@ -9,10 +9,9 @@ from typing import Any, NoReturn
 from . import _cancellation, _exceptions, _values
 from ._annotations import return_annotation
 from ._attempt import Attempt
-from ._branches import tick
-from ._call import Call
+from ._branches import Call, tick
 from ._caught import Raised, follows
-from ._history import Entry
+from ._entry import Entry
 from ._json import encode
 from ._lease import DOWNLOAD_SECONDS, check_size
 from .errors import Cancelled, Error, NonRetryableError

@@ -12,9 +12,10 @@ from concurrent.futures import ThreadPoolExecutor
 from typing import Any
 
 from ._activity import ThreadWork
-from ._branches import Branch, Inside, is_on_event_loop
+from ._attempt import attempt_of
+from ._branches import Branch
+from ._current import Inside, is_on_event_loop
 from ._frameworks import is_library_module
-from ._queues import track_queues
 from ._wrapping import wrap
 from .errors import Interrupted
 
@@ -24,14 +25,13 @@ def track_branches() -> None:
     wrap(asyncio.BaseEventLoop, "create_task", _create_task)
     wrap(ThreadPoolExecutor, "submit", _submit)
     wrap(threading.Thread, "start", _start)
-    track_queues()
 
 
 def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, coro: Any, **options: object) -> Any:
     frame = coro.cr_frame if inspect.iscoroutine(coro) else None
     if frame is None:
         task = original(loop, coro, **options)
-        parent.level.attempt.activity.add_task(task)
+        attempt_of(parent).activity.add_task(task)
         return task
     variables = frame.f_locals
     arguments = tuple(variables.get(name) for name in frame.f_code.co_varnames[: frame.f_code.co_argcount])
@@ -50,7 +50,7 @@ def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, 
             task.exception()
 
     task.add_done_callback(finish)
-    parent.level.attempt.activity.add_task(task)
+    attempt_of(parent).activity.add_task(task)
     return task
 
 
@@ -65,11 +65,11 @@ async def _await_as(branch: Branch, coroutine: Coroutine[Any, Any, object], may_
     except BaseException as error:
         branch.has_failed = True
         branch.has_error = isinstance(error, Exception)
-        branch.level.attempt.failures.note(error)
+        attempt_of(branch).failures.note(error)
         branch.is_interrupted = isinstance(error, Interrupted)
         if branch.is_interrupted:
             # The parent would cancel the other branches, and close the clients that their checkpoints use.
-            await branch.level.attempt.settle_async()
+            await attempt_of(branch).settle_async()
         raise
 
 
@@ -81,7 +81,7 @@ def _submit(original: Callable[..., Any], parent: Branch, pool: Any, job: Any, /
     with Inside(None):
         future = original(pool, _call_as, branch, work, functools.partial(job, *args, **kwargs))
     work.future = future
-    activity = parent.level.attempt.activity
+    activity = attempt_of(parent).activity
     activity.add_thread(work)
     future.add_done_callback(lambda _: activity.remove_thread(work))
     return future
@@ -93,7 +93,7 @@ def _start(original: Callable[..., Any], parent: Branch, thread: Any, /) -> Any:
     branch.is_shared = True
     branch.is_library = _is_library(getattr(thread, "function", target), parent.level.attempt.package)
     work = ThreadWork()
-    parent.level.attempt.activity.add_thread(work)
+    attempt_of(parent).activity.add_thread(work)
     thread.run = functools.partial(_call_as, branch, work, thread.run)
     return original(thread)
 
@@ -110,7 +110,7 @@ def _call_as(branch: Branch, work: ThreadWork, job: Callable[[], object]) -> obj
     finally:
         branch.is_finished = True
         if not work.pool:
-            branch.level.attempt.activity.remove_thread(work)
+            attempt_of(branch).activity.remove_thread(work)
 
 
 def _is_library(function: object, own_package: str) -> bool:

@@ -8,8 +8,9 @@ import copy
 from dataclasses import dataclass
 from typing import Any
 
-from ._call import Call
-from ._history import Entry, History
+from ._branches import Call
+from ._entry import Entry
+from ._history import History
 
 MARKER: str = "(cancelled)"
 

@@ -12,8 +12,8 @@ import time
 from typing import Any, cast
 
 from ._attempt import RELEASE, Attempt
-from ._call import Call
-from ._history import Entry
+from ._branches import Call
+from ._entry import Entry
 from ._json import encode
 from ._lease import CALL_SECONDS
 from ._parking import Parking, Wait

@@ -5,7 +5,8 @@ import inspect
 from collections.abc import Callable
 from typing import Any
 
-from ._branches import current_branch
+from ._attempt import attempt_of
+from ._current import current_branch
 
 
 def wrap(owner: type, name: str, replacement: Callable[..., object]) -> None:
@@ -14,7 +15,7 @@ def wrap(owner: type, name: str, replacement: Callable[..., object]) -> None:
 
     def method(*args: object, **kwargs: object) -> Any:
         branch = current_branch()
-        if branch is None or branch.level.attempt.is_closed:
+        if branch is None or attempt_of(branch).is_closed:
             return original(*args, **kwargs)
         return replacement(original, branch, *args, **kwargs)
 

@@ -14,15 +14,16 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, ParamSpec, TypeVar, cast
 
-from . import _approvals, _cancellation, _operations, _proxy, _uploads
-from ._attempt import POLL_SECONDS, Attempt
-from ._branches import UNKNOWN, Branch, Inside, current_branch, is_on_event_loop
-from ._call import Call
+from . import _approvals, _cancellation, _proxy, _sequences, _uploads
+from ._attempt import POLL_SECONDS, Attempt, attempt_of
+from ._branches import UNKNOWN, Branch, Call
 from ._conditions import When, seconds_of
+from ._current import Inside, current_branch, is_on_event_loop
 from ._fingerprint import Opaque
 from ._json import clean
 from ._lease import Lease
-from ._operations import Operations, Selected
+from ._operations import Selected
+from ._sequences import Operations
 from ._steps import Steps
 from .checkpoint import Checkpoint
 from .client import Task
@@ -207,29 +208,29 @@ class Context(Opaque):
 
     def delay(self, when: When, /) -> None:
         """Waits durably and without a slot: for seconds or a `timedelta`, or until a `datetime` with a time zone."""
-        self._operations.run(_operations.delay(when), _caller(1))
+        self._operations.run(_sequences.delay(when), _caller(1))
 
     def adelay(self, when: When, /) -> Coroutine[Any, Any, None]:
-        return self._operations.run_async(_operations.delay(when), _caller(1))
+        return self._operations.run_async(_sequences.delay(when), _caller(1))
 
     def receive(self, topic: str, timeout: When | None = None) -> Any:
         """Returns the value of the topic's next message, or None after the timeout."""
-        return self._operations.run(_operations.receive(topic, timeout), _caller(1))
+        return self._operations.run(_sequences.receive(topic, timeout), _caller(1))
 
     def areceive(self, topic: str, timeout: When | None = None) -> Coroutine[Any, Any, Any]:
         """If it is cancelled, the message stays for the next call."""
-        return self._operations.run_async(_operations.receive(topic, timeout), _caller(1))
+        return self._operations.run_async(_sequences.receive(topic, timeout), _caller(1))
 
     def select(
         self, topics: Iterable[str] = (), *, children: Iterable[str] = (), timeout: When | None = None
     ) -> Selected:
         """Waits for the first of: a message on one of the topics, the end of one of the children, and the timeout."""
-        return self._operations.run(_operations.select(topics, children, timeout), _caller(1))
+        return self._operations.run(_sequences.select(topics, children, timeout), _caller(1))
 
     def aselect(
         self, topics: Iterable[str] = (), *, children: Iterable[str] = (), timeout: When | None = None
     ) -> Coroutine[Any, Any, Selected]:
-        return self._operations.run_async(_operations.select(topics, children, timeout), _caller(1))
+        return self._operations.run_async(_sequences.select(topics, children, timeout), _caller(1))
 
     def spawn(
         self,
@@ -243,7 +244,7 @@ class Context(Opaque):
 
         A detached child is not cancelled with this task.
         """
-        return self._operations.run(_operations.spawn(task_type, parameters, detached, fields), _caller(1))
+        return self._operations.run(_sequences.spawn(task_type, parameters, detached, fields), _caller(1))
 
     def aspawn(
         self,
@@ -253,14 +254,14 @@ class Context(Opaque):
         detached: bool = False,
         **fields: object,
     ) -> Coroutine[Any, Any, str]:
-        return self._operations.run_async(_operations.spawn(task_type, parameters, detached, fields), _caller(1))
+        return self._operations.run_async(_sequences.spawn(task_type, parameters, detached, fields), _caller(1))
 
     def join(self, children: Iterable[str]) -> list[Task]:
         """Waits until all the children have finished, and returns them in this order, whatever their status."""
-        return self._operations.run(_operations.join(children), _caller(1))
+        return self._operations.run(_sequences.join(children), _caller(1))
 
     def ajoin(self, children: Iterable[str]) -> Coroutine[Any, Any, list[Task]]:
-        return self._operations.run_async(_operations.join(children), _caller(1))
+        return self._operations.run_async(_sequences.join(children), _caller(1))
 
     def read_upload(self, upload: str | None = None) -> bytes:
         """The bytes of an `upload:ID` in the task's target or parameters. The default is the target."""
@@ -294,6 +295,9 @@ class Context(Opaque):
         self._steps.begin(call)
         return call
 
+    def _reserve(self, call: Call) -> None:
+        self._steps.store.reserve(call)
+
 
 def current() -> Context:
     """The running agent's context, also in its asyncio tasks and executor jobs. Raises `RuntimeError` elsewhere."""
@@ -302,8 +306,8 @@ def current() -> Context:
         raise RuntimeError("amas.current() was called outside of an agent")
     if branch.is_shared:
         raise RuntimeError("amas.current() was called in a plain thread, which may serve any task; pass it the context")
-    attempt = branch.level.attempt
-    if (context := attempt.context) is None:
+    attempt = attempt_of(branch)
+    if not isinstance(context := attempt.context, Context):
         raise Interrupted(attempt.lease.end_reason)
     return context
 

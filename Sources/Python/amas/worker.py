@@ -16,7 +16,8 @@ from typing import Any, TypeVar, overload
 from . import _definitions
 from ._json import encode
 from ._lease import CALL_SECONDS, Lease, renew
-from ._logs import capture_logging
+from ._log_capture import capture_logging
+from ._queue_tracking import track_queues
 from ._runner import Runner
 from ._signals import stopping_on_signals
 from ._slots import Slots
@@ -136,6 +137,7 @@ class Worker:
             raise RuntimeError("a worker runs only once; create another")
         transport = self._connect()
         track_branches()
+        track_queues()
         capture_logging()
         with stopping_on_signals(self.stop), contextlib.closing(transport):
             claims = self._start("claims", lambda: self._claim_steps(transport))

@@ -8,7 +8,7 @@ import ssl
 import httpx2
 import openai
 
-from .._model_calls import labels
+from .._model_labels import labels
 from .._proxy import loopback_url
 from ..context import current
 

@@ -6,8 +6,9 @@ import hashlib
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Any, NoReturn
 
-from .._branches import Branch, Inside, current_branch
-from .._cancellation import is_compensating
+from .._attempt import attempt_of
+from .._branches import Branch, is_compensating
+from .._current import Inside, current_branch
 from .._fingerprint import Opaque
 from .._json import clean
 from ..checkpoint import Checkpoint, RetryPolicy
@@ -131,7 +132,7 @@ class Run:
             name = f"{self.name} {title}" + (f" ({number})" if number > 1 else "")
             path = f".{digest(name)}"
             branch = level.branches[path] = Branch(level, self.branch, path, path)
-        branch.is_compensating = is_compensating(level.attempt.branch())
+        branch.is_compensating = is_compensating(attempt_of(self.branch).branch())
         try:
             with Inside(branch):
                 yield name

@@ -158,7 +158,7 @@ class Environment:
 def _parked_names(attempt: Attempt) -> list[str]:
     """The waits of an agent that stays in memory without a slot."""
     with attempt.lease.lock:
-        if not attempt.context or attempt.slots.is_held_by(attempt.lease):
+        if not isinstance(attempt.context, Context) or attempt.slots.is_held_by(attempt.lease):
             return []
         return attempt.context._operations.waits.parking.names()
 
