@@ -15,8 +15,8 @@ from pathlib import Path
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from ._json import encode
-from ._transport import CONNECTION_ERRORS, Transport, within
+from ._transport.endpoints import CONNECTION_ERRORS, Transport, within
+from ._values.encoding import encode
 from .errors import Error
 from .streams import AsyncStream, Pages, Stream
 

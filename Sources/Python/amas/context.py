@@ -14,17 +14,20 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any, ParamSpec, TypeVar, cast
 
-from . import _approvals, _cancellation, _proxy, _sequences, _uploads
-from ._attempt import POLL_SECONDS, Attempt, attempt_of
-from ._branches import UNKNOWN, Branch, Call
-from ._conditions import When, seconds_of
-from ._current import Inside, current_branch, is_on_event_loop
-from ._fingerprint import Opaque
-from ._json import clean
-from ._lease import Lease
+from ._checkpoints.attempt import POLL_SECONDS, Attempt, attempt_of
+from ._checkpoints.steps import Steps
+from ._digests.fingerprint import Opaque
 from ._operations import Selected
-from ._sequences import Operations
-from ._steps import Steps
+from ._replay import cancellation
+from ._replay.current import Inside, current_branch, is_on_event_loop
+from ._replay.tree import UNKNOWN, Branch, Call
+from ._transport import uploads
+from ._transport.lease import Lease
+from ._values.encoding import clean
+from ._waits import approvals, operations
+from ._waits.conditions import When, seconds_of
+from ._waits.operations import Operations
+from ._worker import proxy
 from .checkpoint import Checkpoint
 from .client import Task
 from .errors import Interrupted, NonRetryableError
@@ -71,12 +74,12 @@ class Context(Opaque):
     @property
     def base_url(self) -> str:
         """The cluster's OpenAI-compatible API."""
-        return _proxy.base_url(self._attempt)
+        return proxy.base_url(self._attempt)
 
     @property
     def api_key(self) -> str:
         """A key for `base_url` that spends this task's budget and ends with the lease."""
-        return _proxy.admit(self._attempt)
+        return proxy.admit(self._attempt)
 
     @property
     def idempotency_key(self) -> str:
@@ -116,7 +119,7 @@ class Context(Opaque):
         end = time.monotonic() + seconds
         while (left := end - time.monotonic()) > 0 and not self.cancelled:
             if self.cancelling:
-                _cancellation.interrupt_checkpoint(self._attempt.branch())
+                cancellation.interrupt_checkpoint(self._attempt.branch())
             self._lease.ended.wait(min(left, CANCELLATION_CHECK_SECONDS))
         self._attempt.check()
 
@@ -203,34 +206,34 @@ class Context(Opaque):
         terms: dict[str, object] = {"return_rejection": True} if catch_rejection else {}
         if timeout is not None:
             terms["timeout_seconds"] = max(1, math.ceil(seconds_of(timeout)))
-        granted = _approvals.request(self._attempt, self._steps.store, name, subject, details or {}, terms, _caller(1))
+        granted = approvals.request(self._attempt, self._steps.store, name, subject, details or {}, terms, _caller(1))
         return Approval(granted["approved_by"], granted["reason"])
 
     def delay(self, when: When, /) -> None:
         """Waits durably and without a slot: for seconds or a `timedelta`, or until a `datetime` with a time zone."""
-        self._operations.run(_sequences.delay(when), _caller(1))
+        self._operations.run(operations.delay(when), _caller(1))
 
     def adelay(self, when: When, /) -> Coroutine[Any, Any, None]:
-        return self._operations.run_async(_sequences.delay(when), _caller(1))
+        return self._operations.run_async(operations.delay(when), _caller(1))
 
     def receive(self, topic: str, timeout: When | None = None) -> Any:
         """Returns the value of the topic's next message, or None after the timeout."""
-        return self._operations.run(_sequences.receive(topic, timeout), _caller(1))
+        return self._operations.run(operations.receive(topic, timeout), _caller(1))
 
     def areceive(self, topic: str, timeout: When | None = None) -> Coroutine[Any, Any, Any]:
         """If it is cancelled, the message stays for the next call."""
-        return self._operations.run_async(_sequences.receive(topic, timeout), _caller(1))
+        return self._operations.run_async(operations.receive(topic, timeout), _caller(1))
 
     def select(
         self, topics: Iterable[str] = (), *, children: Iterable[str] = (), timeout: When | None = None
     ) -> Selected:
         """Waits for the first of: a message on one of the topics, the end of one of the children, and the timeout."""
-        return self._operations.run(_sequences.select(topics, children, timeout), _caller(1))
+        return self._operations.run(operations.select(topics, children, timeout), _caller(1))
 
     def aselect(
         self, topics: Iterable[str] = (), *, children: Iterable[str] = (), timeout: When | None = None
     ) -> Coroutine[Any, Any, Selected]:
-        return self._operations.run_async(_sequences.select(topics, children, timeout), _caller(1))
+        return self._operations.run_async(operations.select(topics, children, timeout), _caller(1))
 
     def spawn(
         self,
@@ -244,7 +247,7 @@ class Context(Opaque):
 
         A detached child is not cancelled with this task.
         """
-        return self._operations.run(_sequences.spawn(task_type, parameters, detached, fields), _caller(1))
+        return self._operations.run(operations.spawn(task_type, parameters, detached, fields), _caller(1))
 
     def aspawn(
         self,
@@ -254,19 +257,19 @@ class Context(Opaque):
         detached: bool = False,
         **fields: object,
     ) -> Coroutine[Any, Any, str]:
-        return self._operations.run_async(_sequences.spawn(task_type, parameters, detached, fields), _caller(1))
+        return self._operations.run_async(operations.spawn(task_type, parameters, detached, fields), _caller(1))
 
     def join(self, children: Iterable[str]) -> list[Task]:
         """Waits until all the children have finished, and returns them in this order, whatever their status."""
-        return self._operations.run(_sequences.join(children), _caller(1))
+        return self._operations.run(operations.join(children), _caller(1))
 
     def ajoin(self, children: Iterable[str]) -> Coroutine[Any, Any, list[Task]]:
-        return self._operations.run_async(_sequences.join(children), _caller(1))
+        return self._operations.run_async(operations.join(children), _caller(1))
 
     def read_upload(self, upload: str | None = None) -> bytes:
         """The bytes of an `upload:ID` in the task's target or parameters. The default is the target."""
         buffer = io.BytesIO()
-        _uploads.download(self._lease, self._upload_or_target(upload), buffer)
+        uploads.download(self._lease, self._upload_or_target(upload), buffer)
         return buffer.getvalue()
 
     def download_upload(self, path: str | os.PathLike[str], upload: str | None = None) -> Path:
@@ -275,7 +278,7 @@ class Context(Opaque):
         partial = path.with_name(f".amas-{uuid.uuid4().hex}")
         try:
             with partial.open("xb") as file:
-                _uploads.download(self._lease, self._upload_or_target(upload), file)
+                uploads.download(self._lease, self._upload_or_target(upload), file)
             return partial.replace(path)
         finally:
             partial.unlink(missing_ok=True)

@@ -5,12 +5,12 @@ import math
 from dataclasses import dataclass
 from typing import Any
 
-from ._attempt import Attempt
-from ._exceptions import members_of, message_of, traceback_of
-from ._json import clean, encode
-from ._lease import check_size
-from ._transport import log
-from ._values import to_plain_json
+from ._checkpoints.attempt import Attempt
+from ._transport.endpoints import log
+from ._transport.lease import check_size
+from ._values.conversion import to_plain_json
+from ._values.encoding import clean, encode
+from ._values.exceptions import members_of, message_of, traceback_of
 from .errors import Cancelled, NonRetryableError, RetryLater
 
 ERROR_BYTES: int = 4_000

@@ -13,16 +13,16 @@ import uuid
 from collections.abc import Callable, Sequence
 from typing import Any, TypeVar, overload
 
-from . import _definitions
-from ._json import encode
-from ._lease import CALL_SECONDS, Lease, renew
-from ._log_capture import capture_logging
-from ._queue_tracking import track_queues
-from ._runner import Runner
-from ._signals import stopping_on_signals
-from ._slots import Slots
-from ._tracking import track_branches
-from ._transport import Transport, log, within
+from ._checkpoints.slots import Slots
+from ._transport.endpoints import Transport, log, within
+from ._transport.lease import CALL_SECONDS, Lease, renew
+from ._values.encoding import encode
+from ._worker import definitions
+from ._worker.log_capture import capture_logging
+from ._worker.queue_tracking import track_queues
+from ._worker.runner import Runner
+from ._worker.signals import stopping_on_signals
+from ._worker.tracking import track_branches
 from .context import Context
 from .errors import AccessDenied, APIError, Error, Interrupted, Unavailable
 
@@ -115,7 +115,7 @@ class Worker:
         `definition` has further fields of POST /api/v1/agents, such as `prompt`, used if the agent does not exist yet.
         If it exists and lacks `replay_model_calls`, `child_task_types` or `cancel_grace_seconds`, it does not run.
         """
-        _definitions.validate(definition)
+        definitions.validate(definition)
 
         def register(function: Agent) -> Agent:
             agent_id = first if isinstance(first, str) else function.__name__
@@ -124,7 +124,7 @@ class Worker:
             if agent_id in self._agents:
                 raise ValueError(f"the agent {agent_id} is registered twice")
             self._definitions.append({"name": agent_id, **definition, "agent_id": agent_id, "queue": self.queue})
-            self._agents[agent_id] = _definitions.guarded(function, self._definitions[-1])
+            self._agents[agent_id] = definitions.guarded(function, self._definitions[-1])
             return function
 
         return register(first) if callable(first) else register
@@ -179,7 +179,7 @@ class Worker:
             try:
                 if not has_agents:
                     for definition in self._definitions:
-                        _definitions.create(transport, definition)
+                        definitions.create(transport, definition)
                     has_agents = True
                     agents = ", ".join(self._agents)
                     transport.announce(f"worker {self.name} runs {agents} from the queue {self.queue}")

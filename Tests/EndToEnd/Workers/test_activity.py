@@ -9,7 +9,7 @@ from support import TIMEOUT
 # Every allocation starts a collection, and each collection lets another thread start.
 OBSERVER = """
 import gc, sys, threading, time
-from amas._activity import Activity
+from amas._checkpoints.activity import Activity
 
 def start_threads():
     while True:

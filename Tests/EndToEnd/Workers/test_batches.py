@@ -6,7 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amas
 import pytest
-from amas._batches import MOST_REQUESTS, Batcher
+from amas._transport.batches import MOST_REQUESTS, Batcher
 from harness import eventually, unique
 from support import TIMEOUT, create_agent
 
@@ -56,7 +56,7 @@ def test_concurrent_steps_get_their_own_values(client, serve):
 
 @pytest.mark.parametrize("is_lost", [False, True])
 def test_calls_share_a_request_and_failed_ones_are_repeated_alone(monkeypatch, is_lost):
-    monkeypatch.setattr("amas._batches.LONGEST_DELAY_SECONDS", TIMEOUT)
+    monkeypatch.setattr("amas._transport.batches.LONGEST_DELAY_SECONDS", TIMEOUT)
     batcher, may_respond, alone, batches = Batcher(), threading.Event(), [], []
 
     def send_batch(body):

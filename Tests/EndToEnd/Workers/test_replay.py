@@ -357,16 +357,16 @@ def test_a_second_item_reveals_that_the_first_was_another(run_in_memory, call):
 
 
 def test_the_largest_identity_fits_the_protocol():
-    digests = ("f" * 6,) * amas._subjects.MOST_VARIABLES
-    identity = amas._call.Identity(
+    digests = ("f" * 6,) * amas._digests.subjects.MOST_VARIABLES
+    identity = amas._replay.identity.Identity(
         prefix="p" * 128,
         base="b" * 128,
-        path="." * (amas._branches.PATH_CHARACTERS + 16),
+        path="." * (amas._replay.tree.PATH_CHARACTERS + 16),
         position=50_000,
         occurrence=50_000,
         digests=("f" * 16,) * 3,
         subjects=digests,
-        site="s" * amas._call.SITE_BYTES,
+        site="s" * amas._replay.identity.SITE_BYTES,
         ticket=(10**6, 10**12),
         details=digests * 2,
     )

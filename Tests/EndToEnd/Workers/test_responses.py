@@ -4,7 +4,7 @@ import http.client
 import socket
 
 import pytest
-from amas._responses import begin_response, plain_content
+from amas._transport.responses import begin_response, plain_content
 
 # The response, its content, and whether it needs no http.client when it arrives whole.
 RESPONSES = {

@@ -5,7 +5,7 @@ import time
 
 import amas
 import pytest
-from amas._store import Store
+from amas._checkpoints.store import Store
 
 PAY = amas.Checkpoint("pay", retry=amas.RetryPolicy(backoff_seconds=0))
 

@@ -47,7 +47,7 @@ def use_random_arguments(ctx, _):
 @pytest.fixture(autouse=True)
 def short_matching(monkeypatch):
     """Each checkpoint here has a name of its own, so no call needs to wait for the branch that has stored it."""
-    monkeypatch.setattr("amas._steps.MATCH_SECONDS", 0)
+    monkeypatch.setattr("amas._checkpoints.steps.MATCH_SECONDS", 0)
 
 
 @pytest.mark.parametrize("branches", [share_a_queue, use_random_arguments])

@@ -8,9 +8,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import amas
 import pytest
-from amas._fingerprint import fingerprint
-from amas._prefixes import PrefixCache
-from amas._subjects import subjects_of
+from amas._digests.fingerprint import fingerprint
+from amas._digests.prefixes import PrefixCache
+from amas._digests.subjects import subjects_of
 from amas.testing import Environment
 from amas.testing._transport import MemoryTransport
 from harness import eventually
@@ -165,8 +165,8 @@ def test_a_branch_that_never_moves_does_not_keep_the_agent_in_memory(memory, ser
         finally:
             reader.cancel()
 
-    monkeypatch.setattr("amas._parking.BUSY_SECONDS", 0)
-    monkeypatch.setattr("amas._parking.STILL_SECONDS", 0.05)
+    monkeypatch.setattr("amas._waits.parking.BUSY_SECONDS", 0)
+    monkeypatch.setattr("amas._waits.parking.STILL_SECONDS", 0.05)
     task = memory.submit(serve_in_memory(agent))
     eventually(lambda: task.awaited == ["(delay)"], "the suspension")
 
@@ -387,8 +387,8 @@ def test_a_long_history_is_read_once_and_has_the_same_digests(monkeypatch):
         history[turn]["seen"] = True
         cached = digests(shared)
         with monkeypatch.context() as patch:
-            patch.setattr("amas._prefixes.LEAST_ITEMS", 1_000)
+            patch.setattr("amas._digests.prefixes.LEAST_ITEMS", 1_000)
             assert cached == digests(PrefixCache())
     read = []
-    monkeypatch.setattr("amas._fingerprint.scalar", read.append)
+    monkeypatch.setattr("amas._digests.fingerprint.scalar", read.append)
     assert (digests(shared), read) == (cached, [history])

@@ -8,8 +8,8 @@ import ssl
 import httpx2
 import openai
 
-from .._model_labels import labels
-from .._proxy import loopback_url
+from .._worker.model_labels import labels
+from .._worker.proxy import loopback_url
 from ..context import current
 
 # Each request replaces both.

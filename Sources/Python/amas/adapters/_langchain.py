@@ -16,7 +16,7 @@ from langgraph.config import get_config
 from langgraph.errors import ParentCommand
 from langgraph.types import Command
 
-from .._current import Inside
+from .._replay.current import Inside
 from ..context import current
 from ._runs import Unit, digest, label, refuse
 from ._shared_state import unchanged

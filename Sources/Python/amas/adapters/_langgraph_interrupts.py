@@ -6,7 +6,7 @@ import sys
 from collections.abc import Callable
 from typing import Any
 
-from .._values import to_plain_json
+from .._values.conversion import to_plain_json
 from ..context import current
 from ..errors import Rejected
 from ._runs import label, refuse, rejection_text

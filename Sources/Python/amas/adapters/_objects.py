@@ -13,7 +13,7 @@ from typing import Any
 
 from pydantic import AnyUrl, BaseModel
 
-from .._values import _TEXTS, subclasses
+from .._values.conversion import _TEXTS, subclasses
 
 TAG: str = "$class"
 _CONTAINERS: tuple[type, ...] = (tuple, set, frozenset, collections.deque)

@@ -6,11 +6,11 @@ import hashlib
 from collections.abc import Awaitable, Callable, Iterator, Mapping
 from typing import Any, NoReturn
 
-from .._attempt import attempt_of
-from .._branches import Branch, is_compensating
-from .._current import Inside, current_branch
-from .._fingerprint import Opaque
-from .._json import clean
+from .._checkpoints.attempt import attempt_of
+from .._digests.fingerprint import Opaque
+from .._replay.current import Inside, current_branch
+from .._replay.tree import Branch, is_compensating
+from .._values.encoding import clean
 from ..checkpoint import Checkpoint, RetryPolicy
 from ..context import Context, current
 from ..errors import NonRetryableError, Rejected

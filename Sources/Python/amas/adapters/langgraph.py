@@ -29,7 +29,7 @@ from langgraph.pregel._messages import ensure_message_ids
 from langgraph.pregel._retry import _checkpoint_ns_for_parent_command, _should_retry_on
 from langgraph.store.memory import InMemoryStore
 
-from .._current import Inside
+from .._replay.current import Inside
 from ..checkpoint import RetryPolicy
 from ..context import current
 from ._langchain import (

@@ -9,7 +9,7 @@ import uuid
 from collections import deque
 from collections.abc import Mapping
 
-from .._json import encode
+from .._values.encoding import encode
 from ._task import Json, MemoryTask
 
 

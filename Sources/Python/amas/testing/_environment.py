@@ -8,7 +8,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from typing import Any, Literal
 
-from .._attempt import Attempt
+from .._checkpoints.attempt import Attempt
 from ..client import Task, TaskFailed
 from ..context import Context
 from ..worker import Worker

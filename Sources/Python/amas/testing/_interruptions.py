@@ -2,8 +2,8 @@
 
 from collections.abc import Callable
 
-from .._attempt import Attempt
-from .._json import encode
+from .._checkpoints.attempt import Attempt
+from .._values.encoding import encode
 from ._cluster import MemoryCluster
 from ._task import Json, MemoryTask
 from ._transport import MemoryTransport

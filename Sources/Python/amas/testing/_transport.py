@@ -6,7 +6,7 @@ import math
 from collections.abc import Callable, Mapping
 from typing import Any, NoReturn
 
-from .._transport import Body, Transport
+from .._transport.endpoints import Body, Transport
 from ..errors import APIError
 from ._cluster import MemoryCluster
 from ._task import Json, MemoryTask, PendingWait

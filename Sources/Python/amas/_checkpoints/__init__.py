@@ -1,0 +1,1 @@
+"""Runs, stores and replays the checkpoints of one attempt."""

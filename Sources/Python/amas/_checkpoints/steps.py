@@ -1,0 +1,411 @@
+"""Runs or replays checkpoints."""
+
+import asyncio
+import contextlib
+import inspect
+import time
+from collections.abc import Awaitable, Callable, Iterator
+from concurrent.futures import Executor, Future, wait
+from typing import TypeVar
+
+from .._replay import cancellation
+from .._replay.current import Inside, current_branch, is_on_event_loop
+from .._replay.entry import Entry
+from .._replay.history import invalid_name
+from .._replay.identity import Ticket
+from .._replay.matching import AmbiguousCall, Matcher
+from .._replay.order import Order
+from .._replay.tree import Call, Level, tick
+from ..errors import Cancelled, Error, Interrupted, NonRetryableError
+from .attempt import POLL_SECONDS, RELEASE, Attempt, attempt_of
+from .store import Store
+from .tracing import checkpoint_span
+
+Value = TypeVar("Value")
+Outcome = tuple[object, BaseException | None]
+# How long a call waits for other branches to show whether a stored checkpoint is theirs.
+MATCH_SECONDS: float = 2
+# The same, for a name whose earlier call has waited in vain.
+LATER_MATCH_SECONDS: float = 0.1
+# How much later than in its first run a cancelled checkpoint may be cancelled in a replay.
+CANCEL_MARGIN_SECONDS: float = 10
+
+
+class Steps:
+    def __init__(self, attempt: Attempt, executor: Executor) -> None:
+        self.store: Store = Store(attempt)
+        self._attempt: Attempt = attempt
+        # Makes the blocking calls of async checkpoints. It is not the loop's executor, which agents can fill.
+        self._executor: Executor = executor
+        self._match_seconds: dict[str, float] = {}
+
+    def begin(self, call: Call) -> None:
+        if not call.options.name:
+            raise invalid_name("")
+        level = call.branch.level
+        with self._attempt.lease.lock:
+            call.branch.check_not_replaced()
+            self._attempt.calls += 1
+            self._attempt.stream.note_call(call)
+            if not level.checkpoints:
+                names = self._attempt.history.checkpoints
+                level.checkpoints = Matcher(level, names)
+                level.order = Order(filter(None, map(_ticket, names.identified(level.prefix))))
+            try:
+                level.checkpoints.begin(call)
+            except AmbiguousCall as error:
+                self._attempt.suspend(NonRetryableError(str(error)))
+
+    def run(self, call: Call, function: Callable[[], object]) -> object:
+        may_block = not is_on_event_loop()
+        for delay in self.match(call, may_block):
+            time.sleep(delay)
+        entry = finished_entry(call)
+        try:
+            if entry:
+                self._attempt.check()
+                outcome = _outcome_of(self.store.replay, call, entry)
+            else:
+                outcome = self._execute(call, function)
+            if may_block:
+                wait_for_turn(call, is_replay=bool(entry))
+        finally:
+            pass_turn(call)
+        return unwrap(outcome)
+
+    async def run_async(self, call: Call, function: Callable[[], object]) -> object:
+        for delay in self.match(call, may_wait=True):
+            await asyncio.sleep(delay)
+        try:
+            if entry := finished_entry(call):
+                outcome = await self.replay_async(call, entry)
+            else:
+                outcome = await self._supervise(call, function)
+            await wait_for_turn_async(call)
+        finally:
+            pass_turn(call)
+        if isinstance(outcome[1], Interrupted):
+            await self._attempt.settle_async()
+        self._attempt.failures.note(outcome[1])
+        return unwrap(outcome)
+
+    def bind_key(self, call: Call) -> None:
+        """Records whose idempotency key this is, so that a replay notices if another call would get it."""
+        is_unrecorded = call.has_data and not (call.entry or call.is_reserved or call.has_read_key)
+        if is_unrecorded and is_on_event_loop() and not call.needs_reservation:
+            # The loop must not block, so this runs beside the function.
+            with Inside(None):
+                call.reservation = self._executor.submit(self.store.write_reservation, call)
+            return
+        call.needs_reservation |= is_unrecorded
+        self.store.reserve(call)
+
+    def match(self, call: Call, may_wait: bool) -> Iterator[float]:
+        """Yields delays until the call has its name."""
+        deadline = time.monotonic() + self._match_seconds.get(call.options.name, MATCH_SECONDS)
+        delay = POLL_SECONDS / 8
+        while not call.name:
+            self._attempt.check()
+            if time.monotonic() > deadline:
+                self._match_seconds[call.options.name] = LATER_MATCH_SECONDS
+                may_wait = False
+            try:
+                with self._attempt.lease.lock:
+                    call.branch.check_not_replaced()
+                    if matcher := call.branch.level.checkpoints:
+                        matcher.resolve(call, may_wait)
+            except AmbiguousCall as error:
+                self._attempt.suspend(NonRetryableError(str(error)))
+            if not call.name:
+                call.branch.waiting = call
+                yield delay
+                delay = min(2 * delay, 8 * POLL_SECONDS)
+        call.branch.waiting = None
+        if call.entry:
+            call.identity = call.identity._replace(ticket=_ticket(call.entry))
+            if call.entry.error and call.entry.error.get("doubtful_stream"):
+                with self._attempt.lease.lock:
+                    self._attempt.stream.kept.distrust(call)
+
+    def _execute(self, call: Call, function: Callable[[], object]) -> Outcome:
+        self._admit(call)
+        try:
+            self.store.prepare(call)
+            if cancellation.replaces(call, self._attempt.history):
+                raise Cancelled
+            with checkpoint_span(self._attempt.lease, call.name):
+                value = self._try_repeatedly(call, function)
+        except BaseException as error:
+            return self._finish(call, None, error)
+        return self._finish(call, value, None)
+
+    def _try_repeatedly(self, call: Call, function: Callable[[], object]) -> object:
+        failures = 0
+        while True:
+            try:
+                with self._level(call):
+                    value = function()
+            except Exception as error:
+                failures += 1
+                if (delay := self._retry_delay(call, error, failures)) is None:
+                    raise
+            else:
+                if inspect.iscoroutine(value):
+                    value.close()
+                    problem = f"the function of checkpoint {call.name!r} is async; use await ctx.astep(...)"
+                    raise NonRetryableError(problem)
+                return value
+            for pause in self._back_off(call, delay):
+                time.sleep(pause)
+
+    async def replay_async(self, call: Call, entry: Entry) -> Outcome:
+        self._attempt.check()
+        if entry.was_abandoned:
+            await self.await_cancellation(call, entry, entry.attribute("seconds"))
+        if "value_bytes" in entry.content:
+            return await self.in_thread(call, _outcome_of, self.store.replay, call, entry)
+        return _outcome_of(self.store.replay, call, entry)
+
+    async def await_cancellation(self, call: Call, entry: Entry, seconds: float) -> None:
+        """The agent cancelled this call, by a timeout or because it lost a race, and is expected to do so again."""
+        problem = Error(f"checkpoint {call.name!r} was cancelled in an earlier attempt but not in this one")
+        try:
+            await asyncio.sleep(seconds + CANCEL_MARGIN_SECONDS)
+        finally:
+            with self._attempt.lease.lock:
+                self._attempt.caught.note_error(call, problem, entry.sequence)
+        self._attempt.suspend(problem)
+
+    async def _supervise(self, call: Call, function: Callable[[], object]) -> Outcome:
+        """The function has a task of its own, so that a suspension that cancels the caller does not cancel it."""
+        self._admit(call)
+        # `create_task` would make it a branch.
+        task = asyncio.Task(self._execute_async(call, function))
+        self._attempt.activity.add_task(task)
+        cancel = call.cancel = _canceller(call, task)
+        try:
+            await asyncio.wait([task])
+        except asyncio.CancelledError:
+            if self._attempt.failures.may_have_cancelled and self._attempt.suspension is None:
+                # The function may have had its effect, which the next attempt would repeat.
+                await asyncio.wait([task], timeout=self._attempt.settle_seconds)
+            await self._attempt.settle_async()
+            cancel()
+            await asyncio.wait([task])
+            raise
+        return task.result()
+
+    async def _execute_async(self, call: Call, function: Callable[[], object]) -> Outcome:
+        value, failure = None, None
+        try:
+            if not self.store.is_prepared(call):
+                call.reservation = self._submit(call, self._prepare_and_reserve, call)
+                await asyncio.shield(asyncio.wrap_future(call.reservation))
+            if cancellation.replaces(call, self._attempt.history):
+                raise Cancelled
+            with checkpoint_span(self._attempt.lease, call.name):
+                value = await self._try_repeatedly_async(call, function)
+        except GeneratorExit:
+            raise
+        except BaseException as error:
+            failure = error
+        call.cancel = None
+        return await self.in_thread(call, self._finish, call, value, failure)
+
+    async def _try_repeatedly_async(self, call: Call, function: Callable[[], object]) -> object:
+        failures = 0
+        while True:
+            try:
+                with self._level(call):
+                    pending = function()
+                    return await pending if inspect.isawaitable(pending) else pending
+            except Exception as error:
+                failures += 1
+                if (delay := self._retry_delay(call, error, failures)) is None:
+                    raise
+            for pause in self._back_off(call, delay):
+                await asyncio.sleep(pause)
+
+    def _prepare_and_reserve(self, call: Call) -> None:
+        """A sync function reserves its name when it reads its key. In an async one, that would block the loop."""
+        self.store.prepare(call)
+        self.store.reserve(call)
+
+    def _admit(self, call: Call) -> None:
+        call.measure_collections()
+        self._attempt.admit(call)
+        level = call.branch.level
+        call.started_seconds = self._attempt.lease.elapsed()
+        if call.entry:
+            call.branch.has_diverged = True
+        elif call.has_key and not cancellation.applies_to(call):
+            call.needs_reservation = level.is_parallel or bool(level.checkpoints and level.checkpoints.is_reordered)
+
+    @contextlib.contextmanager
+    def _level(self, call: Call) -> Iterator[None]:
+        level = call.level = Level(self._attempt, call)
+        try:
+            with Inside(level.root):
+                yield
+        finally:
+            level.is_open = False
+
+    def _retry_delay(self, call: Call, error: Exception, failures: int) -> float | None:
+        return call.options.retry._delay(error, failures) if call.options.retry and not call.is_spoiled else None
+
+    def _back_off(self, call: Call, seconds: float) -> Iterator[float]:
+        """Yields delays until the next try, which also waits for the checkpoints that the last one has left running."""
+        attempt = self._attempt
+        earliest = time.monotonic() + seconds
+        while True:
+            if attempt.suspension is not None or attempt.lease.should_release or attempt.lease.ended.is_set():
+                call.is_spoiled = True
+                attempt.suspend(RELEASE)
+            if cancellation.applies_to(call):
+                raise Cancelled
+            with attempt.lease.lock:
+                is_busy = any(call in other.branch.enclosing_calls() for other in attempt.running)
+                remaining = earliest - time.monotonic()
+                if remaining <= 0 and (not is_busy or -remaining > attempt.settle_seconds):
+                    if call.level:
+                        call.level.is_replaced = True
+                    self.store.discard_deferred(call)
+                    attempt.history.checkpoints.rewind(f"{call.name}/")
+                    attempt.history.requests.rewind(f"{call.name}/")
+                    attempt.stream.restart(call)
+                    return
+            yield min(max(remaining, POLL_SECONDS), 10 * POLL_SECONDS)
+
+    def _finish(self, call: Call, value: object, error: BaseException | None) -> Outcome:
+        """Stores the outcome, and never raises."""
+        try:
+            if call.reservation and call.is_inside_retry:
+                # If it arrived during the next try, that would find its name taken, and get another idempotency key.
+                wait([call.reservation])
+            self._attempt.lease.check()
+            if call.is_spoiled:
+                raise Interrupted("the step continues in a later claim")
+            self._attempt.stream.check_replay(call, has_returned=error is None)
+            call.discount_mutations()
+            self._attempt.relays.check_function(call, value, self._attempt.queues.has_unread_items(call))
+            if error is None:
+                self.take_ticket(call)
+                try:
+                    return self.store.save_value(call, value), None
+                except (NonRetryableError, Cancelled) as rejection:
+                    error = rejection
+            self._save_error(call, error)
+            return None, error
+        except BaseException as interruption:
+            return None, interruption
+        finally:
+            with self._attempt.lease.lock:
+                self._attempt.running.discard(call)
+                call.level = None
+                call.collections = []
+                self.store.discard_deferred(call)
+
+    def _save_error(self, call: Call, error: BaseException) -> None:
+        if self._attempt.suspension is not None:
+            # The suspension may have caused the error, for example by closing a client.
+            for outer in call.branch.enclosing_calls():
+                outer.is_spoiled = True
+        elif isinstance(error, asyncio.CancelledError) and call.is_cancelled:
+            self.store.save_abandonment(call)
+        elif isinstance(error, Cancelled):
+            self.take_ticket(call)
+            self.store.save_cancellation(call)
+        elif isinstance(error, Exception):
+            self.take_ticket(call)
+            self.store.save_error(call, error)
+
+    def take_ticket(self, call: Call) -> None:
+        if not call.identity.ticket and (order := call.branch.level.order):
+            with self._attempt.lease.lock:
+                ticket = (self._attempt.lease.job["attempt"], tick())
+                call.identity = call.identity._replace(ticket=ticket)
+                if not call.has_returned:
+                    order.append(ticket)
+
+    def in_thread(self, call: Call, function: Callable[..., Value], *args: object) -> Awaitable[Value]:
+        """The function runs to its end even if the caller is cancelled."""
+        return asyncio.shield(asyncio.wrap_future(self._submit(call, function, *args)))
+
+    def _submit(self, call: Call, function: Callable[..., Value], *args: object) -> Future[Value]:
+        def work() -> Value:
+            with Inside(call.branch):
+                return function(*args)
+
+        with Inside(None):
+            return self._executor.submit(work)
+
+
+def finished_entry(call: Call) -> Entry | None:
+    return call.entry if call.entry and not call.entry.is_pending else None
+
+
+def _ticket(entry: Entry) -> Ticket | None:
+    return entry.identity.ticket if entry.identity and not entry.is_pending else None
+
+
+def _order_of(call: Call) -> Order | None:
+    """None if no other call can be running beside this one."""
+    level = call.branch.level
+    return level.order if level.is_parallel else None
+
+
+def wait_for_turn(call: Call, is_replay: bool) -> None:
+    if (order := _order_of(call)) and call.identity.ticket:
+        call.branch.waiting = call
+        order.wait(call.identity.ticket, yields=is_replay and bool(call.branch.path))
+
+
+async def wait_for_turn_async(call: Call) -> None:
+    if (order := _order_of(call)) and call.identity.ticket:
+        call.branch.waiting = call
+        await order.wait_async(call.identity.ticket)
+
+
+def pass_turn(call: Call) -> None:
+    attempt = attempt_of(call.branch)
+    with attempt.lease.lock:
+        call.has_returned = True
+        call.branch.waiting = None
+        if call not in attempt.running:
+            call.arguments = None
+            call.shared = []
+            call.collections = []
+    if call.identity.ticket and call.branch.level.order:
+        call.branch.level.order.finish(call.identity.ticket)
+
+
+def _canceller(call: Call, task: "asyncio.Task[Outcome]") -> Callable[[], None]:
+    """The result can be called from any thread. It does nothing once the function has ended."""
+
+    def cancel_if_computing() -> None:
+        if call.cancel:
+            call.is_cancelled = True
+            task.cancel()
+
+    def cancel() -> None:
+        # The loop of a sync agent may have been closed.
+        with contextlib.suppress(RuntimeError):
+            task.get_loop().call_soon_threadsafe(cancel_if_computing)
+
+    return cancel
+
+
+def _outcome_of(function: Callable[..., object], *args: object) -> Outcome:
+    try:
+        return function(*args), None
+    except BaseException as error:
+        return None, error
+
+
+def unwrap(outcome: Outcome) -> object:
+    value, error = outcome
+    if isinstance(error, Cancelled) and (branch := current_branch()):
+        cancellation.note_raised(branch)
+    if error is not None:
+        raise error
+    return value

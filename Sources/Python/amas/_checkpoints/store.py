@@ -1,0 +1,249 @@
+"""Writes the outcome of a checkpoint to the cluster, and turns a stored one back into a value or an exception."""
+
+import asyncio
+import copy
+import json
+from dataclasses import dataclass
+from typing import Any, NoReturn
+
+from .._replay import cancellation
+from .._replay.caught import Raised, follows
+from .._replay.entry import Entry
+from .._replay.tree import Call, tick
+from .._transport.lease import DOWNLOAD_SECONDS, check_size
+from .._values import conversion, exceptions
+from .._values.annotations import return_annotation
+from .._values.encoding import encode
+from ..errors import Cancelled, Error, NonRetryableError
+from .attempt import Attempt
+
+
+@dataclass(frozen=True)
+class NewChild:
+    """As the value of a checkpoint, it makes the cluster create the task and store its ID in one commit."""
+
+    task: dict[str, Any]
+    is_detached: bool
+
+
+class Store:
+    """Its methods block, except where noted."""
+
+    def __init__(self, attempt: Attempt) -> None:
+        self._attempt: Attempt = attempt
+        # Errors inside a checkpoint with a retry policy. Its next try calls their functions again, so they are
+        # stored only when the function goes on from them to another checkpoint.
+        self._deferred: list[Raised] = []
+
+    def is_prepared(self, call: Call) -> bool:
+        """Whether `prepare` and `reserve` have nothing to do. Does not block."""
+        calls = [call, *call.branch.enclosing_calls()]
+        return not self._deferred and not any(each.needs_reservation for each in calls)
+
+    def prepare(self, call: Call) -> None:
+        """Stores what must be known in a replay before the function has any effect."""
+        if outer := call.branch.level.call:
+            self.reserve(outer)
+            for raised in self._take_deferred(call.branch.enclosing_calls()[-1], reaction=call):
+                self._write_error(raised.call, raised.error)
+
+    def reserve(self, call: Call) -> None:
+        """Binds the name, and so the idempotency key, to this call."""
+        if call.needs_reservation:
+            self.write_reservation(call)
+            call.needs_reservation = False
+
+    def write_reservation(self, call: Call) -> None:
+        self._write(call, {"pending": True})
+        call.is_reserved = True
+
+    def discard_deferred(self, outer: Call) -> None:
+        """Does not block."""
+        self._take_deferred(outer)
+
+    def save_value(self, call: Call, value: object) -> object:
+        """Returns the value as a replay will return it."""
+        if isinstance(value, NewChild):
+            return self._spawn(call, value)
+        encoded, restored = self._encode(call, value)
+        self._write(call, {}, encoded)
+        return restored
+
+    def save_error(self, call: Call, error: BaseException) -> None:
+        if call.is_inside_retry:
+            with self._attempt.lease.lock:
+                self._deferred.append(Raised(call, error, tick(), None))
+        else:
+            self._write_error(call, error)
+
+    def save_abandonment(self, call: Call, topic: str | None = None) -> None:
+        """Records that the agent has cancelled the call. `topic` is that of a message which it has left unread."""
+        marker = asyncio.CancelledError("the agent has cancelled the call")
+        vars(marker)["seconds"] = self._attempt.lease.elapsed()
+        if topic:
+            vars(marker)["topic"] = topic
+            self._write_error(call, marker)
+        else:
+            self.save_error(call, marker)
+
+    def save_cancellation(self, call: Call) -> None:
+        """Records that the call has raised `Cancelled`."""
+        self._write(call, {"error": cancellation.STORED})
+        with self._attempt.lease.lock:
+            self._attempt.caught.note_value(call)
+
+    def replay(self, call: Call, entry: Entry) -> object:
+        """Blocks only for an entry with `value_bytes`."""
+        if entry.error and entry.error.get("task_cancelled"):
+            raise Cancelled
+        if entry.error is not None:
+            self._raise_again(call, entry, entry.error)
+        if "value_bytes" in entry.content:
+            stored = self.fetch(call.name)
+        elif call.is_inside_retry:
+            stored = copy.deepcopy(entry.content["value"])
+        else:
+            stored = entry.content.pop("value")
+        with self._attempt.lease.lock:
+            self._attempt.caught.note_value(call)
+        if not (entry.identity and entry.identity.is_typed):
+            return stored
+        try:
+            return conversion.from_typed_json(stored, _annotation(call))
+        except Exception as error:
+            problem = f"the stored value of checkpoint {call.name!r} does not fit its function's annotation: {error}"
+            self._attempt.suspend(NonRetryableError(problem))
+
+    def _raise_again(self, call: Call, entry: Entry, stored: dict[str, Any]) -> NoReturn:
+        try:
+            error = exceptions.rebuild(stored)
+        except exceptions.UnknownError as problem:
+            self._attempt.suspend(
+                NonRetryableError(
+                    f"checkpoint {call.name!r} raised {stored.get('type')} in an earlier attempt, and the replay "
+                    f"cannot raise it again: {problem}. Catch it inside the function, and resume the task from "
+                    "this checkpoint."
+                )
+            )
+        with self._attempt.lease.lock:
+            self._attempt.caught.note_error(call, error, entry.sequence)
+        raise error
+
+    def fetch(self, name: str) -> object:
+        subject = f"the request for the value of checkpoint {name!r}"
+        try:
+            return self._attempt.lease.post("value", {"name": name}, subject, timeout=DOWNLOAD_SECONDS)
+        except (NonRetryableError, Error) as error:
+            # An agent that caught this would take a branch that its first run did not take.
+            self._attempt.suspend(error)
+
+    def _spawn(self, call: Call, child: NewChild) -> object:
+        fields: dict[str, object] = {
+            "name": call.name,
+            "call": call.identity.to_text(),
+            "started": call.started_seconds,
+        }
+        fields |= {"task": child.task, "detached": child.is_detached}
+        self._attempt.stream.commit_before(call)
+        try:
+            value = self._attempt.lease.post("spawn", fields, f"the child of type {child.task['task_type']!r}")["value"]
+        except NonRetryableError:
+            # The cause may be a cancellation that no heartbeat has reported yet. This response reports it.
+            self.write_reservation(call)
+            if cancellation.applies_to(call):
+                raise Cancelled from None
+            raise
+        except Error as error:
+            self._attempt.suspend(error)
+        self.note_stored(call, {}, encode(value))
+        return value
+
+    def _encode(self, call: Call, value: object) -> tuple[bytes, object]:
+        subject = f"checkpoint {call.name!r}"
+        encoded = _plain(value) if call.options.returns is None else None
+        if encoded is not None:
+            check_size(encoded, subject)
+            return encoded, json.loads(encoded)
+        try:
+            annotation = _annotation(call)
+            encoded = encode(conversion.to_typed_json(value, annotation))
+            restored = conversion.from_typed_json(json.loads(encoded), annotation)
+        except Exception as error:
+            raise NonRetryableError(f"{subject} cannot be stored as JSON: {error}") from None
+        check_size(encoded, subject)
+        call.identity = call.identity._replace(is_typed=True)
+        return encoded, restored
+
+    def _take_deferred(self, outer: Call, reaction: Call | None = None) -> list[Raised]:
+        """With `reaction`, only the errors to which that call may react."""
+        with self._attempt.lease.lock:
+            taken = [raised for raised in self._deferred if outer in raised.call.branch.enclosing_calls()]
+            if reaction:
+                taken = [raised for raised in taken if _may_react(reaction, raised)]
+            for raised in taken:
+                self._deferred.remove(raised)
+            return taken
+
+    def _write_error(self, call: Call, error: BaseException) -> None:
+        lease = self._attempt.lease
+        try:
+            description = json.loads(lease.redact(encode(exceptions.describe(error)).decode()))
+        except Exception:
+            description = {"type": type(error).__name__, "message": "(the exception cannot be described)"}
+        if call.has_doubtful_stream:
+            description["doubtful_stream"] = True
+        self._write(call, {"error": description})
+        with lease.lock:
+            self._attempt.caught.note_error(call, error, None)
+
+    def _write(self, call: Call, content: dict[str, Any], value: bytes | None = None) -> None:
+        """Raises `NonRetryableError` if the cluster rejects the value. Any other failure ends the attempt."""
+        lease = self._attempt.lease
+        identity = call.identity
+        if ("pending" in content and call.has_key) or ("error" in content and call.has_read_key):
+            identity = identity._replace(is_in_doubt=True)
+        fields = {"name": call.name, "call": identity.to_text(), "started": call.started_seconds, **content}
+        if "pending" not in content:
+            fields["ended"] = lease.elapsed()
+            self._attempt.stream.commit_before(call)
+        try:
+            encoded = ("value", value) if value else None
+            response = lease.post("checkpoint", fields, f"checkpoint {call.name!r}", encoded)
+        except (NonRetryableError, Error) as error:
+            if value and isinstance(error, NonRetryableError):
+                raise
+            self._attempt.suspend(error)
+        if not response["stored"] and "pending" not in content:
+            self._attempt.suspend(Error(f"checkpoint {call.name!r} already has other content; the step must replay it"))
+        if response.get("cancelling"):
+            lease.is_cancelling = True
+        self.note_stored(call, content, value)
+
+    def note_stored(self, call: Call, content: dict[str, Any], value: bytes | None) -> None:
+        """Does not block."""
+        with self._attempt.lease.lock:
+            if value:
+                self._attempt.caught.note_value(call)
+            call.is_stored |= "pending" not in content
+            is_late = "pending" in content and call.name in self._attempt.history.checkpoints.entries
+            if call.is_inside_retry and not is_late:
+                stored = {"value": json.loads(value)} if value else content
+                self._attempt.history.checkpoints.add(Entry(call.name, call.identity, 0, stored, call))
+
+
+def _may_react(call: Call, raised: Raised) -> bool:
+    """A branch that has got the error and still runs may have caught it, and asked any other for a fallback."""
+    origin = raised.call.branch
+    may_be_caught = raised.call.has_returned and origin.level.is_open and not origin.has_failed
+    return follows(raised, call.branch, call.started) or (may_be_caught and call.started > raised.at)
+
+
+def _plain(value: object) -> bytes | None:
+    try:
+        return encode(value)
+    except (TypeError, ValueError, RecursionError):
+        return None
+
+
+def _annotation(call: Call) -> object:
+    return return_annotation(call.function) if call.options.returns is None else call.options.returns

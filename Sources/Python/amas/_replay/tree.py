@@ -1,0 +1,339 @@
+"""The tree of one attempt: a level has branches, a branch makes calls, and a running call has a level inside it."""
+
+import asyncio
+import hashlib
+import itertools
+import sys
+from collections.abc import Callable, Hashable, Mapping, Sized
+from concurrent.futures import Future
+from typing import NamedTuple, Protocol
+
+from .._digests.fingerprint import MUTATED, Fingerprint, fingerprint
+from .._digests.prefixes import PrefixCache
+from .._digests.subjects import subjects_of
+from .._transport.lease import Lease
+from .._values.exceptions import members_of
+from ..checkpoint import Checkpoint
+from ..errors import Cancelled, Interrupted
+from .containers import collections_in
+from .entry import Entry
+from .handlers import caught_error
+from .identity import Identity, describe_site
+from .order import Order
+
+# The path of the threads and tasks whose start was not observed.
+UNKNOWN: str = "?"
+PATH_CHARACTERS: int = 160
+MOST_CONTEXTS: int = 16
+# A logical clock that orders the events of this process.
+tick = itertools.count(1).__next__
+
+
+class Source(NamedTuple):
+    """The checkpoint that has put an item into a queue."""
+
+    name: str
+    started: int
+
+
+class Owner(Protocol):
+    """What a tree needs from its attempt."""
+
+    lease: Lease
+    package: str
+    prefixes: PrefixCache
+    has_raised_cancelled: bool
+
+
+class CallMatcher(Protocol):
+    """Gives the calls of one level their stored names."""
+
+    is_reordered: bool
+
+    def begin(self, call: "Call") -> None: ...
+
+    def resolve(self, call: "Call", may_wait: bool) -> bool: ...
+
+
+class Level:
+    """The top of an agent, or the inside of one checkpoint's function. Each level numbers its own calls."""
+
+    def __init__(self, attempt: Owner, call: "Call | None") -> None:
+        self.attempt: Owner = attempt
+        self.call: Call | None = call
+        self.prefix: str = f"{call.name}/" if call else ""
+        self.is_open: bool = True
+        # True if its items are dropped.
+        self.is_discarded: bool = False
+        # True once its checkpoint's next try has begun, which gives out the names of its calls again.
+        self.is_replaced: bool = False
+        # True once a callback's call has ended a part, so that timing decides which part gets an item.
+        self.has_callback_parts: bool = False
+        self.root: Branch = Branch(self, call.branch if call else None, "", "")
+        self.root.is_compensating = bool(call and call.is_compensation)
+        self.branches: dict[str, Branch] = {"": self.root}
+        # These are created by the first call, because most checkpoints have none inside.
+        self.checkpoints: CallMatcher | None = None
+        self.approvals: CallMatcher | None = None
+        self.order: Order | None = None
+
+    @property
+    def is_parallel(self) -> bool:
+        return len(self.branches) > 1
+
+    @property
+    def sequential_branch(self) -> "Branch":
+        """The root, or the main task of the `asyncio.run` that the root is in."""
+        main_tasks = self.root.last_fork.main_tasks if self.root.last_fork else []
+        return main_tasks[-1] if main_tasks and not main_tasks[-1].is_finished else self.root
+
+    def muted_branch(self) -> "Branch":
+        """For code that repeats what a finished checkpoint has emitted. Its items are dropped."""
+        level = Level(self.attempt, self.call)
+        level.is_discarded = True
+        return level.root
+
+    def unknown_branch(self) -> "Branch":
+        return self.branches.get(UNKNOWN) or self.branches.setdefault(
+            UNKNOWN, Branch(self, self.root, UNKNOWN, UNKNOWN)
+        )
+
+
+class Fork:
+    """The concurrent branches that sequential code has started, with all that they start. They may share work."""
+
+    def __init__(self, origin: str) -> None:
+        self.origin: str = origin
+        self.last_origin: str = origin
+        self.branches: list[Branch] = []
+        # Those of its branches that have turned out to be sequential, and have forks of their own.
+        self.main_tasks: list[Branch] = []
+        self._finished: int = 0
+
+    @property
+    def is_running(self) -> bool:
+        count = self._finished
+        while count < len(self.branches) and self.branches[count].is_finished:
+            count += 1
+        self._finished = count
+        return count < len(self.branches)
+
+
+class Branch:
+    """An asyncio task, a thread or an executor's job. Its path is the same in every replay."""
+
+    def __init__(self, level: Level, parent: "Branch | None", path: str, shape: str) -> None:
+        self.level: Level = level
+        self.parent: Branch | None = parent
+        self.path: str = path
+        # Equal for branches that run the same functions.
+        self.shape: str = shape
+        # Like the path, but by the order of starting, so it stays the same when the arguments change.
+        self.position: str = path
+        self.started: int = tick()
+        # True in a plain thread, which may belong to a pool and do the work of other checkpoints or tasks.
+        self.is_shared: bool = False
+        # True if that thread runs a library's code.
+        self.is_library: bool = False
+        # A checkpoint that it is not inside, and whose data it has got from a queue.
+        self.fed_by: Source | None = None
+        self.is_task: bool = False
+        self.is_finished: bool = False
+        self.has_failed: bool = False
+        # True if it has failed with an error of its own, and not through a suspension or a cancellation.
+        self.has_error: bool = False
+        self.is_interrupted: bool = False
+        # True once it knows that the task is cancelled. Its checkpoints then run again.
+        self.is_compensating: bool = False
+        # True once a call has run again that had no value. The later calls may differ from the stored ones.
+        self.has_diverged: bool = False
+        # The call that waits for other branches: for its name, or for its turn to return.
+        self.waiting: Call | None = None
+        self.counts: dict[Hashable, int] = {}
+        # Where the branch is, for the parts of the stream.
+        self.place: tuple[str, str, int] | None = None
+        self.last_call: Call | None = None
+        self.last_child: Branch | None = None
+        # None in sequential code, which does the same work in every replay.
+        self.fork: Fork | None = None
+        self.last_fork: Fork | None = None
+        # Where sequential code has started this branch or its ancestor.
+        self.origin: str = ""
+
+    def count(self, key: Hashable) -> int:
+        """Numbers the calls with this key from 1."""
+        number = self.counts[key] = self.counts.get(key, 0) + 1
+        return number
+
+    def spawn(self, function: str, arguments: tuple[object, ...]) -> "Branch":
+        """A child is identified by its function and simple arguments, so the order in which children start may vary."""
+        if self.path == UNKNOWN:
+            child = Branch(self.level, self, UNKNOWN, UNKNOWN)
+            child.counts = self.counts
+        else:
+            seed = repr((function, [value for value in arguments if type(value) in (str, int)]))
+            seed_digest = digest(seed)
+            parent = self.path if len(self.path) < PATH_CHARACTERS else f".{digest(self.path)}"
+            path = f"{parent}.{seed_digest}{self.count(seed_digest)}"
+            child = Branch(self.level, self, path, digest(self.shape + function))
+            child.position = digest(f"{self.position} {function} {self.count(('started', function))}")
+            self.level.branches[path] = child
+            self._add_to_fork(child)
+        child.is_shared = self.is_shared
+        child.fed_by = self.fed_by
+        self.last_child = child
+        child.is_compensating = is_compensating(self)
+        return child
+
+    def _add_to_fork(self, child: "Branch") -> None:
+        child.origin = self.origin if self.fork else digest(repr((self.level.prefix, self.position, self.place)))
+        fork = self.fork
+        if not fork:
+            fork = self.last_fork
+            if not fork or (fork.last_origin != child.origin and not fork.is_running):
+                fork = self.last_fork = Fork(child.origin)
+            fork.last_origin = child.origin
+        child.fork = fork
+        fork.branches.append(child)
+
+    def finished_forks(self) -> list[Fork]:
+        """The last fork that it has started, directly or inside `asyncio.run`, if that has finished."""
+        if not self.last_fork or self.last_fork.is_running:
+            return []
+        return [self.last_fork, *(fork for main in self.last_fork.main_tasks for fork in main.finished_forks())]
+
+    def lineage(self) -> list["Branch"]:
+        """This branch and its ancestors, also across levels."""
+        branches = [self]
+        while parent := branches[-1].parent:
+            branches.append(parent)
+        return branches
+
+    def check_not_replaced(self) -> None:
+        """Stops a branch that a failed try has left behind. The caller holds the attempt's lock."""
+        level = self.level
+        while level.call:
+            if level.is_replaced:
+                raise Interrupted(f"checkpoint {level.call.name!r} has begun its next try")
+            level = level.call.branch.level
+
+    def enclosing_calls(self) -> list["Call"]:
+        """The checkpoints whose functions this branch is inside, from the innermost."""
+        calls = []
+        level = self.level
+        while level.call:
+            calls.append(level.call)
+            level = level.call.branch.level
+        return calls
+
+
+class Call:
+    """One call of a checkpoint, a wait or an approval request."""
+
+    def __init__(
+        self,
+        options: Checkpoint,
+        branch: Branch,
+        function: Callable[..., object],
+        args: tuple[object, ...],
+        kwargs: Mapping[str, object],
+        site: tuple[str, int],
+    ) -> None:
+        self.options: Checkpoint = options
+        self.branch: Branch = branch
+        self.function: Callable[..., object] = function
+        self.started: int = tick()
+        # Set for a call from an `except` clause.
+        self.reacts_to: BaseException | None = caught_error()
+        self.is_compensation: bool = is_compensating(branch)
+        prefixes = branch.level.attempt.prefixes
+        reading = fingerprint(function, args, kwargs, prefixes)
+        digests = reading.digests
+        self.has_data: bool = reading.has_data
+        # Kept until the matcher has read their details. The plain digest says everything about scalar arguments.
+        self.variables: list[object] = reading.variables if reading.is_mutable else []
+        subjects = subjects_of(self.variables, prefixes) if self.variables else ()
+        # Kept until the function ends, and only if they can change.
+        self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
+        if reading.is_mutable:
+            self.arguments = args, kwargs
+        # Kept until the function starts, and then replaced by the collections in them, with their sizes.
+        self.shared: list[object] = self.variables
+        self.collections: list[tuple[Sized, int]] = []
+        place = describe_site(*site)
+        # The matcher counts the call, and gives it its stored name.
+        self.identity: Identity = Identity(
+            branch.level.prefix, options.name, branch.path, 0, 0, digests, subjects, place
+        )
+        self.name: str = ""
+        self.entry: Entry | None = None
+        self.is_first_of_name: bool = False
+        # True while a replay could give the name, and so the idempotency key, to another call.
+        self.needs_reservation: bool = False
+        self.is_reserved: bool = False
+        # The job that writes the reservation of an async function.
+        self.reservation: Future[None] | None = None
+        # False for the package's own calls, which use no idempotency key.
+        self.has_key: bool = True
+        self.has_read_key: bool = False
+        # True once its function was interrupted. Whatever the function then returns is not its real value.
+        self.is_spoiled: bool = False
+        self.started_seconds: float = 0
+        # The inside of its latest try, while it runs.
+        self.level: Level | None = None
+        # Set while an async function runs.
+        self.cancel: Callable[[], object] | None = None
+        self.is_cancelled: bool = False
+        self.has_returned: bool = False
+        self.is_stored: bool = False
+        # True for a call from an `except` or `finally` clause during an exception.
+        self.is_unwinding: bool = False
+        # True if its function has raised, and the stream may lack or repeat some of its items.
+        self.has_doubtful_stream: bool = False
+        # The concurrent branches that had finished when it began.
+        self.finished_forks: list[Fork] = []
+
+    def measure_collections(self) -> None:
+        found = collections_in(self.shared, self.branch.level.attempt.package)
+        self.collections = [(each, len(each)) for each in found]
+        self.shared = []
+
+    def discount_mutations(self) -> None:
+        """A replay skips the function, so a list or a counter that the function changes will differ there."""
+        if arguments := self.arguments:
+            self.arguments = None
+            prefixes = self.branch.level.attempt.prefixes
+            reading = fingerprint(self.function, *arguments, prefixes)
+            self.identity = self.identity._replace(
+                digests=Fingerprint(*_unchanged(self.identity.digests, reading.digests)),
+                subjects=_unchanged(self.identity.subjects, subjects_of(reading.variables, prefixes)),
+            )
+
+    @property
+    def is_inside_retry(self) -> bool:
+        return bool(self.branch.level.call) and any(outer.options.retry for outer in self.branch.enclosing_calls())
+
+
+def is_compensating(branch: Branch) -> bool:
+    """Whether the branch, which must be the caller's, has had `Cancelled` or handles that of another branch."""
+    attempt = branch.level.attempt
+    if attempt.has_raised_cancelled and not branch.is_compensating:
+        branch.is_compensating = _stems_from_cancellation(sys.exc_info()[1], MOST_CONTEXTS)
+    return branch.is_compensating
+
+
+def digest(text: str) -> str:
+    return hashlib.blake2b(text.encode(errors="replace"), digest_size=5).hexdigest()
+
+
+def _stems_from_cancellation(error: BaseException | None, depth: int) -> bool:
+    """A task group turns the `Cancelled` of one task into a `CancelledError` in the others."""
+    if error is None or not depth:
+        return False
+    if isinstance(error, Cancelled | asyncio.CancelledError):
+        return True
+    return any(_stems_from_cancellation(other, depth - 1) for other in [error.__context__, *members_of(error)])
+
+
+def _unchanged(before: tuple[str, ...], after: tuple[str, ...]) -> tuple[str, ...]:
+    return tuple(first if first == second else MUTATED for first, second in zip(before, after, strict=True))

@@ -1,0 +1,1 @@
+"""Calls the cluster over HTTP, with a key or under a lease."""

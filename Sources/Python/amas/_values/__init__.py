@@ -1,0 +1,1 @@
+"""Converts values and exceptions to JSON and back."""

@@ -1,0 +1,1 @@
+"""Waits for messages, children, time and approvals."""

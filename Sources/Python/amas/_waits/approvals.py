@@ -1,0 +1,82 @@
+"""Requests approvals, and recognises the decided ones in a replay."""
+
+import json
+from collections.abc import Mapping
+from typing import Any
+
+from .._checkpoints.attempt import Attempt
+from .._checkpoints.store import Store
+from .._replay import cancellation
+from .._replay.history import APPROVAL_PREFIX, NAME_BYTES, invalid_name
+from .._replay.matching import AmbiguousCall, Matcher
+from .._replay.tree import UNKNOWN, Call
+from .._transport.lease import checked_json
+from ..checkpoint import Checkpoint
+from ..errors import Cancelled, NonRetryableError, Rejected
+
+
+def request(
+    attempt: Attempt,
+    store: Store,
+    name: str,
+    subject: str | None,
+    details: Mapping[str, object],
+    terms: Mapping[str, object],
+    site: tuple[str, int],
+) -> dict[str, Any]:
+    """Returns the granted request, raises `Rejected`, or suspends the attempt. `terms` are further fields."""
+    if not name:
+        raise invalid_name(name)
+    details = json.loads(checked_json(dict(details), f"the approval request {name!r}"))
+    branch = attempt.branch()
+    # Without a branch only the arguments identify the request, and a subject may change between attempts.
+    arguments = (details or subject,) if branch.path == UNKNOWN else (subject, details)
+    call = Call(Checkpoint(name), branch, request, arguments, {}, site)
+    _name(attempt, call)
+    decision = attempt.history.decisions.get(call.name, {})
+    # Compared as text, because True == 1 in Python. The subject is not compared: the cluster may have redacted it.
+    if json.dumps(decision.get("details"), sort_keys=True) == json.dumps(details, sort_keys=True):
+        attempt.check()
+        with attempt.lease.lock:
+            attempt.caught.note_value(call)
+        if "approved_by" not in decision:
+            user = None if decision["timed_out"] else decision["rejected_by"]
+            raise Rejected(call.name, user, decision["reason"] or "", decision["timed_out"])
+        return decision
+    if attempt.lease.is_cancelling:
+        # No user can decide it any more, so a replay also ends up here.
+        attempt.check()
+        cancellation.note_raised(branch)
+        raise Cancelled
+    with attempt.lease.lock:
+        if attempt.suspension is None:
+            attempt.before_completion = lambda: _record_owner(attempt, store, call)
+        attempt.suspend({"approval": {"name": call.name, "subject": subject or call.name, "details": details, **terms}})
+
+
+def _name(attempt: Attempt, call: Call) -> None:
+    level = call.branch.level
+    try:
+        with attempt.lease.lock:
+            call.branch.check_not_replaced()
+            attempt.stream.note_call(call, is_approval=True)
+            # Asking a user again is harmless, unlike running a checkpoint again.
+            level.approvals = level.approvals or Matcher(level, attempt.history.requests, guesses_across_branches=False)
+            level.approvals.begin(call)
+            if not call.name:
+                level.approvals.resolve(call, may_wait=False)
+    except AmbiguousCall as error:
+        attempt.suspend(NonRetryableError(str(error)))
+
+
+def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
+    """Without this, the first branch to request that name in the replay would get the approval."""
+    store.prepare(call)
+    name = APPROVAL_PREFIX + call.name
+    # After a cancellation, the record also shows that the enclosing checkpoint has begun.
+    is_needed = call.branch.level.is_parallel or (
+        call.branch.level.call and attempt.lease.job.get("cancel_grace_seconds")
+    )
+    if is_needed and not call.entry and len(name.encode()) <= NAME_BYTES:
+        fields: dict[str, object] = {"name": name, "call": call.identity.to_text(), "value": None}
+        attempt.lease.post("checkpoint", fields, f"the approval request {call.name!r}")

@@ -1,0 +1,190 @@
+"""`delay`, `receive`, `select`, `spawn` and `join` as sequences of waits and checkpoints.
+
+Each is a generator that yields its calls and gets their values, so that the sync and the async form share it.
+"""
+
+import json
+from collections.abc import Coroutine, Generator, Iterable, Mapping
+from dataclasses import dataclass
+from typing import Any, TypeVar, cast
+
+from .._checkpoints.attempt import Attempt
+from .._checkpoints.steps import Steps
+from .._checkpoints.store import NewChild
+from .._operations import Selected
+from .._replay.current import is_on_event_loop
+from .._replay.tree import Call
+from .._transport.lease import DOWNLOAD_SECONDS
+from .._values.conversion import to_plain_json
+from .._values.encoding import clean
+from ..checkpoint import Checkpoint
+from ..client import FINISHED, Task
+from ..errors import NonRetryableError
+from .conditions import LABEL_BYTES, MOST_CHILDREN, When, conditions_of, digest_of, name_of, strings_of
+from .waits import Waits
+
+Value = TypeVar("Value")
+Site = tuple[str, int]
+CHILDREN_PER_REQUEST: int = 200
+
+
+@dataclass(frozen=True)
+class _WaitFor:
+    verb: str
+    conditions: dict[str, Any]
+
+
+@dataclass(frozen=True)
+class _ReadChildren:
+    ids: list[str]
+
+
+Request = _WaitFor | _ReadChildren | NewChild
+Operation = Generator[Request, Any, Value]
+
+
+def delay(when: When) -> Operation[None]:
+    yield _WaitFor("delay", conditions_of((), (), when))
+
+
+def receive(topic: str, timeout: When | None) -> Operation[Any]:
+    outcome = yield _WaitFor("receive", conditions_of([topic], (), timeout))
+    return outcome.get("value")
+
+
+def select(topics: Iterable[str], children: Iterable[str], timeout: When | None) -> Operation[Selected]:
+    conditions = conditions_of(topics, children, timeout)
+    if "children" in conditions:
+        conditions["any"] = True
+    while True:
+        outcome = yield _WaitFor("select", conditions)
+        if outcome["kind"] == "message":
+            return Selected("message", outcome["topic"], outcome["value"], outcome["sent_by"])
+        if outcome["kind"] == "timeout":
+            return Selected("timeout")
+        if finished := (yield from _read_finished([outcome["task_id"]])):
+            return Selected("child", task=finished[outcome["task_id"]])
+
+
+def spawn(
+    task_type: str, parameters: Mapping[str, object] | None, detached: bool, fields: Mapping[str, object]
+) -> Operation[str]:
+    try:
+        task = to_plain_json(
+            {"title": task_type, "task_type": task_type, "parameters": dict(parameters or {}), **fields}
+        )
+        task = json.loads(json.dumps(task, allow_nan=False))
+    except (TypeError, ValueError, RecursionError) as error:
+        raise NonRetryableError(f"the child of type {task_type!r} cannot be stored as JSON: {error}") from None
+    value = yield NewChild(task, detached)
+    return str(value["task_id"])
+
+
+def join(children: Iterable[str]) -> Operation[list[Task]]:
+    ids = strings_of(children, "children", MOST_CHILDREN)
+    tasks: dict[str, Task] = {}
+    while remaining := sorted(set(ids) - tasks.keys()):
+        yield _WaitFor("join", conditions_of((), remaining, None))
+        tasks |= yield from _read_finished(remaining)
+    return [tasks[task_id] for task_id in ids]
+
+
+def _read_finished(ids: list[str]) -> Operation[dict[str, Task]]:
+    """Leaves out a child that a user has resumed since the wait ended."""
+    tasks = {}
+    while ids:
+        page = yield _ReadChildren(ids[:CHILDREN_PER_REQUEST])
+        for task_id, task in zip(ids, page, strict=False):
+            if task is None:
+                tasks[task_id] = _missing(task_id)
+            elif task["status"] in FINISHED:
+                # The value is inline, so there is no file to download.
+                (task["result"] or {}).pop("data_file", None)
+                tasks[task_id] = Task(task)
+        ids = ids[len(page) :]
+    return tasks
+
+
+def _missing(task_id: str) -> Task:
+    details = {"reason": "not_found", "message": "the task was deleted, or is not a child of this task"}
+    absent = dict.fromkeys(["title", "task_type", "result", "summary", "cost_usd"])
+    return Task(absent, task_id=task_id, status="failed", error_details=details)
+
+
+class Operations:
+    """Makes the calls that an operation yields."""
+
+    def __init__(self, attempt: Attempt, steps: Steps) -> None:
+        self.waits: Waits = Waits(attempt, steps)
+        self._attempt: Attempt = attempt
+        self._steps: Steps = steps
+
+    def run(self, operation: Operation[Value], site: Site) -> Value:
+        value: object = None
+        while True:
+            try:
+                request = operation.send(value)
+            except StopIteration as end:
+                return cast(Value, end.value)
+            value = self._perform(request, site)
+
+    def run_async(self, operation: Operation[Value], site: Site) -> Coroutine[Any, Any, Value]:
+        """The first call is counted now, in the order of the program and not in that of the event loop."""
+        try:
+            request = next(operation)
+        except StopIteration as end:
+            return _returning(cast(Value, end.value))
+        return self._continue(operation, request, self._begin(request, site), site)
+
+    async def _continue(self, operation: Operation[Value], request: Request, call: Call, site: Site) -> Value:
+        while True:
+            value = await self._perform_async(request, call)
+            try:
+                request = operation.send(value)
+            except StopIteration as end:
+                return cast(Value, end.value)
+            call = self._begin(request, site)
+
+    def _perform(self, request: Request, site: Site) -> object:
+        if isinstance(request, _WaitFor) and is_on_event_loop():
+            problem = f"ctx.{request.verb} would block the event loop; use await ctx.a{request.verb}(...)"
+            raise NonRetryableError(problem)
+        call = self._begin(request, site)
+        if isinstance(request, _WaitFor):
+            return self.waits.run(call, request.conditions)
+        if isinstance(request, _ReadChildren):
+            return self._steps.run(call, lambda: self._read(request.ids))
+        return self._steps.run(call, lambda: request)
+
+    async def _perform_async(self, request: Request, call: Call) -> object:
+        if isinstance(request, _WaitFor):
+            return await self.waits.run_async(call, request.conditions)
+        if isinstance(request, _ReadChildren):
+            return await self._steps.run_async(call, lambda: self._steps.in_thread(call, self._read, request.ids))
+        return await self._steps.run_async(call, lambda: request)
+
+    def _begin(self, request: Request, site: Site) -> Call:
+        arguments: tuple[object, ...] = ()
+        if isinstance(request, _WaitFor):
+            name = name_of(request.verb, request.conditions)
+        elif isinstance(request, _ReadChildren):
+            name = f"(results) {digest_of(request.ids)}"
+        else:
+            name = f"(spawn) {clean(str(request.task['task_type']), LABEL_BYTES)}"
+            arguments = digest_of([json.dumps(request.task, sort_keys=True)]), request.is_detached
+        call = Call(Checkpoint(name), self._attempt.branch(), _returning, arguments, {}, site)
+        call.has_key = False
+        call.started_seconds = self._attempt.lease.elapsed()
+        if isinstance(request, _WaitFor):
+            # A wait in an `except` clause undoes nothing, so an error that is raised again after it is still retried.
+            call.reacts_to = None
+        self._steps.begin(call)
+        return call
+
+    def _read(self, ids: list[str]) -> object:
+        subject = "the request for the children's results"
+        return self._attempt.lease.post("children", {"task_ids": ids}, subject, timeout=DOWNLOAD_SECONDS)["tasks"]
+
+
+async def _returning(value: Value) -> Value:
+    return value

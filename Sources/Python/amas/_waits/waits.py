@@ -1,0 +1,206 @@
+"""Runs or replays waits: checkpoints whose value the cluster decides.
+
+Beside other branches, a wait takes its outcome only when it is its turn to return. The loser of a race is therefore
+cancelled before it has taken a message.
+"""
+
+import asyncio
+import contextlib
+import math
+import threading
+import time
+from typing import Any, cast
+
+from .._checkpoints.attempt import RELEASE, Attempt
+from .._checkpoints.steps import Steps, finished_entry, pass_turn, unwrap, wait_for_turn, wait_for_turn_async
+from .._replay.entry import Entry
+from .._replay.tree import Call
+from .._transport.lease import CALL_SECONDS
+from .._values.encoding import encode
+from ..errors import Cancelled, Error, Interrupted, NonRetryableError
+from .parking import Parking, Wait
+from .unread import Unread, UnreadMessage, marker_of
+
+Outcome = dict[str, Any]
+
+
+class Waits:
+    def __init__(self, attempt: Attempt, steps: Steps) -> None:
+        self.parking: Parking = Parking(attempt, self._is_ready, lambda wait: bool(self._first_unread(wait)))
+        self._attempt: Attempt = attempt
+        self._steps: Steps = steps
+        self._unread: Unread = Unread(attempt.history)
+        # A message that may yet be put back must not be overtaken by the next one.
+        self._taking: threading.Lock = threading.Lock()
+
+    def run(self, call: Call, conditions: dict[str, Any]) -> Outcome:
+        for delay in self._steps.match(call, may_wait=True):
+            time.sleep(delay)
+        wait = Wait(call, conditions)
+        try:
+            self._attempt.check()
+            if entry := finished_entry(call):
+                wait.outcome = cast(Outcome, self._steps.store.replay(call, entry))
+                wait_for_turn(call, is_replay=True)
+            elif call.branch.level.is_parallel and not self._register(wait):
+                self.parking.park(wait)
+            while not wait.outcome:
+                self._steps.take_ticket(call)
+                wait_for_turn(call, is_replay=False)
+                if not self._take(wait):
+                    _return_ticket(call)
+                    self.parking.park(wait)
+        finally:
+            pass_turn(call)
+        return self._deliver(wait)
+
+    async def run_async(self, call: Call, conditions: dict[str, Any]) -> Outcome:
+        for delay in self._steps.match(call, may_wait=True):
+            await asyncio.sleep(delay)
+        wait = Wait(call, conditions)
+        try:
+            self._attempt.check()
+            if entry := finished_entry(call):
+                await self._replay_async(wait, entry)
+            else:
+                await self._wait_async(wait)
+        except asyncio.CancelledError:
+            await self._abandon(wait)
+            raise
+        except Interrupted:
+            pass_turn(call)
+            await self._attempt.settle_async()
+            raise
+        finally:
+            pass_turn(call)
+        return self._deliver(wait)
+
+    async def _replay_async(self, wait: Wait, entry: Entry) -> None:
+        call = wait.call
+        if call.name in self._unread.cancelled:
+            pass_turn(call)
+            await self._steps.await_cancellation(marker_of(call), entry, self._unread.cancelled[call.name])
+        wait.outcome = cast(Outcome, unwrap(await self._steps.replay_async(call, entry)))
+        await wait_for_turn_async(call)
+
+    async def _wait_async(self, wait: Wait) -> None:
+        call = wait.call
+        if call.branch.level.is_parallel and not await self._steps.in_thread(call, self._register, wait):
+            await self.parking.park_async(wait)
+        while not wait.outcome:
+            self._steps.take_ticket(call)
+            await wait_for_turn_async(call)
+            if not await self._steps.in_thread(call, self._take, wait):
+                _return_ticket(call)
+                await self.parking.park_async(wait)
+
+    def _deliver(self, wait: Wait) -> Outcome:
+        outcome = cast(Outcome, wait.outcome)
+        if outcome["kind"] == "cancelled":
+            self._attempt.lease.is_cancelling = True
+            unwrap((None, Cancelled()))
+        return outcome
+
+    def _first_unread(self, wait: Wait) -> UnreadMessage | None:
+        with self._attempt.lease.lock:
+            return self._unread.first(wait.topics)
+
+    def _is_ready(self, wait: Wait, seconds: int) -> bool:
+        return bool(self._post(wait, take=False, seconds=seconds)["ready"])
+
+    def _register(self, wait: Wait) -> bool:
+        """Stores the wait as pending. Returns whether it may be ready."""
+        with wait.writing:
+            return wait.is_abandoned or bool(self._first_unread(wait) or self._store(wait, take=False)["ready"])
+
+    def _take(self, wait: Wait) -> bool:
+        """Stores the outcome if there is one, and otherwise the wait as pending."""
+        with wait.writing, self._taking if wait.topics else contextlib.nullcontext():
+            if wait.is_abandoned:
+                return False
+            if message := self._first_unread(wait):
+                outcome = self._take_unread(wait.call, message)
+            else:
+                response = self._store(wait, take=True)
+                if not response["ready"]:
+                    return False
+                outcome = response["value"]
+                self._steps.store.note_stored(wait.call, {}, encode(outcome))
+            with self._attempt.lease.lock:
+                wait.outcome = outcome
+                self._put_back_if_abandoned(wait)
+            return True
+
+    def _take_unread(self, call: Call, message: UnreadMessage) -> Outcome:
+        store = self._steps.store
+        store.prepare(call)
+        call.identity = call.identity._replace(source=message.source)
+        outcome = store.save_value(call, message.outcome or store.fetch(message.source))
+        with self._attempt.lease.lock:
+            self._unread.remove(message)
+        return cast(Outcome, outcome)
+
+    def _store(self, wait: Wait, take: bool) -> Any:
+        attempt = self._attempt
+        if attempt.lease.should_release:
+            attempt.suspend(RELEASE)
+        self._steps.store.prepare(wait.call)
+        attempt.stream.commit_before(wait.call, is_wait=True)
+        try:
+            response = self._post(wait, take, seconds=0)
+        except (NonRetryableError, Error) as error:
+            # An agent that caught this would take a branch that its replay does not take.
+            attempt.suspend(error)
+        left = response["seconds_left"]
+        wait.deadline = math.inf if left is None else time.monotonic() + left
+        with attempt.lease.lock:
+            attempt.caught.note_value(wait.call)
+        return response
+
+    def _post(self, wait: Wait, take: bool, seconds: int) -> Any:
+        call = wait.call
+        fields = {"name": call.name, "call": call.identity.to_text(), "started": call.started_seconds, "take": take}
+        return self._attempt.lease.post(
+            "wait",
+            fields | wait.conditions,
+            f"the wait {call.name!r}",
+            timeout=CALL_SECONDS + seconds,
+            headers={"Prefer": f"wait={seconds}"} if seconds else None,
+        )
+
+    async def _abandon(self, wait: Wait) -> None:
+        """Records that the agent has cancelled the call, so that its replay takes no message."""
+        attempt = self._attempt
+        is_known = finished_entry(wait.call) and not wait.outcome
+        if is_known or attempt.suspension is not None or attempt.lease.ended.is_set():
+            return
+        with attempt.lease.lock:
+            wait.is_abandoned = True
+            self._put_back_if_abandoned(wait)
+        pass_turn(wait.call)
+        # After another branch's failure the wait stays pending, so that the next attempt keeps its deadline.
+        if not attempt.failures.may_have_cancelled:
+            await self._steps.in_thread(wait.call, self._store_cancellation, wait)
+
+    def _put_back_if_abandoned(self, wait: Wait) -> None:
+        if wait.is_abandoned and wait.outcome:
+            self._unread.put_back(wait.call.name, wait.outcome, self._attempt.lease.elapsed())
+            self.parking.wake_receivers()
+
+    def _store_cancellation(self, wait: Wait) -> None:
+        store = self._steps.store
+        with wait.writing, contextlib.suppress(Interrupted):
+            store.prepare(wait.call)
+            if wait.outcome:
+                store.save_abandonment(marker_of(wait.call), topic=wait.outcome.get("topic"))
+            else:
+                wait.call.identity = wait.call.identity._replace(ticket=None)
+                store.save_abandonment(wait.call)
+
+
+def _return_ticket(call: Call) -> None:
+    """The calls behind it must not wait for a wait that is not ready."""
+    call.branch.waiting = None
+    if call.identity.ticket and call.branch.level.order:
+        call.branch.level.order.finish(call.identity.ticket)
+    call.identity = call.identity._replace(ticket=None)

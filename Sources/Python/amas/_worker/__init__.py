@@ -1,0 +1,1 @@
+"""Runs agents in a process, and wraps the library methods through which it observes them."""

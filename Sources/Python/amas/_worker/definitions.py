@@ -1,0 +1,98 @@
+"""Creates a worker's agents, and refuses to run one whose definition lacks an option that its code relies on."""
+
+import functools
+import json
+import uuid
+from collections.abc import Callable, Mapping
+from typing import Any
+
+from .._transport.endpoints import Transport, log, within
+from .._transport.lease import CALL_SECONDS
+from .._values.encoding import encode
+from ..context import Context
+from ..errors import APIError, NonRetryableError
+
+# A job has the first two. Without the third, `ctx.spawn` fails by itself.
+JOB_OPTIONS: tuple[str, ...] = ("replay_model_calls", "cancel_grace_seconds")
+OPTIONS: tuple[str, ...] = (*JOB_OPTIONS, "child_task_types")
+LONGEST_GRACE_SECONDS: int = 3_600
+
+
+def validate(definition: Mapping[str, object]) -> None:
+    """The cluster does not see the definition of a worker whose key may not create agents."""
+    if not isinstance(replays := definition.get("replay_model_calls", False), bool):
+        raise TypeError(f"replay_model_calls is {replays!r}; it must be True or False")
+    grace = definition.get("cancel_grace_seconds", 0)
+    if type(grace) is not int or not 0 <= grace <= LONGEST_GRACE_SECONDS:
+        raise ValueError(f"cancel_grace_seconds is {grace!r}; it must be an integer from 0 to {LONGEST_GRACE_SECONDS}")
+    types = definition.get("child_task_types", [])
+    if not isinstance(types, list | tuple) or not all(isinstance(name, str) for name in types):
+        raise TypeError(f"child_task_types is {types!r}; it must be a list of task types")
+
+
+def create(transport: Transport, definition: Mapping[str, Any]) -> None:
+    headers = {"Idempotency-Key": uuid.uuid4().hex}
+    try:
+        transport.call("POST", "/agents", encode(definition), headers, timeout=CALL_SECONDS, retry=within(0))
+    except APIError as error:
+        # A worker key may not create agents, and an existing agent is left as it is.
+        if error.status not in (403, 409):
+            raise
+        if error.status == 409:
+            _check_existing(transport, definition)
+
+
+def guarded(function: Callable[[Context], object], definition: Mapping[str, Any]) -> Callable[[Context], object]:
+    """Checks each job too: a worker key cannot read definitions, and a user can change one at any time."""
+    if definition.keys().isdisjoint(JOB_OPTIONS):
+        return function
+
+    @functools.wraps(function)
+    def agent(context: Context) -> object:
+        if problem := _mismatch(definition, context._lease.job, JOB_OPTIONS):
+            raise NonRetryableError(f"{problem}, and resume the task")
+        return function(context)
+
+    return agent
+
+
+def _check_existing(transport: Transport, definition: Mapping[str, Any]) -> None:
+    agent_id = definition["agent_id"]
+    try:
+        existing = transport.call(
+            "GET", f"/agents/{agent_id}?consistency=strong", timeout=CALL_SECONDS, retry=within(0)
+        )
+    except APIError as error:
+        if error.status == 404:
+            log.warning("the agent %s could not be created, and this key sees no agent of that ID", agent_id)
+        return
+    if (queue := existing.get("queue")) != definition["queue"]:
+        has = f"the queue {queue}" if queue else "no queue"
+        remedy = f"amas agents change {agent_id} --queue {definition['queue']}"
+        log.warning("the agent %s has %s, so this worker gets none of its steps; run %s", agent_id, has, remedy)
+    elif problem := _mismatch(definition, existing, OPTIONS):
+        raise ValueError(problem)
+
+
+def _mismatch(definition: Mapping[str, Any], actual: Mapping[str, Any], options: tuple[str, ...]) -> str | None:
+    lacking = {
+        name: definition[name]
+        for name in options
+        if name in definition and not _covers(actual.get(name), definition[name])
+    }
+    if not lacking:
+        return None
+    agent_id = definition["agent_id"]
+    return (
+        f"the worker registers the agent {agent_id} with {json.dumps(lacking)}, but its existing definition has "
+        f"{json.dumps({name: actual.get(name) for name in lacking})}. Change it with PATCH /api/v1/agents/{agent_id}"
+    )
+
+
+def _covers(actual: Any, wanted: Any) -> bool:
+    """A definition may allow more, so that old workers keep running during a deployment."""
+    if isinstance(wanted, bool):
+        return bool(actual) == wanted
+    if isinstance(wanted, int):
+        return bool((actual or 0) >= wanted)
+    return set(wanted) <= set(actual or ())
