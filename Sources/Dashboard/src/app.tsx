@@ -4,9 +4,8 @@ import { restoreSession, session, useAccount } from "./api/session";
 import { Empty } from "./components/Feedback";
 import { Page } from "./components/Layout";
 import { Shell } from "./components/Shell";
-import { Login } from "./pages/Login";
 import { Link, navigate, useLocation } from "./router";
-import { findRoute, sections } from "./routes";
+import { findRoute, loginPage, sections } from "./routes";
 import { useStore } from "./store";
 import "./styles/index.css";
 
@@ -48,10 +47,10 @@ function App(): ReactElement | null {
     }
   }, [current, isAtLogin, path]);
 
-  if (current.state === "anonymous") return <Login notice={current.notice} />;
+  if (current.state === "anonymous") return loginPage(current.notice);
   if (current.state === "loading" || isAtLogin) return <p className="boot">Loading…</p>;
   return (
-    <Shell key={current.account.name}>
+    <Shell key={current.account.name} sections={sections}>
       <CurrentPage />
     </Shell>
   );

@@ -1,5 +1,6 @@
 import type { ReactElement } from "react";
 import type { Permission } from "./api/session";
+import type { Section } from "./components/Shell";
 import { AgentEditor } from "./pages/AgentEditor";
 import { AgentPage } from "./pages/AgentPage";
 import { Agents } from "./pages/Agents";
@@ -13,6 +14,7 @@ import { Errors } from "./pages/Errors";
 import { GraphPage } from "./pages/GraphPage";
 import { Inbox } from "./pages/Inbox";
 import { Inputs } from "./pages/Inputs";
+import { Login } from "./pages/Login";
 import { Models } from "./pages/Models";
 import { ServerPage } from "./pages/mcp/ServerPage";
 import { Servers } from "./pages/mcp/Servers";
@@ -33,8 +35,8 @@ interface Route {
   render: (id: string) => ReactElement;
 }
 
-/** The pages in the navigation. `icon` is an SVG path in a 24 by 24 box. */
-export const sections: Array<Route & { group: string; label: string; icon: string }> = [
+/** The pages in the navigation. */
+export const sections: Array<Route & Section> = [
   {
     path: "/",
     group: "Work",
@@ -189,6 +191,11 @@ const routes: Route[] = [
   { path: "/agents/*", permission: "agent:read", render: (id) => <AgentPage key={id} id={id} /> },
   { path: "/agents/*/edit", permission: "agent:admin", render: (id) => <AgentEditor key={id} id={id} /> },
 ];
+
+/** The only page that is shown without a session, and outside the shell. */
+export function loginPage(notice: string | undefined): ReactElement {
+  return <Login notice={notice} />;
+}
 
 export function findRoute(path: string): (Route & { page: ReactElement }) | undefined {
   for (const route of routes) {

@@ -3,17 +3,27 @@ import { api, hasQuorum, passwordRequest, read } from "../api/client";
 import { type Channel, connection, followEvents, subscribe } from "../api/events";
 import { send } from "../api/http";
 import type { Schemas } from "../api/schema";
-import { loadAccount, logIn, logOut, useAccount } from "../api/session";
+import { loadAccount, logIn, logOut, type Permission, useAccount } from "../api/session";
 import { type Resource, useResource } from "../api/useResource";
 import { sentence } from "../format";
 import { Link, restoreScroll, useLocation } from "../router";
-import { sections } from "../routes";
 import { useStore } from "../store";
 import { theme, toggleTheme } from "../theme";
 import { ActionButton, Dialog } from "./Dialog";
 import { ErrorBoundary, Notice, Toast } from "./Feedback";
 import { Field } from "./Form";
 import { Logo } from "./Values";
+
+/** An entry of the navigation. */
+export interface Section {
+  path: string;
+  group: string;
+  label: string;
+  /** One of a list is enough. */
+  permission: Permission | Permission[];
+  /** An SVG path in a 24 by 24 box. */
+  icon: string;
+}
 
 const HealthContext = createContext<Resource<Schemas["Health"]>>({ reload: () => undefined });
 
@@ -22,7 +32,7 @@ export function useHealth(): Resource<Schemas["Health"]> {
 }
 
 /** The frame around every page of a logged-in user. It owns the WebSocket and the health check. */
-export function Shell({ children }: { children: ReactNode }): ReactElement {
+export function Shell({ sections, children }: { sections: Section[]; children: ReactNode }): ReactElement {
   const { may } = useAccount();
   const { path } = useLocation();
   const health = useResource("health", () => send("GET /api/v1/health", {}), { pollSeconds: 3 });
@@ -72,7 +82,7 @@ export function Shell({ children }: { children: ReactNode }): ReactElement {
         <button type="button" className="menu" aria-expanded={isMenuOpen} onClick={() => setMenuOpen(!isMenuOpen)}>
           Menu
         </button>
-        <Navigation />
+        <Navigation sections={sections} />
         <AccountMenu />
       </header>
       <main id="main" ref={main} tabIndex={-1}>
@@ -99,7 +109,7 @@ function ConnectionState(): ReactElement {
   );
 }
 
-function Navigation(): ReactElement {
+function Navigation({ sections }: { sections: Section[] }): ReactElement {
   const { may } = useAccount();
   const { path } = useLocation();
   const approvals = useResource(
@@ -114,7 +124,7 @@ function Navigation(): ReactElement {
   ).data?.total;
   const waiting = (approvals ?? 0) + (uncertain ?? 0);
   const permitted = sections.filter((section) => may(section.permission));
-  const link = (section: (typeof sections)[number]): ReactElement => (
+  const link = (section: Section): ReactElement => (
     <Link
       key={section.path}
       to={section.path}
