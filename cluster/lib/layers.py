@@ -1,5 +1,7 @@
-"""Checks the imports of all Swift sources against the layer order; run by `lint`. usage: layers.py SOURCES"""
+"""Checks the layer order of the Swift sources and of the Python package; run by `lint`. usage: layers.py SOURCES"""
 
+import ast
+import graphlib
 import re
 import sys
 from collections.abc import Iterator
@@ -22,6 +24,18 @@ COMMENT_OR_LITERAL = re.compile(
     ),
     re.DOTALL,
 )
+# The subpackages and modules at the top of the Python package, one list for each layer.
+PYTHON_LAYERS = [
+    ["_values", "checkpoint", "errors"],
+    ["_transport", "client", "streams"],
+    ["_digests"],
+    ["_replay"],
+    ["_output"],
+    ["_checkpoints"],
+    ["_waits", "_operations"],
+    ["_worker", "context", "outcome", "worker"],
+    ["adapters", "testing", "__init__"],
+]
 
 
 def imports(source: str) -> Iterator[tuple[int, str]]:
@@ -43,7 +57,7 @@ def broken_rule(module: str, layer: str, imported: str, imported_layer: str) -> 
     return None
 
 
-def problems(sources: Path) -> Iterator[str]:
+def swift_problems(sources: Path) -> Iterator[str]:
     layer_of = {path.name.replace("-", "_"): layer for layer in LAYERS for path in sources.glob(f"{layer}/*")}
     for file in sorted(sources.rglob("*")):
         directories = file.relative_to(sources).parent.parts
@@ -58,5 +72,45 @@ def problems(sources: Path) -> Iterator[str]:
                     yield f"{file}:{line}: {layer}/{module} imports {layer_of[imported]}/{imported}; {rule}"
 
 
+def python_file(module: Path) -> Path | None:
+    """The file of a package or a module, whose name is given as a path."""
+    return next((file for file in (module / "__init__.py", module.with_suffix(".py")) if file.is_file()), None)
+
+
+def python_imports(file: Path, package: Path) -> Iterator[tuple[int, Path]]:
+    """Yields the line number and the file of each import from the package, also in functions and for types."""
+    for node in ast.walk(ast.parse(file.read_text(encoding="utf-8"), file)):
+        if isinstance(node, ast.Import):
+            files = [python_file(package.parent.joinpath(*alias.name.split("."))) for alias in node.names]
+        elif isinstance(node, ast.ImportFrom):
+            start = file.parents[node.level - 1] if node.level else package.parent
+            module = start.joinpath(*(node.module or "").split("."))
+            files = [python_file(module / alias.name) or python_file(module) for alias in node.names]
+        else:
+            continue
+        yield from ((node.lineno, imported) for imported in dict.fromkeys(files) if imported)
+
+
+def python_problems(package: Path) -> Iterator[str]:
+    layer_of = {name: layer for layer, names in enumerate(PYTHON_LAYERS) for name in names}
+    top_name = {file: file.relative_to(package).parts[0].removesuffix(".py") for file in package.rglob("*.py")}
+    graph: graphlib.TopologicalSorter[Path] = graphlib.TopologicalSorter()
+    for file, name in sorted(top_name.items()):
+        if name not in layer_of:
+            yield f"{file}: {name} is in no layer; add it to PYTHON_LAYERS in cluster/lib/layers.py"
+            continue
+        for line, imported in python_imports(file, package):
+            graph.add(file, imported)
+            imported_name = top_name.get(imported)
+            if imported_name in layer_of and layer_of[imported_name] > layer_of[name]:
+                yield f"{file}:{line}: {name} imports {imported_name}; a layer imports only itself and earlier layers"
+    try:
+        graph.prepare()
+    except graphlib.CycleError as error:
+        cycle = " imports ".join(str(file.relative_to(package)) for file in reversed(error.args[1]))
+        yield f"{package}: import cycle: {cycle}"
+
+
 if __name__ == "__main__":
-    sys.exit("\n".join(problems(Path(sys.argv[1]))) or 0)
+    root = Path(sys.argv[1])
+    sys.exit("\n".join([*swift_problems(root), *python_problems(root / "Python/amas")]) or 0)

@@ -15,23 +15,37 @@ MODULES = [
     "Server/TaskAPI",
     "Tools/amas-sim",
 ]
+PYTHON_FILES = ["__init__.py", "errors.py", "context.py", "_waits/__init__.py", "_waits/parking.py"]
 
 
 @pytest.fixture
-def lint(tmp_path):
-    """Returns what lint reports about one source file; nothing if it passes."""
+def lint_files(tmp_path):
+    """Returns what lint reports about the files, by their paths in Sources; nothing if they pass."""
     (tmp_path / "cluster/lib").mkdir(parents=True)
     for file in PROJECT / "cluster/lint", *PROJECT.glob("cluster/lib/*.*"):
         shutil.copy(file, tmp_path / file.relative_to(PROJECT))
 
-    def run(module, source):
-        for directory in *MODULES, module:
+    def run(files):
+        for directory in MODULES:
             (tmp_path / "Sources" / directory).mkdir(parents=True, exist_ok=True)
-        (tmp_path / "Sources" / module / "File.swift").write_text(source)
+        for path, source in files.items():
+            (tmp_path / "Sources" / path).parent.mkdir(parents=True, exist_ok=True)
+            (tmp_path / "Sources" / path).write_text(source)
         result = subprocess.run([tmp_path / "cluster/lint"], capture_output=True, text=True)
         return result.stderr if result.returncode else None
 
     return run
+
+
+@pytest.fixture
+def lint(lint_files):
+    return lambda module, source: lint_files({f"{module}/File.swift": source})
+
+
+@pytest.fixture
+def lint_python(lint_files):
+    empty = dict.fromkeys(PYTHON_FILES, "")
+    return lambda files: lint_files({f"Python/amas/{path}": source for path, source in (empty | files).items()})
 
 
 @pytest.mark.parametrize(
@@ -78,3 +92,48 @@ def test_each_rule_fails_lint(lint, module, source, message):
 )
 def test_allowed_imports_comments_and_strings_pass(lint, module, source):
     assert lint(module, source) is None
+
+
+@pytest.mark.parametrize(
+    ("source", "imported"),
+    [
+        ("from .._waits.parking import Parking", "_waits"),
+        ("from .._waits import parking", "_waits"),
+        ("from .. import errors, _waits", "_waits"),
+        ("from amas._waits.parking import *", "_waits"),
+        ("import os, amas._waits.parking as parking", "_waits"),
+        ("if TYPE_CHECKING: from ..context import Context", "context"),
+        ("def late(): from ..context import current", "context"),
+        ("from .. import Worker", "__init__"),
+        ("import amas", "__init__"),
+    ],
+)
+def test_every_spelling_of_a_python_import_is_found(lint_python, source, imported):
+    assert f"tree.py:2: _replay imports {imported}; a layer" in lint_python({"_replay/tree.py": f"\n{source}"})
+
+
+def test_a_python_import_cycle_inside_a_layer_fails_lint(lint_python):
+    report = lint_python(
+        {
+            "_replay/a.py": "from .b import B",
+            "_replay/b.py": "if TYPE_CHECKING: from .c import C",
+            "_replay/c.py": "def late(): from . import a",
+        }
+    )
+    assert "import cycle" in report
+    for importer, imported in "ab", "bc", "ca":
+        assert f"_replay/{importer}.py imports _replay/{imported}.py" in report
+
+
+@pytest.mark.parametrize("path", ["_stray.py", "_stray/deep.py"])
+def test_a_python_file_outside_the_layers_fails_lint(lint_python, path):
+    assert "_stray is in no layer" in lint_python({path: ""})
+
+
+def test_allowed_python_imports_comments_and_strings_pass(lint_python):
+    files = {
+        "__init__.py": "from .context import Context",
+        "context.py": "from ._waits import parking\nfrom .errors import Error",
+        "_waits/parking.py": "import errors\nfrom ..errors import Error\n# import amas\ntext = 'import amas'",
+    }
+    assert lint_python(files) is None
