@@ -2,6 +2,8 @@
 
 import sys
 
+import pytest
 from harness import PROJECT
 
 sys.path.insert(0, str(PROJECT / "Sources/Python"))
+pytest.register_assert_rewrite("waiting")

@@ -1,26 +1,90 @@
-"""The public names of a binary, and their text format: one "group: name name ..." per line."""
+"""The public names of a binary and the Python package, and their text format: one "group: name name ..." per line."""
 
+import ast
+import inspect
 import json
 import re
 from collections.abc import Iterator
+from pathlib import Path
+from types import ModuleType
 from typing import Any
 
+import amas
+import amas.testing
 from servers import Node, execute
 
 Name = tuple[str, str]  # group, name
+# The result of `static_names` for each binary, because reading them takes several seconds.
+_static_names: dict[str, set[Name]] = {}
 
 
 def collect(node: Node) -> set[Name]:
-    names = set(command_names(json.loads(execute(node.amas, "--experimental-dump-help"))["command"], "amas"))
-    names.update(api_names(node.send("GET", "/openapi.json").json))
-    for row in execute(node.amas, "config", "settings").splitlines()[1:]:
-        key, variable = row.split()[:2]
-        names.add((f"setting {key}", variable))
+    if node.amas not in _static_names:
+        _static_names[node.amas] = static_names(node)
+    names = set(_static_names[node.amas])
     for metric, kind in re.findall(r"^# TYPE (\S+) (\S+)", node.send("GET", "/metrics").text, re.MULTILINE):
         names.add((f"metric {metric}", kind))
     for agent in node.api("GET", "/agents")["agents"]:
         names.update((f"task types of {agent['agent_id']}", task_type) for task_type in agent["task_types"])
     return names
+
+
+def static_names(node: Node) -> set[Name]:
+    """The names that do not depend on the node's data."""
+    names = set(command_names(json.loads(execute(node.amas, "--experimental-dump-help"))["command"], "amas"))
+    names.update(api_names(node.send("GET", "/openapi.json").json))
+    for row in execute(node.amas, "config", "settings").splitlines()[1:]:
+        key, variable = row.split()[:2]
+        names.add((f"setting {key}", variable))
+    names.update(exported_names(amas), exported_names(amas.testing), adapter_names())
+    return names
+
+
+def exported_names(module: ModuleType) -> Iterator[Name]:
+    for name in module.__all__:
+        yield f"exports of {module.__name__}", name
+        exported = getattr(module, name)
+        path = f"{module.__name__}.{name}"
+        if inspect.isclass(exported):
+            yield from member_names(exported, path)
+        else:
+            yield from parameter_names(exported, path)
+
+
+def member_names(exported: type, path: str) -> Iterator[Name]:
+    for base in exported.__mro__:
+        if not base.__module__.startswith("amas."):
+            continue
+        # Attributes such as `ctx.parameters` exist only on instances.
+        assigned = re.findall(r"\bself\.(\w+)(?::| =)", inspect.getsource(base))
+        for member in {*vars(base), *inspect.get_annotations(base), *assigned}:
+            if member == "__init__" or not member.startswith("_"):
+                yield f"members of {path}", member
+                yield from parameter_names(getattr(exported, member, None), f"{path}.{member}")
+
+
+def parameter_names(function: object, path: str) -> Iterator[Name]:
+    """Only the parameters that a caller can name."""
+    if inspect.isfunction(function):
+        for parameter in inspect.signature(function).parameters.values():
+            if parameter.kind in (parameter.POSITIONAL_OR_KEYWORD, parameter.KEYWORD_ONLY) and parameter.name != "self":
+                yield f"parameters of {path}", parameter.name
+
+
+def adapter_names() -> Iterator[Name]:
+    """Reads the source, because importing an adapter needs its framework."""
+    for file in Path(amas.__file__).parent.glob("adapters/[!_]*.py"):
+        module = f"amas.adapters.{file.stem}"
+        statements = ast.parse(file.read_text()).body
+        exports = []
+        for statement in statements:
+            if isinstance(statement, ast.Assign) and ast.unparse(statement.targets[0]) == "__all__":
+                exports = ast.literal_eval(statement.value)
+        yield from ((f"exports of {module}", name) for name in exports)
+        for statement in statements:
+            if isinstance(statement, ast.FunctionDef) and statement.name in exports:
+                for parameter in statement.args.args + statement.args.kwonlyargs:
+                    yield f"parameters of {module}.{statement.name}", parameter.arg
 
 
 def command_names(command: Any, path: str) -> Iterator[Name]:

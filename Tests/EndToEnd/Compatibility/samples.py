@@ -1,9 +1,10 @@
-"""A sample upload, secret, schedule and unfinished worker task. The recorded releases contain these values."""
+"""A sample upload, secret, schedule and unfinished worker tasks. The recorded releases contain these values."""
 
 import threading
 from typing import Any
 
 import amas
+import waiting
 from servers import Node
 
 TABLE = "city,count\nKöln,1\nOslo,2\n東京,3\n".encode()
@@ -50,4 +51,7 @@ def store_features(node: Node, name: str) -> dict[str, Any]:
     reader = node.submit("Reads the upload", task_type="data_analysis", target=f"upload:{upload}", auto_execute=False)
     interrupted = store_checkpoints(node, name)
     paths = [f"/secrets/{name}", f"/agents/{name}", f"/tasks/{reader}", f"/tasks/{interrupted}"]
-    return {"name": name, "upload": upload, "reader": reader, "interrupted": interrupted, "paths": paths}
+    stored = {"name": name, "upload": upload, "reader": reader, "interrupted": interrupted, "paths": paths}
+    stored["waiting"] = waiting.start_tasks(node, f"{name}_waiting")
+    paths += [f"/tasks/{task}{suffix}" for task in stored["waiting"]["tasks"].values() for suffix in ("", "/journal")]
+    return stored

@@ -1,9 +1,8 @@
-"""The Python package of the last release works with this binary, and its tasks continue with this package."""
+"""The Python package of release 6c30f83 works with this binary, and its tasks continue with this package."""
 
 import importlib.util
 import json
 import os
-import subprocess
 import sys
 import threading
 from contextlib import ExitStack, contextmanager, suppress
@@ -11,7 +10,8 @@ from pathlib import Path
 
 import amas
 import pytest
-from harness import PROJECT, eventually, unique
+from harness import eventually, unique
+from packages import extract_package
 from servers import Node, execute, running_postgres
 
 RELEASE = "6c30f83"
@@ -23,10 +23,7 @@ TIMEOUT = 60
 def released(tmp_path_factory):
     """The released package, imported under another name."""
     directory = tmp_path_factory.mktemp("released")
-    archive = subprocess.run(["git", "archive", f"{RELEASE}:Sources/Python"], cwd=PROJECT, capture_output=True)
-    if archive.returncode:
-        pytest.skip(f"the commit {RELEASE} is not in this repository")
-    subprocess.run(["tar", "-x", "-C", directory], input=archive.stdout, check=True)
+    extract_package(RELEASE, directory)
     spec = importlib.util.spec_from_file_location("released_amas", directory / "amas/__init__.py")
     sys.modules[spec.name] = package = importlib.util.module_from_spec(spec)
     spec.loader.exec_module(package)

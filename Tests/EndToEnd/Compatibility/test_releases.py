@@ -3,6 +3,7 @@
 import hashlib
 import json
 import os
+import sys
 import tempfile
 import threading
 from http.server import BaseHTTPRequestHandler, HTTPServer
@@ -11,7 +12,9 @@ from pathlib import Path
 import amas
 import names
 import pytest
-from harness import eventually
+import waiting
+from harness import PROJECT, eventually
+from packages import extract_package
 from samples import CHECKPOINTS, SCHEDULE, SECRET, SECRET_HOST, SECRET_PORT, TABLE
 from servers import Node, execute, running_postgres
 
@@ -19,9 +22,12 @@ AMAS = os.environ["TEST_AMAS"]
 RECORDINGS = Path(__file__).parent / "releases"
 # This release has no workers, uploads, secrets or schedules.
 FIRST_RELEASE = "088e496"
-LATER_RELEASES = sorted({path.name for path in RECORDINGS.iterdir()} - {FIRST_RELEASE})
+# This release has no waits, and its checkpoints have no digests.
+SECOND_RELEASE = "6c30f83"
+RELEASES_WITH_DIGESTS = sorted({path.name for path in RECORDINGS.iterdir()} - {FIRST_RELEASE, SECOND_RELEASE})
+LATER_RELEASES = [*RELEASES_WITH_DIGESTS, SECOND_RELEASE]
 # Computed for each request, not stored.
-COMPUTED_FIELDS = {"elapsed_seconds", "figures", "prediction"}
+COMPUTED_FIELDS = {"elapsed_seconds", "figures", "now", "prediction"}
 
 
 def started_from(releases):
@@ -30,6 +36,7 @@ def started_from(releases):
     return pytest.mark.parametrize("origin", origins, scope="module")
 
 
+releases_with_digests = started_from(RELEASES_WITH_DIGESTS)
 later_releases = started_from(LATER_RELEASES)
 all_releases = started_from([*LATER_RELEASES, FIRST_RELEASE])
 
@@ -118,12 +125,12 @@ def test_a_worker_resumes_without_repeating_its_steps(node, expected):
     executed = []
     values = []
 
-    def fetch(number):
-        executed.append(number)
+    def fetch(value):
+        executed.append(value)
         return "new"
 
     def resume(context):
-        values.extend(context.step("fetch", fetch, number) for number in range(len(CHECKPOINTS) + 1))
+        values.extend(context.step("fetch", fetch, value) for value in [*CHECKPOINTS, "third"])
 
     for stored in expected["features"]:
         executed.clear()
@@ -135,8 +142,22 @@ def test_a_worker_resumes_without_repeating_its_steps(node, expected):
             completed(node, stored["interrupted"])
         finally:
             worker.stop()
-        assert executed == [len(CHECKPOINTS)]
+        assert executed == ["third"]
         assert values == [*CHECKPOINTS, "new"]
+
+
+@releases_with_digests
+def test_this_package_continues_the_waiting_tasks_of_the_released_one(node, expected):
+    for stored in expected["features"]:
+        waiting.check_continuation(node, stored["waiting"])
+
+
+@releases_with_digests
+def test_the_released_package_runs_new_tasks(node, recording, tmp_path):
+    extract_package(recording.name, tmp_path)
+    environment = {"PYTHONPATH": f"{tmp_path}:{PROJECT / 'Tests/Support'}", "PATH": os.environ["PATH"]}
+    imported = execute(sys.executable, "-B", waiting.__file__, str(node.port), env=environment)
+    assert Path(imported.strip()) == tmp_path / "amas/__init__.py"
 
 
 @later_releases

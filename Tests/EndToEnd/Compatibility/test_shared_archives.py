@@ -1,22 +1,21 @@
-"""Runs the independent compatibility check in ../shared, beside the checkout, on each of its archives."""
+"""Runs the independent compatibility check in ../shared, beside the checkout, on each release."""
 
 import os
 import sys
+from pathlib import Path
 
 import pytest
 from harness import PROJECT
 from servers import execute
 
-pytestmark = pytest.mark.slow
-
 SHARED = PROJECT.parent / "shared"
-ARCHIVES = sorted(SHARED.glob("data/releases/*.tar.xz"))
+CHECK = SHARED / "tools/compat.py"
+RELEASES = sorted(path.name for path in (Path(__file__).parent / "releases").iterdir())
 
-if not ARCHIVES:
-    pytest.skip("../shared/data/releases is absent or has no archives", allow_module_level=True)
+pytestmark = pytest.mark.skipif(not CHECK.exists(), reason="../shared/tools/compat.py is absent")
 
 
-@pytest.mark.parametrize("archive", ARCHIVES, ids=lambda archive: archive.name)
-def test_the_archive_opens_without_breaks(archive):
-    command = [sys.executable, SHARED / "tools/compat.py", "check", os.environ["TEST_AMAS"], archive]
-    assert ": 0 breaks" in execute(*command, cwd=PROJECT)
+@pytest.mark.parametrize("release", RELEASES)
+def test_the_archive_opens_without_breaks(release):
+    archive = SHARED / f"data/releases/{release}.tar.xz"
+    assert ": 0 breaks" in execute(sys.executable, CHECK, "check", os.environ["TEST_AMAS"], archive, cwd=PROJECT)
