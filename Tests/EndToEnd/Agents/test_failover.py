@@ -28,7 +28,6 @@ def crash_and_restart(cluster):
     cluster.up()
 
 
-@pytest.mark.slow
 def test_a_patch_survives_the_death_of_its_node(cluster, project):
     project.add(FILES)
     tasks = {}
@@ -47,7 +46,6 @@ def test_a_patch_survives_the_death_of_its_node(cluster, project):
         assert project.files[f"{kind}.md"] == b"first, second\n"
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize("busy_node", NODES)
 def test_a_crash_of_all_nodes_fails_no_task_as_poison(cluster, project, busy_node):
     """One node has all tasks. If it restarts first, some of them move to nodes that are still down."""

@@ -18,7 +18,7 @@ def node_at(cluster, url):
     return next(node for node in NODES if cluster.node_url(node) == url)
 
 
-@pytest.mark.parametrize("fault", ["kill", pytest.param("pause", marks=pytest.mark.slow)])
+@pytest.mark.parametrize("fault", ["kill", "pause"])
 def test_a_running_call_moves_to_another_node(cluster, client, serve, model, fault):
     model.held = 1
     urls = []
@@ -37,7 +37,6 @@ def test_a_running_call_moves_to_another_node(cluster, client, serve, model, fau
     assert seen == [["Sample 2.", "Sample 3."]] * 2
 
 
-@pytest.mark.slow
 def test_a_stream_that_loses_its_node_is_an_error_and_the_next_attempt_goes_on(cluster, client, serve, model):
     model.held = 2
     urls = []

@@ -44,7 +44,6 @@ def worker_in_this_process(cluster, path, output):
 
 
 @pytest.mark.parametrize("framework", ["openai", "pydantic", "langgraph"])
-@pytest.mark.slow
 def test_no_finished_model_call_is_paid_again_and_no_tool_repeats(cluster, client, model, tmp_path, framework):
     agent = f"{framework}_support"
     path = str(PROJECT / f"docs/examples/{framework}_agent.py")

@@ -16,7 +16,7 @@ from vendor import Rejection
 
 PACKAGES = os.environ["TEST_CODING_AGENTS"]
 IS_ISOLATED = [name for _, name in socket.if_nameindex()] == ["lo"]
-pytestmark = pytest.mark.skipif(not PACKAGES, reason="the coding agents run with --all")
+pytestmark = pytest.mark.only_all
 
 PROMPT = "Double the pool size in settings.py, and run the file."
 SECRET = "local_test_password"

@@ -14,7 +14,10 @@ from harness import send, unique
 from mocks.server import credential
 from repository import NEW_FLAW, OLD_FLAW
 
-pytestmark = pytest.mark.skipif(not os.environ["TEST_GITEA"], reason="the Gitea test needs --all and micromamba")
+pytestmark = [
+    pytest.mark.only_all,
+    pytest.mark.skipif(not os.environ["TEST_GITEA"], reason="the Gitea test needs --all and micromamba"),
+]
 
 CONFIGURATION = """
 [server]

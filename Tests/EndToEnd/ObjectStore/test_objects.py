@@ -184,7 +184,6 @@ def test_invalid_settings_are_refused(cluster, store):
     assert run_cli(cluster, "config", "check").returncode == 0
 
 
-@pytest.mark.slow
 def test_the_bucket_is_used_once_version_12_is_active(cluster, store):
     settings = {name: value for name, value in cluster.environment.items() if name.startswith("AMAS_FILES_")}
     settings["AMAS_CLUSTER_COMPAT_VERSION"] = "11"

@@ -66,3 +66,9 @@ def test_a_daemon_that_ignores_sigterm_does_not_outlive_its_stage():
     stage = "trap '' TERM; setsid sleep 600 >&- 2>&- & echo $!"
     output = execute(sys.executable, "-Bc", program, "normal", "bash", "-c", stage, cwd=STAGES, timeout=60)
     assert not Path("/proc", output.split()[0]).exists()
+
+
+def test_the_run_ends_with_what_it_has_left_out():
+    Path("omitted").write_text("stage release\n")
+    output = execute(*command(("suite", "timed", "", "echo pytest slow >>omitted")))
+    assert re.search(r"\ntotal .*\n\nOnly --all .*:\n    pytest slow\n    stage release\n\n.* passed\n$", output)

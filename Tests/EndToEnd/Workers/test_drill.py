@@ -6,7 +6,6 @@ from collections import Counter, defaultdict
 from concurrent.futures import ThreadPoolExecutor
 
 import amas
-import pytest
 from harness import NODES, eventually, unique
 from support import TIMEOUT, claim, create_agent, node_fault, node_urls, progress, show, worker_fault
 
@@ -107,7 +106,6 @@ def await_an_expiry(cluster, client, agent):
     client.cancel(probe.id)
 
 
-@pytest.mark.slow
 def test_long_steps_and_event_streams_survive_each_node(cluster, client, fleet, receiver):
     """One worker uses HAProxy. The other one, and the stream, go from node to node themselves."""
     ids = []
@@ -135,7 +133,6 @@ def test_long_steps_and_event_streams_survive_each_node(cluster, client, fleet, 
     assert events[-1]["event"] == "task_completed"
 
 
-@pytest.mark.slow
 def test_time_to_resume_and_to_cancel(cluster, client, fleet, receiver, capsys):
     resumes, cancellations = [], []
     fleet.start()

@@ -423,7 +423,7 @@ def test_a_built_in_agent_streams_its_report_through_a_failover(cluster, client)
     assert task["execution_metadata"]["cost_usd"] > 0
 
 
-@pytest.mark.skipif(os.environ["TEST_ALL"] != "yes", reason="runs with --all")
+@pytest.mark.only_all
 def test_a_reader_is_told_that_the_start_of_a_long_stream_is_gone(client, serve):
     task = client.run(serve(lambda ctx: emit_all(ctx, *["x " * 30_000] * 160), lease_seconds=30))
     marker, *items = client.stream(task.id)
@@ -433,7 +433,6 @@ def test_a_reader_is_told_that_the_start_of_a_long_stream_is_gone(client, serve)
         client.stream(task.id).text()
 
 
-@pytest.mark.skipif(os.environ["TEST_ALL"] != "yes", reason="runs with --all")
 @pytest.mark.parametrize("fault", ["kill", "pause"])
 def test_a_reader_outlives_its_node(cluster, client, serve, fault):
     is_done = threading.Event()
@@ -456,7 +455,7 @@ def test_a_reader_outlives_its_node(cluster, client, serve, fault):
     assert [item.value for item in items] == list(range(client.get(task_id).data))
 
 
-@pytest.mark.skipif(os.environ["TEST_ALL"] != "yes", reason="runs with --all")
+@pytest.mark.only_all
 def test_a_strict_cluster_streams_neither_personal_data_nor_drafts():
     programs = Path(os.environ["TEST_AMAS"]), Path(os.environ["TEST_SIMULATOR"])
     settings = {"AMAS_PRIVACY_CLASS": "restricted", "AMAS_JOURNAL_RECORD_PROMPTS": "false"}

@@ -5,7 +5,6 @@ import contextlib
 import copy
 import enum
 import hashlib
-import os
 import uuid
 from collections.abc import Mapping, Sequence
 from dataclasses import InitVar, dataclass, field
@@ -169,7 +168,8 @@ def test_large_values_are_replayed_returned_and_passed_on(client, serve):
     assert client.run(reader, depends_on=[task.id], timeout=TIMEOUT).data == len(task.data[1])
 
 
-@pytest.mark.skipif(os.environ["TEST_ALL"] != "yes", reason="slow in a debug build; runs with --all")
+# It is too slow for a debug build.
+@pytest.mark.only_all
 def test_a_value_at_the_limit_is_a_checkpoint_and_a_result(client, serve):
     def agent(ctx):
         text = ctx.step("page", lambda: str(ctx.attempt) * (32 * MEBIBYTE - 2))

@@ -1,14 +1,12 @@
 """Runs the chat and the fan-out of docs/examples, and kills their workers halfway."""
 
 import amas
-import pytest
 from harness import PROJECT, eventually
 from support import TIMEOUT, await_agent, provider_calls
 
 EXAMPLES = PROJECT / "docs/examples"
 
 
-@pytest.mark.slow
 def test_the_chat_continues_a_reply_that_was_cut_off(cluster, client, spawn):
     replies = [{"text": text} for text in ("Hello Ada.", "Unfinished words that nobody keeps.", "You are Ada.")]
     cluster.simulate("groq", replies=replies, faults=[{"kind": "stall", "skip": 1, "first": 1, "after_chunks": 5}])
@@ -28,7 +26,6 @@ def test_the_chat_continues_a_reply_that_was_cut_off(cluster, client, spawn):
     assert provider_calls(cluster) == 3
 
 
-@pytest.mark.slow
 def test_the_fan_out_starts_no_child_twice(cluster, client, spawn):
     def finished_children():
         return sum(

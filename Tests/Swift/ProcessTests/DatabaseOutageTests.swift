@@ -1,13 +1,14 @@
 import JSON
 import LoopbackClient
+import TestSupport
 import Testing
 
 /// PostgreSQL goes away under load; what is accepted meanwhile is kept by the nodes and written when it is back.
 extension ProcessTests {
-    @Test(
-        "a minute of 100 tasks a second without PostgreSQL: nothing is refused, and when it is back all of it is written"
-    )
-    func databaseIsDownForAMinute() async throws {
+    @Test("100 tasks a second without PostgreSQL: nothing is refused, and when it is back all of it is written")
+    func databaseIsDownUnderLoad() async throws {
+        // The outage lasts a minute at full size, and 20 seconds otherwise.
+        let tasks = TestSize.isFull ? 6000 : 2000
         try await ClusterProcesses.run { cluster in
             // Tasks that wait to be executed: what is accepted and written is measured, not how fast this machine analyses.
             let load = Load(cluster, body: Load.held)
@@ -15,9 +16,9 @@ extension ProcessTests {
                 try await until("tasks") { load.acceptedCount >= 100 }
                 try await cluster.killDatabase()
                 let atOutage = load.acceptedCount
-                try await until("a minute's tasks", seconds: 400) { load.acceptedCount >= atOutage + 6000 }
+                try await until("the outage's tasks", seconds: 400) { load.acceptedCount >= atOutage + tasks }
                 let unpersisted = await cluster.newestView()?.unpersisted ?? 0
-                #expect(unpersisted >= 5900)
+                #expect(Int(unpersisted) >= tasks - 100)
                 try await cluster.startAgain()
                 return (atOutage, ContinuousClock.now)
             }

@@ -2,6 +2,8 @@
 
 Stages start in the given order, as soon as their kind allows it and the earlier stages in NEEDS, a list separated by
 spaces, have passed. COMMAND is a line of bash. A failure skips only the stages that need the failed one.
+
+The file LOG_DIRECTORY/omitted, to which stages may append, has a line for each test that the run leaves out.
 """
 
 import os
@@ -67,9 +69,10 @@ def minutes(seconds: float) -> str:
 
 
 class Scheduler:
-    def __init__(self, stages: list[Stage], slots: int) -> None:
+    def __init__(self, stages: list[Stage], slots: int, omitted: Path) -> None:
         self.stages: list[Stage] = stages
         self.slots: int = slots
+        self.omitted: Path = omitted
         self.running: dict[int, Stage] = {}
         self.origin: float = time.monotonic()
 
@@ -131,6 +134,12 @@ class Scheduler:
         rows.append(("total", "", minutes(self.seconds), minutes(sum(stage.cpu_seconds for stage in self.stages)), ""))
         print("", *("{:24}{:>8}{:>8}{:>8}  {}".format(*row).rstrip() for row in rows), sep="\n", flush=True)
 
+    def print_omitted(self) -> None:
+        if self.omitted.exists():
+            heading = "Only --all runs these, besides all seeds of the randomized tests and the full loads:"
+            lines = sorted(self.omitted.read_text().splitlines())
+            print("\n" + "\n    ".join([heading, *lines]) + "\n", flush=True)
+
     def run(self) -> int:
         """Returns the exit code."""
         # An interrupt that the caller ignores, as nohup does, stays ignored.
@@ -147,6 +156,7 @@ class Scheduler:
                 return 128 + number
             self.collect_finished()
         self.print_summary()
+        self.print_omitted()
         if failed := [stage for stage in self.stages if stage.exit_code]:
             for stage in failed:
                 lines = [line[:REPEATED_CHARACTERS] for line in stage.last_lines(REPEATED_LINES)]
@@ -166,7 +176,7 @@ def main() -> int:
             sys.exit(f"error: two stages are named {name}")
         earlier = [stages[need] for need in needs.split()]
         stages[name] = Stage(name, Kind(kind), earlier, command, Path(directory, f"{name}.log"))
-    return Scheduler(list(stages.values()), int(slots)).run()
+    return Scheduler(list(stages.values()), int(slots), Path(directory, "omitted")).run()
 
 
 if __name__ == "__main__":
