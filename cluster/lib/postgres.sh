@@ -39,7 +39,10 @@ start_postgres() {
     home=$(readlink -f "$data/pg")
     install -m 600 "$password_file" "$home/password"
     [ "$(id -u)" -ne 0 ] || chown postgres: "$home/password"
-    as_postgres "$programs/initdb" -D "$home/data" -U amas -A scram-sha-256 --pwfile="$home/password" -E UTF8 \
+    # Syncing the thousand new files takes seconds, and makes removing them slow. The server itself syncs as usual.
+    local options=()
+    [ "${TEST_TEMPORARY_DATABASE:-no}" = no ] || options=(--no-sync)
+    as_postgres "$programs/initdb" "${options[@]}" -D "$home/data" -U amas -A scram-sha-256 --pwfile="$home/password" -E UTF8 \
       --locale=C.UTF-8 >"$data/pg.log" 2>&1 || { tail -5 "$data/pg.log" >&2; fail "initdb failed; see $data/pg.log"; }
     rm -f "$home/password"
     [ ! -f "$data/subnet" ] || echo "host all all $(host_of 0)/24 scram-sha-256" >>"$home/data/pg_hba.conf"

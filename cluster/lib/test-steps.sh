@@ -5,6 +5,8 @@
 . "$project/cluster/lib/test-targets.sh"
 . "$project/Tests/EndToEnd/suites.sh"
 
+export TEST_TEMPORARY_DATABASE=yes
+
 # The suites run copies of the programs, so that a later build cannot relink one that is in use.
 programs="$test_logs/bin"
 
