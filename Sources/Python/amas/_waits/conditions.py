@@ -68,7 +68,7 @@ def strings_of(values: Iterable[str], subject: str, limit: int) -> list[str]:
 def seconds_of(when: When) -> float:
     """A time in the past is 0."""
     if isinstance(when, datetime.datetime):
-        when = _in_utc(when) - datetime.datetime.now(datetime.UTC)
+        when = _in_utc(when) - datetime.datetime.now(datetime.timezone.utc)
     seconds = when.total_seconds() if isinstance(when, datetime.timedelta) else when
     if not isinstance(seconds, int | float) or math.isnan(seconds):
         raise NonRetryableError(f"the time {when!r} must be seconds, a timedelta or a datetime")
@@ -80,4 +80,4 @@ def seconds_of(when: When) -> float:
 def _in_utc(moment: datetime.datetime) -> datetime.datetime:
     if moment.utcoffset() is None:
         raise NonRetryableError(f"the time {moment} needs a time zone, because workers may be in different ones")
-    return moment.astimezone(datetime.UTC)
+    return moment.astimezone(datetime.timezone.utc)
