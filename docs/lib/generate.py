@@ -8,6 +8,7 @@ import links
 import references
 
 ROOT = Path(__file__).resolve().parents[2]
+INDEX = ROOT / "docs/README.md"
 README_LIMIT_BYTES = 8000
 
 
@@ -18,8 +19,13 @@ def problems(generated: dict[str, str]) -> Iterator[str]:
     readme = ROOT / "README.md"
     if (size := readme.stat().st_size) > README_LIMIT_BYTES:
         yield f"README.md is {size} bytes; the limit is {README_LIMIT_BYTES}. Move details to a page in docs/."
-    for page in [readme, *sorted(ROOT.glob("docs/**/*.md"))]:
+    pages = sorted(ROOT.glob("docs/**/*.md"))
+    for page in [readme, *pages]:
         yield from links.broken(ROOT, page)
+    listed = {target for _, _, target in links.relative_links(ROOT, INDEX)}
+    for page in pages:
+        if page != INDEX and page not in listed:
+            yield f"{page.relative_to(ROOT)} is missing from docs/README.md; add a row that says what it answers"
 
 
 def main(mode: str, amas: str) -> None:

@@ -1,4 +1,4 @@
-"""Finds relative links in Markdown files whose target file or anchor does not exist."""
+"""Finds the relative links in Markdown files, and those whose target file or anchor does not exist."""
 
 import functools
 import re
@@ -31,7 +31,8 @@ def anchors(path: Path) -> set[str]:
     return found
 
 
-def broken(root: Path, page: Path) -> Iterator[str]:
+def relative_links(root: Path, page: Path) -> Iterator[tuple[int, str, Path]]:
+    """The line number, the text and the target file of each link without a scheme or host."""
     text = CODE_SPAN.sub("", prose(page))
     for match in LINK.finditer(text):
         link = match[1] or match[2]
@@ -40,7 +41,12 @@ def broken(root: Path, page: Path) -> Iterator[str]:
             continue
         base = root if url.path.startswith("/") else page.parent
         target = (base / unquote(url.path).lstrip("/")).resolve() if url.path else page
-        line = text.count("\n", 0, match.start()) + 1
+        yield text.count("\n", 0, match.start()) + 1, link, target
+
+
+def broken(root: Path, page: Path) -> Iterator[str]:
+    for line, link, target in relative_links(root, page):
+        url = urlsplit(link)
         if not target.is_relative_to(root) or not target.exists():
             yield f"{page.relative_to(root)}:{line}: broken link {link}: no such file in the repository"
         elif url.fragment and target.suffix == ".md" and unquote(url.fragment) not in anchors(target):
