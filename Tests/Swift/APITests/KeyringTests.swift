@@ -110,6 +110,23 @@ struct KeyringTests {
         }
     }
 
+    @Test("a reseal is refused while the cluster can be rolled back to a release that cannot read its files")
+    func rollbackWindow() async throws {
+        let cluster = TestCluster()
+        cluster.raiseVersion(to: ClusterState.resealSince - 1)
+        try await TestNode.run(cluster: cluster) { node async throws in
+            try write(Self.old, on: node)
+            _ = try await createCheckpoints(on: node)
+            try write(Self.new, Self.old, on: node)
+            let refused = try await node.post("/api/v1/keyring/reseal", "{}")
+            #expect(refused.status == 409 && refused.text.contains("needs state machine version 13"))
+            #expect(try await keys(on: node) == ["active 0 0", "in_use 0 2"])
+            cluster.raiseVersion()
+            try await reseal(on: node)
+            #expect(try await keys(on: node).first == "active 0 2")
+        }
+    }
+
     @Test("a reseal is refused without a keyring, with a bad cursor, and while a member is silent")
     func refusals() async throws {
         try await TestNode.run { node async throws in

@@ -45,7 +45,9 @@ struct KeyringCommand: ParsableCommand {
             let missing = keys.filter { $0["status"]?.stringValue == KeyringReport.Status.missing.rawValue }.map {
                 "the key \(TaskPrinting.plain($0["key_id"])) seals values; add it to the keyring file of every node"
             }
-            let unchecked = (body["unchecked"]?.arrayValue ?? []).map { "incomplete: \(TaskPrinting.plain($0))" }
+            let unchecked = (body["unchecked"]?.arrayValue ?? []).map {
+                "the counts may be too low: \(TaskPrinting.plain($0))"
+            }
             guard missing.isEmpty, unchecked.isEmpty else {
                 throw CommandFailure(code: .failed, message: (missing + unchecked).joined(separator: "\n"))
             }
@@ -64,7 +66,7 @@ struct KeyringCommand: ParsableCommand {
             }
             Terminal.output(Terminal.table([header] + rows))
             if keys.contains(where: { $0["status"]?.stringValue == KeyringReport.Status.unused.rawValue }) {
-                Terminal.output("\nAn unused key can be removed. Older backups still need it, so keep a copy.")
+                Terminal.output("\nAn old key that is unused can be removed. Keep a copy for older backups.")
             }
         }
     }

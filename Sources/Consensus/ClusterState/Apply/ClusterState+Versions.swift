@@ -2,7 +2,7 @@
 /// The numbers are part of the stored format and never change.
 extension ClusterState {
     /// The newest state machine version that this build can apply.
-    public static let supportedMachineVersion: UInt32 = 12
+    public static let supportedMachineVersion: UInt32 = 13
 
     // MARK: Version 2
 
@@ -96,6 +96,11 @@ extension ClusterState {
     public static let restartIndexSince: UInt32 = 12
     /// An `ExecuteTask` that a start document requests only releases a held task.
     public static let releaseWithEvidenceSince: UInt32 = 12
+
+    // MARK: Version 13
+
+    /// A reseal replaces the file of a large checkpoint by a copy, which earlier builds neither find nor keep.
+    public static let resealSince: UInt32 = 13
 
     // MARK: Active features
 

@@ -56,7 +56,7 @@ export function Keyring(): ReactElement {
         {({ keys, unsealed, unchecked }) => (
           <>
             {unchecked.map((reason) => (
-              <Notice key={reason}>The check is incomplete: {reason}.</Notice>
+              <Notice key={reason}>The counts may be too low: {reason}</Notice>
             ))}
             {total(unsealed) > 0 && <Notice>Values that are stored unencrypted: {total(unsealed)}.</Notice>}
             <Table

@@ -7,6 +7,8 @@ public enum KeyringError: Error, Sendable, Equatable {
     case write(RequestError)
     /// Some node might be unable to open what the first key seals. The text has the remedy.
     case nodesDisagree(String)
+    /// The cluster could still be rolled back to a release that cannot read resealed checkpoints.
+    case versionNotActive
     /// PostgreSQL or the file store has failed. The text names which.
     case store(String)
 
@@ -14,7 +16,7 @@ public enum KeyringError: Error, Sendable, Equatable {
 
     init(_ error: FileStoreError) {
         switch error {
-        case .unavailable(let cause): self = .store("the file store: \(cause)")
+        case .unavailable(let cause): self = .store("the file store (PostgreSQL or the object store): \(cause)")
         case .noSharedStore: self = .store("the file store: the nodes do not share one; set postgres.url")
         case .tooLarge, .overQuota, .tooManyUploads, .damaged: self = .store("the file store: \(error)")
         }

@@ -1,3 +1,4 @@
+import ClusterState
 public import Secrets
 public import Storage
 public import Telemetry
@@ -44,6 +45,7 @@ public struct KeyringService: Sendable {
         guard let keyID = nodes.first?.keyIDs?.first else {
             throw .nodesDisagree("no node has a keyring; create the file secrets.keyring_file on every node")
         }
+        guard try await stores.current(\.machineVersion) >= ClusterState.resealSince else { throw .versionNotActive }
         var resealer = Resealer(stores: stores, keyID: keyID, deadline: .now + passDuration)
         defer { count(resealer.result) }
         try await resealer.run(from: cursor)

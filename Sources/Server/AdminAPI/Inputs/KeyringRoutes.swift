@@ -36,7 +36,7 @@ package struct KeyringRoutes: RouteGroup, RequestHandler {
                 body: .json(schema: "ResealRequest", isOptional: true),
                 responses: [
                     .init(200, "What this request has resealed.", schema: "ResealResult"),
-                    .init(409, "The nodes are not known to have the same keyring.", schema: "Problem"),
+                    .init(409, "The keyrings may differ, or an upgrade is not finished.", schema: "Problem"),
                 ], handler: reseal),
         ]
     }
@@ -118,6 +118,11 @@ extension Problem {
         case .read(let cause): self.init(read: cause)
         case .write(let cause): self.init(write: cause)
         case .nodesDisagree(let reason): self.init(.wrongState, "cannot reseal: \(reason)")
+        case .versionNotActive:
+            self.init(
+                .wrongState,
+                "a reseal needs state machine version \(ClusterState.resealSince), which starts once all nodes have been "
+                    + "upgraded and run without cluster.compat_version")
         case .store(let reason): self.init(.storeUnavailable, "the reseal can be repeated; it stopped at \(reason)")
         }
     }

@@ -219,7 +219,9 @@ final class TestCluster: ClusterService {
 
     func tick(_ json: String) { bus.deliver(.taskProgress, Array(json.utf8), from: NodeID(2)) }
 
-    func raiseVersion() { create(.setMachineVersion(.with { $0.version = ClusterState.supportedMachineVersion })) }
+    func raiseVersion(to version: UInt32 = ClusterState.supportedMachineVersion) {
+        create(.setMachineVersion(.with { $0.version = version }))
+    }
 
     /// The table of members begins with this node and others that nobody hears.
     func foundMembers(_ count: UInt64) {
