@@ -30,7 +30,7 @@ struct BufferedWriterTests {
 
     @Test("a failed batch is repeated unchanged, and rows beyond the capacity are counted as dropped")
     func outage() async throws {
-        let writer = writer(capacity: 2, batchInterval: .zero)
+        let writer = writer(capacity: 4, batchInterval: .zero)
         let writes = Mutex<[[String]]>([])
         add(["a", "b"], to: writer)
         let running = Task {

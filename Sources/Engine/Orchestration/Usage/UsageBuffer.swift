@@ -13,14 +13,13 @@ struct UsageBuffer: WriteBuffer {
     /// A batch does not change until it is written, so that a repeated write counts once.
     private(set) var oldestBatch: [Item] = []
 
-    /// - Parameter capacity: how many calls may wait behind the batch that is being written.
     init(capacity: Int) { self.capacity = capacity }
 
     var count: Int { oldestBatch.count + waiting.count }
 
     /// - Returns: how many calls were dropped.
     mutating func add(_ record: UsageRecord) -> Int {
-        guard waiting.count < capacity else { return 1 }
+        guard count < capacity else { return 1 }
         waiting.append((nextID, record))
         nextID += 1
         return 0
