@@ -8,8 +8,6 @@ public struct RoutedAnswer<Value: Sendable>: Sendable {
 
     /// Of all attempts.
     public var cost: MicroUSD { attempts.reduce(.zero) { $0 + $1.cost } }
-    /// Of all attempts that said.
-    public var usage: TokenUsage { attempts.compactMap(\.usage).reduce(TokenUsage(input: 0, output: 0), +) }
 }
 
 /// How the request that the provider received differs from the caller's.
