@@ -80,7 +80,12 @@ prepare_suite() {
     Teams) add_test_packages websockets ;;
     Workers)
       require_packages jq
-      add_test_packages openai openai-agents langchain 'pydantic-ai-slim[openai]' opentelemetry-sdk websockets
+      export TEST_OLDEST_PYTHON=""
+      if command -v micromamba >/dev/null; then
+        install_conda python=3.10
+        TEST_OLDEST_PYTHON="$conda/python/bin/python"
+      fi
+      add_test_packages openai openai-agents langchain 'pydantic-ai-slim[openai]' opentelemetry-sdk websockets gevent uvloop
       install_amas_package ;;
   esac
 }
