@@ -31,6 +31,7 @@ prepare_suite() {
   add_test_packages pytest
   case $1 in
     Agents) require_packages bubblewrap shellcheck ;;
+    Compatibility) add_test_packages uvloop ;;
     Dashboard)
       # shellcheck disable=SC2086
       require_packages chromium-headless-shell $font_packages

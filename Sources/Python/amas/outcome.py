@@ -52,7 +52,7 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
         attempt.is_reported = True
     attempt.lease.check()
     suspension = attempt.stream.finish() or attempt.suspension
-    attempt.relays.report()
+    attempt.observer.report()
     try:
         if suspension is None:
             _succeed(attempt, value)

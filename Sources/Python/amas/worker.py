@@ -19,7 +19,6 @@ from ._transport.lease import CALL_SECONDS, Lease, renew
 from ._values.encoding import encode
 from ._worker import definitions
 from ._worker.log_capture import capture_logging
-from ._worker.queue_tracking import track_queues
 from ._worker.runner import Runner
 from ._worker.signals import stopping_on_signals
 from ._worker.tracking import track_branches
@@ -137,7 +136,6 @@ class Worker:
             raise RuntimeError("a worker runs only once; create another")
         transport = self._connect()
         track_branches()
-        track_queues()
         capture_logging()
         with stopping_on_signals(self.stop), contextlib.closing(transport):
             claims = self._start("claims", lambda: self._claim_steps(transport))

@@ -10,6 +10,7 @@ import gc
 import inspect
 import sys
 import threading
+import weakref
 from collections import Counter
 from collections.abc import Collection, Iterator
 from concurrent.futures import Future, ThreadPoolExecutor
@@ -50,6 +51,7 @@ class Activity:
         self._top: Level = top
         self._tasks: set[asyncio.Task[Any]] = set()
         self._threads: set[ThreadWork] = set()
+        self._timers: set[weakref.ref[asyncio.Handle]] = set()
 
     @property
     def is_sequential(self) -> bool:
@@ -63,6 +65,10 @@ class Activity:
         self.note_change()
         # The task counts until its other callbacks have woken the tasks that await it.
         task.add_done_callback(lambda _: task.get_loop().call_soon(self._remove_task, task))
+
+    def add_timer(self, timer: asyncio.Handle) -> None:
+        """The timer counts until it is cancelled, or has run and is freed."""
+        self._timers.add(weakref.ref(timer, self._timers.discard))
 
     def add_thread(self, work: ThreadWork) -> None:
         self._threads.add(work)
@@ -97,7 +103,8 @@ class Activity:
                     branch = branch_of_context(getattr(handle, "_context", {}))
                     if branch and branch.level.attempt is self._top.attempt:
                         return True
-        return False
+        timers = (reference() for reference in self._timers.copy())
+        return any(timer and not timer.cancelled() for timer in timers)
 
     def positions(self) -> set[object]:
         """Differs from an earlier result if a task or a thread has moved on."""

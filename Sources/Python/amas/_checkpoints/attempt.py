@@ -9,8 +9,7 @@ from typing import NoReturn, Protocol
 from .._digests.prefixes import PrefixCache
 from .._output.emitter import Emitter
 from .._output.log_buffer import LogBuffer
-from .._output.queues import Queues
-from .._output.relays import Relays
+from .._output.observer import Observer
 from .._replay.caught import CaughtErrors
 from .._replay.current import Inside, current_branch
 from .._replay.history import History
@@ -21,6 +20,7 @@ from .activity import Activity
 from .failures import SpreadingFailures
 from .model_calls import ModelCalls
 from .slots import Slots
+from .untracked import UntrackedTasks
 
 POLL_SECONDS: float = 0.01
 RELEASE: dict[str, object] = {"release": True}
@@ -48,9 +48,9 @@ class Attempt:
         self.prefixes: PrefixCache = PrefixCache()
         self.failures: SpreadingFailures = SpreadingFailures()
         self.lines: LogBuffer = LogBuffer(lease)
-        self.relays: Relays = Relays(lease, self.lines)
-        self.queues: Queues = Queues(self.relays)
-        self.stream: Emitter = Emitter(self, self.relays)
+        self.observer: Observer = Observer()
+        self.untracked: UntrackedTasks = UntrackedTasks()
+        self.stream: Emitter = Emitter(self)
         self.top: Level = Level(self, None)
         self.activity: Activity = Activity(self.top)
         self.running: set[Call] = set()

@@ -55,6 +55,8 @@ class Steps:
                 level.checkpoints.begin(call)
             except AmbiguousCall as error:
                 self._attempt.suspend(NonRetryableError(str(error)))
+        if problem := self._attempt.untracked.check(call):
+            self._attempt.suspend(problem)
 
     def run(self, call: Call, function: Callable[[], object]) -> object:
         may_block = not is_on_event_loop()
@@ -232,7 +234,7 @@ class Steps:
         self.store.reserve(call)
 
     def _admit(self, call: Call) -> None:
-        call.measure_collections()
+        self._attempt.observer.note_function_start(call)
         self._attempt.admit(call)
         level = call.branch.level
         call.started_seconds = self._attempt.lease.elapsed()
@@ -287,7 +289,7 @@ class Steps:
                 raise Interrupted("the step continues in a later claim")
             self._attempt.stream.check_replay(call, has_returned=error is None)
             call.discount_mutations()
-            self._attempt.relays.check_function(call, value, self._attempt.queues.has_unread_items(call))
+            self._attempt.observer.note_function_end(call, value)
             if error is None:
                 self.take_ticket(call)
                 try:
@@ -302,7 +304,6 @@ class Steps:
             with self._attempt.lease.lock:
                 self._attempt.running.discard(call)
                 call.level = None
-                call.collections = []
                 self.store.discard_deferred(call)
 
     def _save_error(self, call: Call, error: BaseException) -> None:
@@ -373,8 +374,6 @@ def pass_turn(call: Call) -> None:
         call.branch.waiting = None
         if call not in attempt.running:
             call.arguments = None
-            call.shared = []
-            call.collections = []
     if call.identity.ticket and call.branch.level.order:
         call.branch.level.order.finish(call.identity.ticket)
 

@@ -13,7 +13,7 @@ from .._replay.tree import UNKNOWN, Branch, Call, Fork, Level, tick
 from .._transport.lease import Lease, checked_json
 from ..errors import NonRetryableError
 from .kept_parts import SEQUENTIAL, Content, KeptParts
-from .relays import EXPECTED, Relays, expectation
+from .observer import Observer
 from .sender import Outbox, Part
 
 ITEM_BYTES: int = 64 << 10
@@ -44,14 +44,13 @@ class _Segment:
     # Those of its items that callbacks have emitted.
     callbacks: Content | None = None
     last_emitted: int = 0
-    # True once a replay is expected to emit in its place.
-    is_expected: bool = False
 
 
 class EmittingAttempt(Protocol):
     """What an emitter needs from its attempt."""
 
     lease: Lease
+    observer: Observer
     top: Level
     running: set[Call]
     suspension: dict[str, object] | BaseException | None
@@ -67,9 +66,8 @@ class EmittingAttempt(Protocol):
 class Emitter:
     """The attempt's lock guards it."""
 
-    def __init__(self, attempt: EmittingAttempt, relays: Relays) -> None:
+    def __init__(self, attempt: EmittingAttempt) -> None:
         self._attempt: EmittingAttempt = attempt
-        self._relays: Relays = relays
         # Most items are tokens, which are too short to hold the lease or the worker's key.
         self._shortest_secret: int = min(len(attempt.lease.token), len(attempt.lease.transport.token))
         # Created by the first item.
@@ -89,10 +87,8 @@ class Emitter:
         return True
 
     def add_stored_part(self, name: str, note: str) -> None:
-        if note.startswith(EXPECTED):
-            self._relays.expect(note)
-        else:
-            self.kept.add(name, note)
+        self._attempt.observer.note_stored_part(note)
+        self.kept.add(name, note)
 
     def caller(self) -> Branch:
         return self._attempt.known_branch() or self._attempt.suspend(NonRetryableError(_UNKNOWN_THREAD))
@@ -120,8 +116,9 @@ class Emitter:
             self._emit_in_pieces(value, len(encoded))
             return
         caller = self.caller()
-        if caller.fed_by or caller.is_library:
-            self._check_relay(caller)
+        self._attempt.observer.note_item(caller)
+        if caller.is_library:
+            self._check_library_thread(caller)
         # A callback continues the text of the code that has registered it.
         branch = caller.level.sequential_branch if caller.path == UNKNOWN else caller
         is_callback = caller.path == UNKNOWN or (caller.level.has_callback_parts and not caller.fork)
@@ -174,7 +171,7 @@ class Emitter:
             if outbox := self._outbox:
                 self._end_before(call, outbox, is_wait)
         if outbox:
-            self._relays.report()
+            self._attempt.observer.report()
             outbox.flush()
             if outbox.failure:
                 self._attempt.suspend(outbox.failure)
@@ -188,7 +185,7 @@ class Emitter:
             problem = self.kept.problem(call, is_cut_short=not has_returned)
             self.kept.forget_run(call)
             if has_returned and call.level:
-                self._relays.check_replay(call.level)
+                self._attempt.observer.note_replayed(call.level)
             if problem and not has_returned and self._attempt.suspension is None:
                 self.kept.distrust(call)
         if problem and has_returned:
@@ -220,7 +217,7 @@ class Emitter:
             has_replayed = suspension is None or (is_waiting and not self._attempt.may_have_uncaught_error)
             problem = self.kept.problem(None) if has_replayed else None
             if has_replayed:
-                self._relays.check_replay(self._attempt.top)
+                self._attempt.observer.note_replayed(self._attempt.top)
             if not (outbox := self._outbox):
                 return problem
             for segment in self._segments:
@@ -239,24 +236,12 @@ class Emitter:
         if self._outbox and self._outbox.failure:
             self._attempt.suspend(self._outbox.failure)
 
-    def _check_relay(self, caller: Branch) -> None:
-        source = caller.fed_by
+    def _check_library_thread(self, caller: Branch) -> None:
         with self._attempt.lease.lock:
-            if source:
-                calls = [each for each in self._attempt.running if each.started == source.started]
-            else:
-                calls = [each for each in self._attempt.running if each.branch is caller.parent]
+            calls = [each for each in self._attempt.running if each.branch is caller.parent]
             # If the checkpoint were stored, a replay or a resume would skip it and complete without the items.
             for call in calls:
                 call.is_spoiled = True
-        if source:
-            self._attempt.suspend(
-                NonRetryableError(
-                    f"code outside checkpoint {source.name!r} emits after it has got data from that checkpoint "
-                    "through a queue, so a replay would lose those items. Read the queue inside the checkpoint. If "
-                    "the checkpoint is stored, resume the task from it."
-                )
-            )
         if calls:
             self._attempt.suspend(NonRetryableError(_UNKNOWN_THREAD))
 
@@ -306,7 +291,7 @@ class Emitter:
         previous = next((each.last_call for each in lineage if each.level is branch.level and each.last_call), None)
         part = Part(self._attempt.lease, identity, self._versions.get(identity, 0))
         is_kept, content = self.kept.open(part.name, branch)
-        self._relays.note_part(branch)
+        self._attempt.observer.note_part(branch)
         segment = _Segment(part, branch, previous, sys.exc_info()[1] is not None, is_kept, content)
         self._current[branch] = segment
         if not is_kept:
@@ -361,15 +346,10 @@ class Emitter:
         return True
 
     def _note_overlap(self, segment: _Segment, call: Call, outbox: Outbox) -> None:
-        """The items may come from the checkpoint. A replay shows that, because it then does not emit them."""
-        if not call.level or segment.last_emitted < call.level.root.started:
-            return
-        self._relays.check_overlap(segment.branch, call)
-        # A closed segment's branch has gone on to another place.
-        if not segment.is_expected and self._current.get(segment.branch) is segment:
-            segment.is_expected = True
-            note = expectation(segment.branch)
-            outbox.end(Part(self._attempt.lease, note, 0), [call.name], note)
+        if call.level and segment.last_emitted > call.level.root.started:
+            # A closed segment's branch has gone on to another place.
+            is_emitting = self._current.get(segment.branch) is segment
+            self._attempt.observer.note_overlap(segment.branch, call, outbox, is_emitting)
 
     def _complete_fork(self, fork: Fork, call: Call, outbox: Outbox, is_wait: bool) -> None:
         """Records that the stream has all the items of the branches that have finished before this call."""

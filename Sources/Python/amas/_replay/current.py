@@ -21,7 +21,9 @@ _of_thread: _ThreadState = _ThreadState()
 
 
 def is_on_event_loop() -> bool:
-    return asyncio._get_running_loop() is not None
+    loop = asyncio._get_running_loop()
+    # Under gevent, all threads are greenlets of one thread, and see the loop that any of them runs.
+    return loop is not None and getattr(loop, "_thread_id", None) in (None, threading.get_ident())
 
 
 def current_branch() -> Branch | None:

@@ -4,9 +4,9 @@ import asyncio
 import hashlib
 import itertools
 import sys
-from collections.abc import Callable, Hashable, Mapping, Sized
+from collections.abc import Callable, Hashable, Mapping
 from concurrent.futures import Future
-from typing import NamedTuple, Protocol
+from typing import Protocol
 
 from .._digests.fingerprint import MUTATED, Fingerprint, fingerprint
 from .._digests.prefixes import PrefixCache
@@ -15,7 +15,6 @@ from .._transport.lease import Lease
 from .._values.exceptions import members_of
 from ..checkpoint import Checkpoint
 from ..errors import Cancelled, Interrupted
-from .containers import collections_in
 from .entry import Entry
 from .handlers import caught_error
 from .identity import Identity, describe_site
@@ -27,13 +26,6 @@ PATH_CHARACTERS: int = 160
 MOST_CONTEXTS: int = 16
 # A logical clock that orders the events of this process.
 tick = itertools.count(1).__next__
-
-
-class Source(NamedTuple):
-    """The checkpoint that has put an item into a queue."""
-
-    name: str
-    started: int
 
 
 class Owner(Protocol):
@@ -135,8 +127,6 @@ class Branch:
         self.is_shared: bool = False
         # True if that thread runs a library's code.
         self.is_library: bool = False
-        # A checkpoint that it is not inside, and whose data it has got from a queue.
-        self.fed_by: Source | None = None
         self.is_task: bool = False
         self.is_finished: bool = False
         self.has_failed: bool = False
@@ -180,7 +170,6 @@ class Branch:
             self.level.branches[path] = child
             self._add_to_fork(child)
         child.is_shared = self.is_shared
-        child.fed_by = self.fed_by
         self.last_child = child
         child.is_compensating = is_compensating(self)
         return child
@@ -257,9 +246,6 @@ class Call:
         self.arguments: tuple[tuple[object, ...], Mapping[str, object]] | None = None
         if reading.is_mutable:
             self.arguments = args, kwargs
-        # Kept until the function starts, and then replaced by the collections in them, with their sizes.
-        self.shared: list[object] = self.variables
-        self.collections: list[tuple[Sized, int]] = []
         place = describe_site(*site)
         # The matcher counts the call, and gives it its stored name.
         self.identity: Identity = Identity(
@@ -292,11 +278,6 @@ class Call:
         self.has_doubtful_stream: bool = False
         # The concurrent branches that had finished when it began.
         self.finished_forks: list[Fork] = []
-
-    def measure_collections(self) -> None:
-        found = collections_in(self.shared, self.branch.level.attempt.package)
-        self.collections = [(each, len(each)) for each in found]
-        self.shared = []
 
     def discount_mutations(self) -> None:
         """A replay skips the function, so a list or a counter that the function changes will differ there."""

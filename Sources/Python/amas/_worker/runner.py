@@ -12,6 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 from .._checkpoints.attempt import RELEASE, Attempt
 from .._checkpoints.slots import Slots
 from .._checkpoints.tracing import join_trace
+from .._output.observer import Observer
 from .._replay.current import Inside
 from .._transport.endpoints import log
 from .._transport.lease import DOWNLOAD_SECONDS, Lease
@@ -33,6 +34,7 @@ class Runner:
         self._lock: threading.Lock = threading.Lock()
         self._loop: EventLoop | None = None
         self._attempts: set[Attempt] = set()
+        self.create_observer: Callable[[Attempt], Observer] | None = None
 
     def attempts(self) -> list[Attempt]:
         with self._lock:
@@ -43,6 +45,8 @@ class Runner:
         # An agent that waited in memory may have taken the slot for which this step was claimed.
         self._slots.acquire(lease)
         attempt = Attempt(lease, self._slots, self._settle_seconds, self._report_overdue)
+        if self.create_observer:
+            attempt.observer = self.create_observer(attempt)
         with self._lock:
             self._attempts.add(attempt)
         try:

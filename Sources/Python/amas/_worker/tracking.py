@@ -5,6 +5,7 @@ Python has no hook for this, so their methods are wrapped.
 
 import asyncio
 import functools
+import importlib
 import inspect
 import threading
 from collections.abc import Callable, Coroutine
@@ -25,6 +26,27 @@ def track_branches() -> None:
     wrap(asyncio.BaseEventLoop, "create_task", _create_task)
     wrap(ThreadPoolExecutor, "submit", _submit)
     wrap(threading.Thread, "start", _start)
+    try:
+        # An agent may import it only when it runs.
+        uvloop = importlib.import_module("uvloop")
+    except ImportError:
+        return
+    wrap(uvloop.Loop, "create_task", _create_uvloop_task)
+    wrap(uvloop.Loop, "call_later", _call_later)
+
+
+def _create_uvloop_task(original: Callable[..., Any], parent: Branch, /, *args: Any, **kwargs: Any) -> Any:
+    attempt = attempt_of(parent)
+    if attempt.untracked.continues_untracked(parent.level, attempt.history):
+        return original(*args, **kwargs)
+    return _create_task(original, parent, *args, **kwargs)
+
+
+def _call_later(original: Callable[..., Any], branch: Branch, /, *args: Any, **kwargs: Any) -> Any:
+    """Unlike the standard loop, uvloop has no readable list of its timers. Its `call_at` comes here too."""
+    timer = original(*args, **kwargs)
+    attempt_of(branch).activity.add_timer(timer)
+    return timer
 
 
 def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, coro: Any, **options: object) -> Any:

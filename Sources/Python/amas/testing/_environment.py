@@ -14,6 +14,8 @@ from ..context import Context
 from ..worker import Worker
 from ._cluster import MemoryCluster
 from ._interruptions import InterruptingTransport
+from ._queue_tracking import track_queues
+from ._relay_detector import RelayDetector
 from ._task import MemoryTask
 from ._transport import NO_MODELS_URL, MemoryTransport
 
@@ -63,6 +65,8 @@ class Environment:
             )
             self._problems = transport.problems
         self._worker._connect = lambda: transport
+        self._worker._runner.create_observer = RelayDetector
+        track_queues()
         for agent in agents:
             if isinstance(agent, Worker):
                 for definition in agent._definitions:

@@ -1,6 +1,7 @@
 """Observes the queues that agents create, and their puts and gets, by wrapping their methods."""
 
 import asyncio
+import contextlib
 import functools
 import importlib
 import queue
@@ -11,8 +12,10 @@ from typing import Any
 
 from .._checkpoints.attempt import attempt_of
 from .._replay.tree import Branch
-from . import tracking
-from .wrapping import wrap
+from .._worker import tracking
+from .._worker.wrapping import wrap
+from ._queues import Queues
+from ._relay_detector import RelayDetector
 
 # The packages and modules of the frames between a caller and `_calling_module`.
 _PLUMBING: frozenset[str] = frozenset(
@@ -26,9 +29,11 @@ _GETS: str = "queue items"
 @functools.cache
 def track_queues() -> None:
     for owner, put, get in (asyncio.Queue, "put_nowait", "get_nowait"), (queue.Queue, "put", "get"):
-        wrap(owner, "__init__", _create)
-        wrap(owner, put, _put)
-        wrap(owner, get, _get)
+        # gevent replaces `queue.Queue` with a class that cannot be changed.
+        with contextlib.suppress(TypeError):
+            wrap(owner, "__init__", _create)
+            wrap(owner, put, _put)
+            wrap(owner, get, _get)
     try:
         streams = importlib.import_module(_ANYIO_STREAMS)
     except ImportError:
@@ -41,11 +46,13 @@ def track_queues() -> None:
 
 def _create(original: Callable[..., Any], branch: Branch, channel: object, /, *args: Any, **kwargs: Any) -> None:
     original(channel, *args, **kwargs)
-    attempt_of(branch).queues.watch(_queue_of(channel), branch, _calling_module())
+    if queues := _queues_of(branch):
+        queues.watch(_queue_of(channel), branch, _calling_module())
 
 
 def _put(original: Callable[..., Any], branch: Branch, channel: object, /, item: object, *args: Any, **kw: Any) -> Any:
-    queues = attempt_of(branch).queues
+    if not (queues := _queues_of(branch)):
+        return original(channel, item, *args, **kw)
     # Before the put, because another thread may get the item at once.
     queues.note_put(_queue_of(channel), item, branch)
     try:
@@ -73,10 +80,18 @@ async def _receive(original: Callable[..., Any], branch: Branch, channel: Any, /
 
 
 def _note_get(channel: object, item: object, branch: Branch) -> None:
-    source = attempt_of(branch).queues.note_get(_queue_of(channel), item, branch)
+    if not (queues := _queues_of(branch)):
+        return
+    source = queues.note_get(_queue_of(channel), item, branch)
     if source and branch.parent and _calling_module() == tracking.__name__:
         # The branch is only this call, as in `asyncio.wait_for(queue.get())`.
-        branch.parent.fed_by = source
+        queues.feed(branch.parent, source)
+
+
+def _queues_of(branch: Branch) -> Queues | None:
+    """None in a production worker that shares the process with a test."""
+    observer = attempt_of(branch).observer
+    return observer.queues if isinstance(observer, RelayDetector) else None
 
 
 def _queue_of(channel: object) -> object:

@@ -8,10 +8,18 @@ import threading
 import weakref
 from collections import Counter
 from dataclasses import dataclass, field
+from typing import NamedTuple
 
 from .._digests.frameworks import is_framework_module, is_library_module
-from .._replay.tree import Branch, Call, Source
-from .relays import Relay, Relays
+from .._replay.tree import UNKNOWN, Branch, Call, tick
+from ._relays import Relay, Relays
+
+
+class Source(NamedTuple):
+    """The checkpoint that has put an item into a queue."""
+
+    name: str
+    started: int
 
 
 @dataclass
@@ -42,6 +50,8 @@ class Queues:
     def __init__(self, relays: Relays) -> None:
         self._relays: Relays = relays
         self._watched: dict[int, _Watched] = {}
+        # When a branch first got data from a checkpoint that it is not inside, and the latest such checkpoint.
+        self._fed: dict[Branch, tuple[int, Source]] = {}
         # Not the attempt's lock, which a put would then take inside the locks of its caller.
         self._size_lock: threading.RLock = threading.RLock()
 
@@ -90,11 +100,28 @@ class Queues:
         elif any(call.started == source.started for call in branch.enclosing_calls()):
             source = None
         else:
-            branch.fed_by = source
+            self.feed(branch, source)
             if not watched.is_library:
                 self._relays.note(Relay.QUEUE, source.name)
         self._relays.report()
         return source
+
+    def feed(self, branch: Branch, source: Source) -> None:
+        since = self._fed[branch][0] if branch in self._fed else tick()
+        self._fed[branch] = since, source
+
+    def source_of(self, branch: Branch) -> Source | None:
+        """A checkpoint whose data the branch has got, or an ancestor in its level had got before starting it."""
+        before = tick()
+        for each in branch.lineage():
+            if each.level is not branch.level:
+                break
+            if (fed := self._fed.get(each)) and fed[0] < before:
+                return fed[1]
+            if each.path == UNKNOWN:
+                break
+            before = each.started
+        return None
 
     def has_unread_items(self, call: Call) -> bool:
         """Whether a checkpoint has put items into a queue from outside it, and they are still there."""
