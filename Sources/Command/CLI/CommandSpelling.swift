@@ -20,12 +20,13 @@ enum CommandSpelling {
         var hasDefault = false
         while place < words.count, !words[place].hasPrefix("-"), words[place] != "help" {
             let word = words[place]
-            guard !candidates.isEmpty else {
-                if ["queues", "workers", "teams"].contains(words[start]), spellings(of: word).contains("list") {
-                    words.remove(at: place)
-                }
+            if place == start + 1, ["queues", "workers", "teams"].contains(words[start]),
+                spellings(of: word).contains("list")
+            {
+                words.remove(at: place)
                 break
             }
+            guard !candidates.isEmpty else { break }
             guard let command = command(named: word, among: candidates) else {
                 if hasDefault { break }
                 throw unknown(word, after: ["amas"] + words[start..<place], among: candidates)
@@ -34,6 +35,18 @@ enum CommandSpelling {
             candidates = command.configuration.subcommands
             hasDefault = command.configuration.defaultSubcommand != nil
             place += 1
+        }
+        return ["task", "usage"].contains(words.first) ? namingWorkerVersion(in: words) : words
+    }
+
+    /// Otherwise `amas task resume ID --version v2` would print the version of amas, and succeed without resuming.
+    private static func namingWorkerVersion(in words: [String]) -> [String] {
+        var words = words
+        for place in words.indices.prefix(while: { words[$0] != "--" }) {
+            let hasValue = place + 1 < words.count && !words[place + 1].hasPrefix("-")
+            if words[place].hasPrefix("--version=") || (words[place] == "--version" && hasValue) {
+                words[place] = "--worker-" + words[place].dropFirst(2)
+            }
         }
         return words
     }

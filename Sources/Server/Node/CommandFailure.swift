@@ -14,6 +14,8 @@ public struct CommandFailure: Error {
     public var message: String
     /// The cluster does it only for somebody who has just logged in.
     public var needsFreshLogin = false
+    /// The code of the problem document that the cluster has returned, such as `wrong_state`.
+    public var problem: String?
 
     public init(code: FailureCode, message: String, needsFreshLogin: Bool = false) {
         self.code = code

@@ -290,8 +290,10 @@ struct ClusterClient: Sendable {
             case 504: .timeout
             default: .failed
             }
-        return CommandFailure(
+        var failure = CommandFailure(
             code: code, message: lines.joined(separator: "\n"), needsFreshLogin: type.hasSuffix("login_too_old"))
+        failure.problem = type.split(separator: "/").last.map(String.init)
+        return failure
     }
 }
 

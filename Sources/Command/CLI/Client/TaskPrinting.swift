@@ -80,6 +80,17 @@ enum TaskPrinting {
         return [text, message].filter { !$0.isEmpty }.joined(separator: ": ")
     }
 
+    /// What to do about a task whose replay has left the stored path.
+    static func divergenceHint(_ task: JSONValue) -> String? {
+        guard task["error_details"]?["reason"] == "diverged" else { return nil }
+        let id = plain(task["task_id"])
+        return """
+            The worker's code does not match what this task has stored. Its checkpoints and messages are kept.
+              Continue it on code that matches: amas task resume \(id) --worker-version VERSION
+              Save it for a local replay:       amas task export \(id)
+            """
+    }
+
     /// Whether a person has to decide before the task goes on.
     private static func isWaiting(_ task: JSONValue) -> Bool { task["status"]?.stringValue == "waiting_approval" }
 
@@ -110,6 +121,7 @@ enum TaskPrinting {
             let seconds = field.hasSuffix("_seconds") ? task[field]?.numberValue : nil
             return [label, seconds.map(Outline.duration) ?? plain(task[field])]
         }.filter { !$0[1].isEmpty }
+        if let version = task["execution_metadata"]?["version"]?.stringValue { rows.append(["version", version]) }
         let failure = words(ofFailure: task["error_details"])
         if !failure.isEmpty { rows.append(["error", failure]) }
         let artifacts = TaskArtifacts(task).documents.map(\.name).joined(separator: ", ")
@@ -125,6 +137,7 @@ enum TaskPrinting {
         } else if let data = task["result"]?["data"], data != .null {
             text += "\n\n" + json(data)
         }
+        if let hint = divergenceHint(task) { text += "\n\n" + hint }
         if isWaiting(task) { text += reports(task).map { "\n\n" + $0 }.joined() }
         return text
     }

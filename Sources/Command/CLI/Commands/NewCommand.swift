@@ -46,11 +46,13 @@ struct NewCommand: ParsableCommand {
         #"""
         """A durable agent. `python agent.py` starts its worker."""
 
+        import os
         import random
 
         import amas
 
-        worker = amas.Worker("\#(agentID)")
+        # A task stays with the version that has started it. Give each release its own.
+        worker = amas.Worker("\#(agentID)", version=os.environ.get("AMAS_VERSION", "1"))
 
 
         def choose_greeting() -> str:

@@ -4,7 +4,8 @@ import JSON
 
 struct QueuesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "queues", abstract: "List the worker queues with their steps and workers.")
+        commandName: "queues", abstract: "List the worker queues with their steps and workers, and deploy versions.",
+        subcommands: [Versions.self, Deploy.self, Rollback.self, Undeploy.self])
     @Option(
         name: .long,
         help: ArgumentHelp(
@@ -21,7 +22,10 @@ struct QueuesCommand: AsyncParsableCommand {
                 .patch, "/api/v1/queues/\(parts[0].percentEncoded)", body: ["max_per_minute": .integer(rate)])
         }
         try await options.printList(
-            "queues", columns: ["name", "agents", "waiting", "delayed", "running", "workers", "max_per_minute"])
+            "queues",
+            columns: [
+                "name", "agents", "waiting", "delayed", "running", "workers", "max_per_minute", "current_version",
+            ])
     }
 }
 
@@ -31,7 +35,7 @@ struct WorkersCommand: AsyncParsableCommand {
     @OptionGroup var options: ClientOptions
 
     func run() async throws {
-        try await options.printList("workers", columns: ["name", "queues", "running", "polling"])
+        try await options.printList("workers", columns: ["name", "queues", "running", "polling", "version"])
     }
 }
 

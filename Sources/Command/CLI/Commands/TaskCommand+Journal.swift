@@ -21,7 +21,7 @@ extension TaskCommand {
             var journal = TaskJournal()
             var notes: [String] = []
             do throws(CommandFailure) {
-                journal = try await TaskJournal.read(id, from: client, kinds: TaskJournal.kindsWithoutLog)
+                journal = try await TaskJournal.readWithoutLog(id, from: client)
                 executions["journal"] = journal.json
                 notes = journal.notes
             } catch {
@@ -36,6 +36,7 @@ extension TaskCommand {
                 task: task, executions: executions["executions"]?.arrayValue ?? [],
                 events: events?["events"]?.arrayValue ?? [], journal: journal, showsAll: full)
             Terminal.output(timeline.text)
+            if let hint = TaskPrinting.divergenceHint(task) { notes.append("\n\(hint)") }
             for note in notes { Terminal.error(note) }
         }
     }

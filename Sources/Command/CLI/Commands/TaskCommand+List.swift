@@ -14,6 +14,9 @@ extension TaskCommand {
         @Option(help: "Only tasks of this type.") var type: String?
         @Option(help: "Only tasks of this team.") var team: String?
         @Option(help: "Only tasks with this agent in their plan.") var agent: String?
+        @Option(help: "Only tasks with a step in this queue.") var queue: String?
+        @Option(help: ArgumentHelp("Only tasks with a step on this version.", valueName: "version"))
+        var workerVersion: String?
         @Option(help: ArgumentHelp("Only tasks that this user created.", valueName: "user")) var createdBy: String?
         @Option(help: "Only tasks with this priority.") var priority: Int?
         @Option(help: ArgumentHelp("Only tasks with these words in their title or description.", valueName: "words"))
@@ -36,6 +39,7 @@ extension TaskCommand {
             let filters: [(name: String, value: String?)] = [
                 ("status", status), ("task_type", type), ("team", team), ("agent", agent), ("created_by", createdBy),
                 ("priority", priority.map(String.init)), ("q", search), ("cursor", cursor),
+                ("queue", queue), ("version", workerVersion),
                 ("created_after", try Self.time(createdAfter, "--created-after")),
                 ("created_before", try Self.time(createdBefore, "--created-before")),
                 ("failed_before", try Self.time(failedBefore, "--failed-before")),

@@ -20,6 +20,8 @@ extension TaskCommand {
                 "Discard this checkpoint and the later ones, so that their functions run again.", valueName: "name"))
         var from: String?
         @Option(help: "The step of --from, if the plan has several.") var step: String?
+        @Option(help: ArgumentHelp("Continue on the workers of this version.", valueName: "version"))
+        var workerVersion: String?
         @Flag(help: "Only dead letters.") var deadLetters = false
         @OptionGroup var failures: FailureOptions
         @Option(help: "Only selected tasks of this type.") var type: String?
@@ -88,6 +90,7 @@ extension TaskCommand {
             var body: [String: JSONValue] = [:]
             if let from { body["from"] = .string(from) }
             if let step { body["step"] = .string(step) }
+            if let workerVersion { body["version"] = .string(workerVersion) }
             _ = try await client.request(
                 .post, "/api/v1/tasks/\(id.percentEncoded)/resume", body: JSONValue(members: body),
                 headers: [HTTPHeader("idempotency-key", UUID().uuidString)])

@@ -21,6 +21,8 @@ struct UsageCommand: ParsableCommand {
         @Option(name: .long, help: "Only calls to this model.") var model: String?
         @Option(name: .long, help: "Only calls to this provider.") var provider: String?
         @Option(name: .long, help: "Only calls of this agent.") var agent: String?
+        @Option(help: ArgumentHelp("Only calls of workers with this version.", valueName: "version"))
+        var workerVersion: String?
         @Option(name: .long, help: "Only calls with this tag.") var tag: String?
         @Option(name: .long, help: "Only calls with this status.") var status: String?
         @Flag(name: .long, help: "Print all rows and columns as CSV.") var csv = false
@@ -40,7 +42,7 @@ struct UsageCommand: ParsableCommand {
             let items = [
                 ("from", from.flatMap(Self.time)), ("to", to.flatMap(Self.time)), ("user", user), ("key", key),
                 ("team", team), ("model", model), ("provider", provider), ("agent", agent), ("tag", tag),
-                ("status", status),
+                ("status", status), ("version", workerVersion),
             ]
             let pairs = (items + others).compactMap { name, value in value.map { "\(name)=\($0.percentEncoded)" } }
             return pairs.isEmpty ? "" : "?" + pairs.joined(separator: "&")
@@ -49,7 +51,7 @@ struct UsageCommand: ParsableCommand {
 
     struct Summary: AsyncParsableCommand {
         static let configuration = CommandConfiguration(abstract: "Sum up calls, tokens and cost.")
-        @Option(name: .long, help: "user, key, team, model, provider, agent, tag, status, minute, hour or day.")
+        @Option(name: .long, help: "user, key, team, model, provider, agent, version, tag, status, minute, hour or day.")
         var groupBy = "user"
         @OptionGroup var selection: Selection
         @OptionGroup var options: ClientOptions
@@ -79,9 +81,12 @@ struct UsageCommand: ParsableCommand {
             if selection.csv { return try await printCSV("\(path)/calls/export\(query)", options) }
             let page = try await options.client().request(.get, "\(path)/calls\(query)").body
             guard options.output == .table else { return TaskPrinting.printJSON(page) }
-            printTable(
-                page["calls"]?.arrayValue ?? [],
-                ["ended_at", "user", "model", "status", "input_tokens", "output_tokens", "latency_ms", "cost_usd"])
+            let calls = page["calls"]?.arrayValue ?? []
+            var columns = [
+                "ended_at", "user", "model", "status", "input_tokens", "output_tokens", "latency_ms", "cost_usd",
+            ]
+            if calls.contains(where: { !TaskPrinting.plain($0["version"]).isEmpty }) { columns.append("version") }
+            printTable(calls, columns)
             if page["next_cursor"]?.stringValue != nil { Terminal.error("there are older calls; --csv prints all") }
         }
     }

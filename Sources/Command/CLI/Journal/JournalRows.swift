@@ -16,7 +16,7 @@ struct JournalRows {
         var attemptEnds: [String: TimelineRow] = [:]
         for value in journal.entries {
             let entry = Entry(value: value)
-            if ["attempt", "approval", "resume"].contains(entry["kind"]),
+            if ["attempt", "approval", "resume", "move"].contains(entry["kind"]),
                 let end = attemptEnds.removeValue(forKey: entry["step"])
             {
                 rows.append(end)
@@ -36,6 +36,7 @@ struct JournalRows {
                 rows.append(entry.row(what, [labelled("value", entry.value["value"] ?? entry.value["value_preview"])]))
             case "log": rows.append(logLine(entry))
             case "resume": rows.append(resume(entry))
+            case "move": rows.append(move(entry))
             case "stream": rows.append(entry.row("stream (items: \(entry["count"])); see amas task stream"))
             case "gap": rows.append(entry.row("\(entry["count"]) entries are missing: \(entry["reason"])"))
             default: rows.append(entry.row("\(entry["kind"]) \(entry["name"]) \(entry["status"])"))
@@ -46,7 +47,8 @@ struct JournalRows {
     }
 
     private func attemptStart(_ entry: Entry) -> TimelineRow {
-        let place = entry["worker"].isEmpty ? entry["node"] : "worker \(entry["worker"])"
+        var place = entry["worker"].isEmpty ? entry["node"] : "worker \(entry["worker"])"
+        if !entry["version"].isEmpty { place += ", version \(entry["version"])" }
         let what = "\(entry["step"]), attempt \(entry["attempt"]): \(entry["name"])"
         return TimelineRow(
             time: entry["started_at"], what: place.isEmpty ? what : "\(what) on \(place)", id: "\(entry["id"]) start")
@@ -143,6 +145,12 @@ struct JournalRows {
         let start = entry["name"].isEmpty ? "" : " from \(entry["name"])"
         let discarded = ["", "0"].contains(entry["discarded"]) ? "" : "discarded: \(entry["discarded"])"
         return entry.row("resumed by \(entry["resumed_by"])\(start)", [discarded])
+    }
+
+    private func move(_ entry: Entry) -> TimelineRow {
+        let origin = entry["from_version"].isEmpty ? "" : " from version \(entry["from_version"])"
+        let check = entry.value["forced"]?.boolValue == true ? ", without a dry replay" : ""
+        return entry.row("moved by \(entry["moved_by"])\(origin) to version \(entry["version"])\(check)")
     }
 
     private func labelled(_ label: String, _ value: JSONValue?) -> String {

@@ -4,7 +4,7 @@ import Node
 
 /// The entries of a task's journal, read from as many pages as they take.
 struct TaskJournal {
-    static let kindsWithoutLog = [
+    private static let kindsBeforeVersions = [
         "attempt", "checkpoint", "approval", "model_call", "tool_call", "resume", "gap", "stream", "wait", "child",
         "message",
     ]
@@ -35,6 +35,17 @@ struct TaskJournal {
             journal.add(page)
         }
         return journal
+    }
+
+    static func readWithoutLog(_ taskID: String, from client: ClusterClient) async throws(CommandFailure) -> TaskJournal
+    {
+        do throws(CommandFailure) {
+            return try await read(taskID, from: client, kinds: kindsBeforeVersions + ["move"])
+        } catch {
+            // A node of an earlier release rejects the kind that it does not know.
+            guard error.code == .usage else { throw error }
+            return try await read(taskID, from: client, kinds: kindsBeforeVersions)
+        }
     }
 
     mutating func add(_ page: JSONValue) {
