@@ -1,12 +1,20 @@
 """Options for one checkpoint."""
 
+import hashlib
 import random
+import re
+import uuid
 from collections.abc import Callable
 from dataclasses import dataclass
 
+from ._values.encoding import clean
 from .errors import NonRetryableError, RetryLater
 
+Key = str | int | uuid.UUID
 MOST_DOUBLINGS: int = 32
+# A key is part of a stored name. One that is longer, or has a character that structures names, gets a digest.
+KEY_BYTES: int = 64
+_RESERVED: re.Pattern[str] = re.compile(r"[\x00-\x1f/#:~\[\]]")
 
 
 @dataclass(frozen=True)
@@ -46,8 +54,31 @@ class Checkpoint:
     """Pass it to `ctx.step` or `ctx.astep` in place of the name.
 
     `returns` is the type of the value, for a function without a return annotation, such as a lambda.
+
+    With a `key`, such as an order's ID, the name and the key alone identify the call, whatever its arguments and its
+    branch. An attempt can use each pair once.
     """
 
     name: str
     retry: RetryPolicy | None = None
     returns: object = None
+    key: Key | None = None
+
+    def _label(self) -> str:
+        return self.name if self.key is None else f"{self.name}[{label_of(self.key, 'the key of a checkpoint')}]"
+
+
+class FrameworkCheckpoint(Checkpoint):
+    """For adapters: a model turn, a tool or the start of a run."""
+
+
+def label_of(key: Key, subject: str) -> str:
+    if not isinstance(key, Key) or isinstance(key, bool) or key == "":
+        given = "empty" if key == "" else f"of type {type(key).__name__}"
+        raise NonRetryableError(f"{subject} is {given}; it must be text, an integer or a UUID")
+    # `str` of an enum member depends on the Python version.
+    text = str.__str__(key) if isinstance(key, str) else str(int(key) if isinstance(key, int) else key)
+    if text == clean(text, KEY_BYTES) and not _RESERVED.search(text):
+        return text
+    digest = hashlib.blake2b(text.encode(errors="surrogatepass"), digest_size=16).hexdigest()
+    return f"{_RESERVED.sub('_', clean(text, KEY_BYTES // 2))}~{digest}"

@@ -30,6 +30,8 @@ SHORTEST_POLL_SECONDS: float = 0.2
 STREAM_IDLE_SECONDS: float = 45
 # A node sends a heartbeat every 2 s in a task's stream.
 ITEMS_IDLE_SECONDS: float = 7
+# A move waits for a worker's dry replay.
+MOVE_SECONDS: float = 90
 UPLOAD_SECONDS: float = 70
 
 
@@ -180,12 +182,30 @@ class Client:
     ) -> Task:
         return self._control(task_id, "reject", request=request, step=step, reason=reason)
 
-    def resume(self, task_id: str, *, from_checkpoint: str | None = None, step: str | None = None) -> Task:
+    def resume(
+        self, task_id: str, *, from_checkpoint: str | None = None, step: str | None = None, version: str | None = None
+    ) -> Task:
         """Continues a failed task or a dead letter from its checkpoints, with the same idempotency keys.
 
         `from_checkpoint` discards that checkpoint and the later ones. In a plan, `step` says whose it is.
+        With `version`, it continues on the workers of that version.
         """
-        return self._control(task_id, "resume", step=step, **{"from": from_checkpoint})
+        return self._control(task_id, "resume", step=step, version=version, **{"from": from_checkpoint})
+
+    def move(
+        self, task_id: str, version: str, *, step: str | None = None, force: bool = False, dry_run: bool = False
+    ) -> dict[str, Any]:
+        """Moves a waiting task to another version. Raises `APIError` with the code `diverged` if its dry replay does.
+
+        `force` skips the dry replay, and `dry_run` only returns its outcome.
+        """
+        body = encode({"version": version, "force": force, "dry_run": dry_run} | ({"step": step} if step else {}))
+        retry = within(self._retry_seconds)
+        return dict(self._transport.call("POST", f"{_path(task_id)}/move", body, timeout=MOVE_SECONDS, retry=retry))
+
+    def export(self, task_id: str) -> dict[str, Any]:
+        """All that an unfinished or failed task has stored, unredacted, for `amas.testing.Environment.replay`."""
+        return dict(self._read(f"{_path(task_id)}/export"))
 
     def data(self, task_id: str, *, step: str | None = None) -> Any:
         """What a worker's agent returned, whatever its size. A plan of several steps needs `step`."""

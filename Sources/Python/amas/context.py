@@ -15,6 +15,8 @@ from pathlib import Path
 from typing import Any, ParamSpec, TypeVar, cast
 
 from ._checkpoints.attempt import POLL_SECONDS, Attempt, attempt_of
+from ._checkpoints.patches import Patches
+from ._checkpoints.scopes import Scope
 from ._checkpoints.steps import Steps
 from ._digests.fingerprint import Opaque
 from ._operations import Selected
@@ -28,7 +30,7 @@ from ._waits import approvals, operations
 from ._waits.conditions import When, seconds_of
 from ._waits.operations import Operations
 from ._worker import proxy
-from .checkpoint import Checkpoint
+from .checkpoint import Checkpoint, FrameworkCheckpoint, Key
 from .client import Task
 from .errors import Interrupted, NonRetryableError
 
@@ -53,6 +55,8 @@ class Context(Opaque):
         self._attempt: Attempt = attempt
         self._steps: Steps = Steps(attempt, executor)
         self._operations: Operations = Operations(attempt, self._steps)
+        self._patches: Patches = Patches(attempt)
+        self.version: str | None = lease.version
         self.task_id: str = job["task_id"]
         self.parent_id: str | None = job.get("parent_id")
         self.step_id: str = job["step"]
@@ -111,6 +115,19 @@ class Context(Opaque):
         """Whether the time for compensation is running. A replay may get another value, so read it in checkpoints."""
         return self._lease.is_cancelling
 
+    @property
+    def replaying(self) -> bool:
+        """Whether an earlier attempt has already run this code. Use it for metrics and output, not to choose a path."""
+        return self._attempt.is_replaying(self._attempt.branch())
+
+    def patched(self, name: str) -> bool:
+        """False while a replay is in the part that was stored without this call, and true from then on."""
+        return self._patches.is_patched(name)
+
+    def branch(self, name: Key) -> Scope:
+        """A `with` block whose calls are named `NAME:call`, and are found whichever task or thread runs it."""
+        return Scope(self._attempt, name)
+
     def sleep(self, seconds: float) -> None:
         """Like `time.sleep`, but raises `Interrupted` as soon as the lease ends. It holds the slot; see `delay`.
 
@@ -126,7 +143,8 @@ class Context(Opaque):
     def progress(self, percent: float, message: str = "") -> None:
         """Does not block: the next heartbeat carries the latest report."""
         text = {"message": clean(message, PROGRESS_BYTES)} if message else {}
-        self._lease.progress = {"percent": int(max(0, min(100, percent))), **text}
+        if not self._lease.is_dry:
+            self._lease.progress = {"percent": int(max(0, min(100, percent))), **text}
 
     def emit(self, value: object) -> None:
         """Adds a JSON value to the task's stream. Outside an event loop, it waits if the cluster is far behind.
@@ -294,7 +312,8 @@ class Context(Opaque):
         self, name: str | Checkpoint, function: Callable[..., object], args: tuple[object, ...], kwargs: dict[str, Any]
     ) -> Call:
         options = name if isinstance(name, Checkpoint) else Checkpoint(name)
-        call = Call(options, self._attempt.branch(), function, args, kwargs, _caller(2))
+        is_framework = isinstance(options, FrameworkCheckpoint)
+        call = Call(options, self._attempt.branch(), function, args, kwargs, _caller(2), is_framework)
         self._steps.begin(call)
         return call
 

@@ -1,17 +1,20 @@
 """Reports how an agent's function has ended."""
 
+import contextlib
 import datetime
 import math
 from dataclasses import dataclass
 from typing import Any
 
-from ._checkpoints.attempt import Attempt
+from ._checkpoints.attempt import RELEASE, Attempt
+from ._checkpoints.divergence import Diverged
+from ._checkpoints.dry_replay import DryReplay, PathEnded
 from ._transport.endpoints import log
 from ._transport.lease import check_size
 from ._values.conversion import to_plain_json
 from ._values.encoding import clean, encode
 from ._values.exceptions import members_of, message_of, traceback_of
-from .errors import Cancelled, NonRetryableError, RetryLater
+from .errors import Cancelled, Interrupted, NonRetryableError, RetryLater
 
 ERROR_BYTES: int = 4_000
 TRACEBACK_CHARACTERS: int = 16_000
@@ -24,6 +27,7 @@ _OUTCOMES: dict[str, str] = {
     "error": "has failed in this attempt",
     "approval": "waits for an approval",
     "wait": "waits",
+    "replay": "has ended its dry replay",
     "release": "is handed over to another worker",
 }
 
@@ -43,6 +47,8 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
 
     Returns false if another thread has already reported the outcome.
     """
+    if attempt.suspension is None:
+        _check_end(attempt, error)
     if error is not None:
         attempt.stop_admitting(error)
     attempt.settle()
@@ -51,8 +57,13 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
             return False
         attempt.is_reported = True
     attempt.lease.check()
+    if attempt.dry_replay:
+        _report_dry_replay(attempt, attempt.dry_replay)
+        return True
     suspension = attempt.stream.finish() or attempt.suspension
     attempt.observer.report()
+    if suspension is None or (isinstance(suspension, dict) and "release" not in suspension):
+        attempt.guard.report_suspicions(is_cut_short=suspension is not None and "approval" in suspension)
     try:
         if suspension is None:
             _succeed(attempt, value)
@@ -65,6 +76,34 @@ def report(attempt: Attempt, value: object, error: BaseException | None) -> bool
     except NonRetryableError as rejection:
         _fail(attempt, rejection)
     return True
+
+
+def _check_end(attempt: Attempt, error: BaseException | None) -> None:
+    """Suspends the attempt if its replay has diverged, or if it is a dry replay."""
+    guard = attempt.guard
+    is_stopped = attempt.dry_replay and attempt.dry_replay.has_stopped_branch
+    with contextlib.suppress(Interrupted):
+        if error is None and not is_stopped:
+            guard.hold(guard.check_end(attempt.top.root, "the end of the agent", may_wait=True))
+        if attempt.dry_replay and (error is None or all(isinstance(leaf, Interrupted) for leaf in _leaves(error))):
+            guard.hold(attempt.dry_replay.stop(may_wait=True))
+
+
+def _report_dry_replay(attempt: Attempt, dry_replay: DryReplay) -> None:
+    ending = attempt.suspension
+    if not isinstance(ending, BaseException):
+        _complete(attempt, RELEASE, "the release")
+        return
+    if isinstance(ending, PathEnded | Cancelled):
+        outcome, message = "matches", dry_replay.summary()
+    elif isinstance(ending, Diverged):
+        outcome, message = "diverged", str(ending)
+    else:
+        log.warning("the dry replay of %s failed", attempt.lease.job["task_id"], exc_info=ending)
+        decisive = min(_leaves(ending), key=_precedence)
+        outcome, message = "failed", f"{type(decisive).__name__}: {message_of(decisive)}"
+    replay = {"outcome": outcome, "message": clean(attempt.lease.redact(message), ERROR_BYTES)}
+    _complete(attempt, {"replay": replay}, "the outcome of the dry replay")
 
 
 def _complete(
@@ -119,7 +158,9 @@ def _fail(attempt: Attempt, error: BaseException) -> None:
     if (delay := _delay(decisive)) is not None:
         failure["retry_after_seconds"] = delay
     with lease.lock:
-        if names := attempt.caught.to_forget(error, attempt.history.last_sequence):
+        if isinstance(error, Diverged):
+            failure |= {"diverged": True} if lease.reports_divergence else {}
+        elif names := attempt.caught.to_forget(error, attempt.history.last_sequence):
             failure["forget"] = names
     _complete(attempt, {"error": failure}, "the error")
 

@@ -44,15 +44,20 @@ ABANDON_SECONDS: float = 3
 MOST_HUNG_THREADS: int = 256
 LOG_SECONDS: float = 0.25
 CLAIM_AGENTS: int = 500
+VERSION: re.Pattern[str] = re.compile(r"[A-Za-z0-9][A-Za-z0-9._+:@/-]{0,127}")
 
 
 class Worker:
-    """Runs the agents that `agent` registers, up to `slots` steps at once. `url`, `token` and `tls` as in `Client`."""
+    """Runs the agents that `agent` registers, up to `slots` steps at once. `url`, `token` and `tls` as in `Client`.
+
+    `version` names the worker's code; the default is AMAS_VERSION. A step stays with the version that first claims it.
+    """
 
     def __init__(
         self,
         queue: str,
         *,
+        version: str | None = None,
         slots: int = 16,
         lease_seconds: int = 3,
         grace_seconds: float = 20,
@@ -71,7 +76,14 @@ class Worker:
             raise ValueError(f"settle_seconds is {settle_seconds}; it must be at least 0")
         if not idle_seconds >= 0:
             raise ValueError(f"idle_seconds is {idle_seconds}; it must be at least 0")
+        version = (os.environ.get("AMAS_VERSION") or None) if version is None else version
+        if version is not None and not (isinstance(version, str) and VERSION.fullmatch(version)):
+            raise ValueError(
+                f"the version {version!r} must be a string of 1 to 128 letters, digits and . _ + - : @ /, "
+                "and start with a letter or a digit"
+            )
         self.queue: str = queue
+        self.version: str | None = version
         self.name: str = name or f"{socket.gethostname()[:64]}-{os.getpid()}-{uuid.uuid4().hex[:4]}"
         self._slots: Slots = Slots(slots, idle_seconds, self._wake_claims)
         self._lease_seconds: int = lease_seconds
@@ -180,17 +192,18 @@ class Worker:
                         definitions.create(transport, definition)
                     has_agents = True
                     agents = ", ".join(self._agents)
-                    transport.announce(f"worker {self.name} runs {agents} from the queue {self.queue}")
+                    version = f" as version {self.version}" if self.version else ""
+                    transport.announce(f"worker {self.name} runs {agents} from the queue {self.queue}{version}")
                 jobs = self._claim(transport, min(free, JOBS_PER_CLAIM))
                 last_problem = ""
             except (Unavailable, APIError) as error:
-                problem = _claim_problem(error)
+                problem = _claim_problem(error, self.version)
                 if problem != last_problem:
                     log.warning("%s, and will keep trying: %s", problem, error)
                 last_problem = problem
                 jobs = []
             for job in jobs:
-                self._accept(Lease(transport, job))
+                self._accept(Lease(transport, job, self.version))
             if not jobs:
                 self._stopping.wait(start + CLAIM_BACKOFF_SECONDS - time.monotonic())
 
@@ -212,6 +225,8 @@ class Worker:
         # With more agents than a claim can name, the worker takes any step, and releases those that it cannot run.
         if len(self._agents) <= CLAIM_AGENTS:
             fields["agents"] = list(self._agents)
+        if self.version:
+            fields |= {"version": self.version, "features": ["dry_replay"]}
         body = encode({**fields, "protocol": 2})
         headers = {"Prefer": f"wait={CLAIM_WAIT_SECONDS}"}
         response = transport.call("POST", "/work/claim", body, headers, timeout=CLAIM_TIMEOUT_SECONDS, retry=within(0))
@@ -328,10 +343,13 @@ class Worker:
         self._runner.close()
 
 
-def _claim_problem(error: Unavailable | APIError) -> str:
+def _claim_problem(error: Unavailable | APIError, version: str | None) -> str:
     """Raises the error if repeating the claim cannot help."""
     if isinstance(error, Unavailable) or error.status >= 500:
         return "cannot claim steps"
+    is_unknown_field = any(entry["field"] in ("version", "features") for entry in error.problem.get("errors", []))
+    if version and (error.code == "wrong_state" or is_unknown_field):
+        return "cannot claim steps with a version until the cluster is upgraded to state machine version 13"
     if error.code == "wrong_state":
         return "cannot claim steps until the cluster is upgraded to state machine version 12"
     raise error

@@ -42,7 +42,7 @@ def generate(seed, has_waits=False):
 def topics_of(node, scope=""):
     """The topics on which the program receives. Each needs two messages."""
     kind, label, _, _, *children = node
-    label = f"{scope}.{label}"
+    label = f"{scope}.{label}" if label else scope
     if kind in ("receive", "race"):
         return [label] if kind == "receive" else [f"{label} a", f"{label} b"]
     if kind in ("sequence", "loop"):
@@ -87,6 +87,7 @@ class World:
         self.applied = {}
         self.sent = Counter()
         self.problems = []
+        self.emits_between_calls = True
         self._expire, self._fault, self._stop_at = expire, fault, stop_at
         self._lock = threading.Lock()
         self._labels = {}
@@ -115,6 +116,10 @@ class World:
         self.point(ctx)
         return f"{label}:{zlib.crc32(work.previous.encode())}"
 
+    def check_value(self, label, value):
+        if not value.startswith(f"{label}:"):
+            self.problems.append(f"{label} has got the value {value}")
+
     def _decline(self, key, label):
         if label.endswith("card") and not self.sent[label.removesuffix("card") + "bank"]:
             raise Declined(label, code=402)
@@ -133,6 +138,10 @@ class Hidden:
         return self._call()
 
 
+def named(name, style, label):
+    return amas.Checkpoint(name, key=label) if style == "key" else name
+
+
 def shaped(style, function, work):
     """The function and arguments of a checkpoint."""
     label, previous = work.label, work.previous
@@ -141,6 +150,7 @@ def shaped(style, function, work):
         "dataclass": (function, work),
         "lambda": (lambda: function(Work(label, previous)),),
         "hidden": (Hidden(function, work),),
+        "key": (Hidden(function, work),),
     }[style]
 
 
@@ -171,14 +181,16 @@ class ThreadedAgent:
 
     def step(self, name, style, label, previous):
         time.sleep(jitter())
-        value = self.ctx.step(name, *shaped(style, self.effect, Work(label, previous)))
+        value = self.ctx.step(named(name, style, label), *shaped(style, self.effect, Work(label, previous)))
+        self.world.check_value(label, value)
         self.world.point(self.ctx)
         return value
 
     def run(self, node, scope, previous):
         kind, label, name, style, *children = node
-        label = f"{scope}.{label}"
-        self.ctx.emit(f"start of {label}")
+        label = f"{scope}.{label}" if label else scope
+        if self.world.emits_between_calls:
+            self.ctx.emit(f"start of {label}")
         match kind:
             case "effect":
                 return self.step(name, style, label, previous)
@@ -221,9 +233,14 @@ class ThreadedAgent:
                 for number, child in enumerate(children * (2 if kind == "loop" else 1)):
                     previous = self.run(child, f"{label}[{number}]", previous)
                 return previous
-            case "nested":
+            case "block":
+                return "+".join(sorted(self.run(child, label, previous) for child in children))
+            case "in branch":
+                with self.ctx.branch(name):
+                    return self.run(children[0], label, previous)
+            case "nested" | "in checkpoint":
                 return self.ctx.step(name, self.run, children[0], label, previous)
-            case "parallel" | "group":
+            case "parallel" | "group" | "in task":
                 with ThreadPoolExecutor(len(children)) as pool:
                     return "+".join(pool.map(lambda child: self.run(child, label, previous), children))
             case "pool" | "as completed":
@@ -254,14 +271,16 @@ class AsyncAgent:
 
     async def step(self, name, style, label, previous):
         await asyncio.sleep(jitter())
-        value = await self.ctx.astep(name, *shaped(style, self.effect, Work(label, previous)))
+        value = await self.ctx.astep(named(name, style, label), *shaped(style, self.effect, Work(label, previous)))
+        self.world.check_value(label, value)
         self.world.point(self.ctx)
         return value
 
     async def run(self, node, scope, previous):
         kind, label, name, style, *children = node
-        label = f"{scope}.{label}"
-        self.ctx.emit(f"start of {label}")
+        label = f"{scope}.{label}" if label else scope
+        if self.world.emits_between_calls:
+            self.ctx.emit(f"start of {label}")
         match kind:
             case "effect":
                 return await self.step(name, style, label, previous)
@@ -301,9 +320,14 @@ class AsyncAgent:
                 for number, child in enumerate(children * (2 if kind == "loop" else 1)):
                     previous = await self.run(child, f"{label}[{number}]", previous)
                 return previous
-            case "nested":
+            case "block":
+                return "+".join(sorted([await self.run(child, label, previous) for child in children]))
+            case "in branch":
+                with self.ctx.branch(name):
+                    return await self.run(children[0], label, previous)
+            case "nested" | "in checkpoint":
                 return await self.ctx.astep(name, self.run, children[0], label, previous)
-            case "parallel":
+            case "parallel" | "in task":
                 return "+".join(await asyncio.gather(*(self.run(child, label, previous) for child in children)))
             case "group":
                 async with asyncio.TaskGroup() as group:
@@ -319,7 +343,8 @@ class AsyncAgent:
                 results = []
                 for call in asyncio.as_completed([asyncio.ensure_future(call) for call in calls]):
                     value = await call
-                    results.append(await self.step("after", visible(style), f"after {value}", value))
+                    done = value.partition(":")[0]
+                    results.append(await self.step(f"after {name}", visible(style), f"after {done}", value))
                 return "+".join(sorted(results))
 
     async def race(self, label):

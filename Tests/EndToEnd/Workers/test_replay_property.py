@@ -1,8 +1,11 @@
 """Generated agents are interrupted at every point, and must do what an uninterrupted run does.
 
+If their code is edited at that point, they must have the right effects, or fail as diverged without a new one.
+
 TEST_SEEDS=FIRST:END chooses other seeds.
 """
 
+import functools
 import os
 import random
 import time
@@ -11,6 +14,7 @@ from concurrent.futures import ThreadPoolExecutor
 import amas
 import pytest
 from generated_agents import AsyncAgent, ThreadedAgent, World, child_agent, generate, topics_of
+from generated_edits import EDITS, editable, edited
 from harness import eventually, unique
 from support import TIMEOUT, awaited_approval
 
@@ -22,6 +26,7 @@ def seeds(full, small):
 IS_FULL = os.environ["TEST_ALL"] == "yes"
 # Each is a seed, and whether its program has waits and children.
 PROGRAMS = [(seed, False) for seed in seeds("0:200", "4:8")] + [(seed, True) for seed in seeds("0:30", "4:6")]
+EDITED_PROGRAMS = [(seed, False) for seed in seeds("0:40", "4:7")] + [(seed, True) for seed in seeds("0:15", "4:6")]
 CLUSTER_PROGRAMS = [(15, False)]
 if IS_FULL:
     CLUSTER_PROGRAMS = [(seed, False) for seed in range(4, 16)] + [(seed, True) for seed in (7, 8, 20)]
@@ -79,14 +84,91 @@ def run_to_end(memory, task, messages):
     return task
 
 
+@pytest.mark.parametrize("version", [None, "1"])
 @pytest.mark.parametrize("style", AGENTS)
 @pytest.mark.parametrize(("seed", "has_waits"), PROGRAMS)
-def test_in_memory(memory, serve_in_memory, seed, has_waits, style):
+def test_in_memory(memory, serve_in_memory, seed, has_waits, style, version):
     def run(agent, parameters, messages):
         return run_to_end(memory, memory.submit(agent, parameters), messages)
 
     memory.approves_all = not has_waits
-    check_program(generate(seed, has_waits), style, FAULTS, serve_in_memory, run, memory.expire)
+    serve = functools.partial(serve_in_memory, version=version)
+    check_program(generate(seed, has_waits), style, FAULTS, serve, run, memory.expire)
+    assert [line["message"] for task in memory.tasks for line in task.lines if line.get("divergence")] == []
+
+
+class EditedRun:
+    """A task whose worker crashes at a point, and whose later attempts run another program."""
+
+    def __init__(self, memory, old, new=None, point=None):
+        self.program = old
+        self.world = World(self.crash, "crash", point)
+        self.world.emits_between_calls = False
+        # What was stored when the new program first ran.
+        self.stored_before = None
+        self._memory = memory
+        self._new = new
+
+    def crash(self, lease):
+        self.program = self._new
+        self._memory.expire(lease)
+
+    def attempt(self, ctx, style):
+        if ctx.parent_id:
+            return child_agent(ctx, self.world)
+        program = self.program
+        if program is self._new and self.stored_before is None:
+            self.stored_before = self.stored()
+        return AGENTS[style](ctx, self.world).run(program, "", "start")
+
+    def stored(self):
+        with self._memory.changed:
+            return {name for name in self.task.checkpoints if not name.startswith("(approval) ")}
+
+    def effects(self):
+        """Has a label twice if it was applied under two idempotency keys."""
+        return sorted(label for label, _ in list(self.world.applied.values()))
+
+
+@pytest.mark.parametrize("style", AGENTS)
+@pytest.mark.parametrize(("seed", "has_waits"), EDITED_PROGRAMS)
+def test_an_edit_between_attempts(memory, serve_in_memory, seed, has_waits, style):
+    old, runs = editable(generate(seed, has_waits)), {}
+    memory.approves_all = not has_waits
+    agent = serve_in_memory(
+        lambda ctx: runs[ctx.parameters["run"]].attempt(ctx, style), version="1", idle_seconds=IDLE_SECONDS
+    )
+
+    def finished(*arguments):
+        runs[name := unique("run_")] = run = EditedRun(memory, *arguments)
+        run.messages = messages_for(old)
+        with memory.changed:
+            run.task = memory.submit(agent, {"run": name})
+        run_to_end(memory, run.task, run.messages)
+        return run
+
+    def check(point):
+        edit = EDITS[point % len(EDITS)]
+        new = edited(old, edit, f"{seed} {point}")
+        run = finished(old, new, point)
+        case = f"{edit} at {point}: {run.task.error}\n{old}\n{new}"
+        if has_diverged := run.task.has_diverged:
+            # With a version, a checkpoint is stored or reserved before it can use its key.
+            assert run.stored() == run.stored_before, case
+            run.program = old
+            memory.resume(run.task)
+            run_to_end(memory, run.task, run.messages)
+        assert (run.task.error, run.world.problems) == (None, []), case
+        if has_diverged or run.stored_before is None:
+            assert (run.task.data, run.effects()) == (reference.task.data, reference.effects()), case
+        else:
+            expected = finished(new).effects()
+            removed = set(reference.effects()) - set(expected)
+            assert run.effects() == sorted([*expected, *(removed & set(run.effects()))]), case
+
+    reference = finished(old)
+    with ThreadPoolExecutor(PARALLEL_RUNS) as pool:
+        list(pool.map(check, range(1, reference.world.points + 1)))
 
 
 @pytest.mark.parametrize("style", AGENTS)

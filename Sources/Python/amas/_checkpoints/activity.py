@@ -52,6 +52,8 @@ class Activity:
         self._tasks: set[asyncio.Task[Any]] = set()
         self._threads: set[ThreadWork] = set()
         self._timers: set[weakref.ref[asyncio.Handle]] = set()
+        # The runners that are in a durable wait, or wait for the replay of the others.
+        self._idle: set[object] = set()
 
     @property
     def is_sequential(self) -> bool:
@@ -86,6 +88,23 @@ class Activity:
             yield
         finally:
             self.remove_thread(work)
+
+    @contextlib.contextmanager
+    def idle(self, runner: object) -> Iterator[None]:
+        self._idle.add(runner)
+        try:
+            yield
+        finally:
+            self._idle.discard(runner)
+
+    @property
+    def idle_count(self) -> int:
+        return len(self._idle)
+
+    def is_idle(self, caller: object) -> bool:
+        """Whether nothing but the caller can get further. The second pass sees a task that moved during the first."""
+        version = self.version
+        return all(self.is_blocked(self._idle | {caller}) for _ in range(2)) and version == self.version
 
     def is_blocked(self, waiting: Collection[object]) -> bool:
         """Whether every task and thread is one of the `waiting` runners, or joins others of this attempt."""

@@ -1,6 +1,7 @@
 """One run of an agent under one lease: what is running in it, and how it stops."""
 
 import asyncio
+import contextlib
 import threading
 import time
 from collections.abc import Callable
@@ -13,10 +14,13 @@ from .._output.observer import Observer
 from .._replay.caught import CaughtErrors
 from .._replay.current import Inside, current_branch
 from .._replay.history import History
+from .._replay.stored_path import StoredPath
 from .._replay.tree import Branch, Call, Level
 from .._transport.lease import Lease
 from ..errors import Interrupted
 from .activity import Activity
+from .divergence import Delays, Guard
+from .dry_replay import DryReplay
 from .failures import SpreadingFailures
 from .model_calls import ModelCalls
 from .slots import Slots
@@ -54,6 +58,8 @@ class Attempt:
         self.top: Level = Level(self, None)
         self.activity: Activity = Activity(self.top)
         self.running: set[Call] = set()
+        self.guard: Guard = Guard(self)
+        self.dry_replay: DryReplay | None = DryReplay(self, self.guard) if lease.is_dry else None
         # The checkpoints and waits that it has begun, also those that it has replayed.
         self.calls: int = 0
         self.model_calls: ModelCalls = ModelCalls(lease, self.running)
@@ -72,6 +78,20 @@ class Attempt:
         self._deadline: float = 0
         self._on_overdue: Callable[[Attempt], None] = on_overdue
         self._timer: threading.Timer | None = None
+
+    def load(self) -> None:
+        self.history.load(self.lease, self.stream.add_stored_part)
+        self.guard.path = StoredPath(self.history)
+
+    def is_replaying(self, branch: Branch) -> bool:
+        with self.lease.lock:
+            return self.lease.is_dry or self.guard.path.is_replaying(branch)
+
+    def clearance(self, call: Call, may_wait: bool, takes_message: bool = False) -> Delays:
+        """Yields delays until a call without a stored outcome may act. In a dry replay it never may."""
+        yield from self.guard.check_call(call, may_wait, takes_message)
+        if self.dry_replay:
+            yield from self.dry_replay.stop_before(call, may_wait)
 
     def branch(self) -> Branch:
         return self.known_branch() or self.top.unknown_branch()
@@ -154,6 +174,9 @@ class Attempt:
             time.sleep(POLL_SECONDS)
 
     async def settle_async(self) -> None:
+        if self.dry_replay and self.dry_replay.has_stopped_branch:
+            with contextlib.suppress(Interrupted):
+                await self.guard.hold_async(self.dry_replay.stop(may_wait=True))
         while not self.is_settled():
             await asyncio.sleep(POLL_SECONDS)
 
@@ -162,6 +185,7 @@ class Attempt:
         with self.lease.lock:
             self.is_closed = True
             self.history = History()
+            self.guard.path = StoredPath(self.history)
             self.caught = CaughtErrors()
             self.prefixes = PrefixCache()
             self.top.checkpoints = None

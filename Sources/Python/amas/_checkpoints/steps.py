@@ -13,7 +13,8 @@ from .._replay.current import Inside, current_branch, is_on_event_loop
 from .._replay.entry import Entry
 from .._replay.history import invalid_name
 from .._replay.identity import Ticket
-from .._replay.matching import AmbiguousCall, Matcher
+from .._replay.matching import Matcher
+from .._replay.mismatch import AmbiguousCall, difference
 from .._replay.order import Order
 from .._replay.tree import Call, Level, tick
 from ..errors import Cancelled, Error, Interrupted, NonRetryableError
@@ -52,11 +53,30 @@ class Steps:
                 level.checkpoints = Matcher(level, names)
                 level.order = Order(filter(None, map(_ticket, names.identified(level.prefix))))
             try:
-                level.checkpoints.begin(call)
+                if call.options.key is None:
+                    level.checkpoints.begin(call)
+                else:
+                    self._match_by_key(call)
             except AmbiguousCall as error:
-                self._attempt.suspend(NonRetryableError(str(error)))
+                self._attempt.suspend(self._attempt.guard.mismatch(error))
+            self._attempt.guard.path.reach(call)
         if problem := self._attempt.untracked.check(call):
             self._attempt.suspend(problem)
+
+    def _match_by_key(self, call: Call) -> None:
+        names = self._attempt.history.checkpoints
+        name = call.identity.prefix + call.identity.base
+        if not names.claim(name):
+            problem = (
+                f"checkpoint {call.options.name!r} was called a second time with the key {call.options.key!r}, at "
+                f"{call.identity.site}. Give each call its own key; to try one again, use a RetryPolicy."
+            )
+            self._attempt.suspend(NonRetryableError(problem))
+        call.name = name
+        call.identity = call.identity._replace(position=1)
+        call.entry = names.entries.get(name)
+        if call.entry:
+            call.entry.taken_by = call
 
     def run(self, call: Call, function: Callable[[], object]) -> object:
         may_block = not is_on_event_loop()
@@ -68,6 +88,7 @@ class Steps:
                 self._attempt.check()
                 outcome = _outcome_of(self.store.replay, call, entry)
             else:
+                self._attempt.guard.hold(self._attempt.clearance(call, may_block))
                 outcome = self._execute(call, function)
             if may_block:
                 wait_for_turn(call, is_replay=bool(entry))
@@ -82,6 +103,7 @@ class Steps:
             if entry := finished_entry(call):
                 outcome = await self.replay_async(call, entry)
             else:
+                await self._attempt.guard.hold_async(self._attempt.clearance(call, may_wait=True))
                 outcome = await self._supervise(call, function)
             await wait_for_turn_async(call)
         finally:
@@ -116,8 +138,9 @@ class Steps:
                     call.branch.check_not_replaced()
                     if matcher := call.branch.level.checkpoints:
                         matcher.resolve(call, may_wait)
+                    self._attempt.guard.path.reach(call)
             except AmbiguousCall as error:
-                self._attempt.suspend(NonRetryableError(str(error)))
+                self._attempt.suspend(self._attempt.guard.mismatch(error))
             if not call.name:
                 call.branch.waiting = call
                 yield delay
@@ -125,6 +148,9 @@ class Steps:
         call.branch.waiting = None
         if call.entry:
             call.identity = call.identity._replace(ticket=_ticket(call.entry))
+            if call.is_matched_by_name and call.entry.identity and (dry_replay := self._attempt.dry_replay):
+                changed = difference(call, call.entry.identity)
+                dry_replay.remark(f"{call.name!r} was found by its name alone: it differs in {changed}.")
             if call.entry.error and call.entry.error.get("doubtful_stream"):
                 with self._attempt.lease.lock:
                     self._attempt.stream.kept.distrust(call)
@@ -133,6 +159,9 @@ class Steps:
         self._admit(call)
         try:
             self.store.prepare(call)
+            if self._attempt.guard.is_strict and call.branch.fork and not is_on_event_loop():
+                # Other branches may store what depends on this function, and a replay must know that it had begun.
+                self.store.reserve(call)
             if cancellation.replaces(call, self._attempt.history):
                 raise Cancelled
             with checkpoint_span(self._attempt.lease, call.name):
@@ -241,7 +270,9 @@ class Steps:
         if call.entry:
             call.branch.has_diverged = True
         elif call.has_key and not cancellation.applies_to(call):
-            call.needs_reservation = level.is_parallel or bool(level.checkpoints and level.checkpoints.is_reordered)
+            is_reordered = bool(level.checkpoints and level.checkpoints.is_reordered)
+            # With a version, code that renames the call after a crash must notice that its key may have been used.
+            call.needs_reservation = level.is_parallel or is_reordered or self._attempt.guard.is_strict
 
     @contextlib.contextmanager
     def _level(self, call: Call) -> Iterator[None]:
@@ -371,6 +402,7 @@ def pass_turn(call: Call) -> None:
     attempt = attempt_of(call.branch)
     with attempt.lease.lock:
         call.has_returned = True
+        attempt.guard.path.note_return(call)
         call.branch.waiting = None
         if call not in attempt.running:
             call.arguments = None

@@ -112,14 +112,14 @@ class Store:
             return conversion.from_typed_json(stored, _annotation(call))
         except Exception as error:
             problem = f"the stored value of checkpoint {call.name!r} does not fit its function's annotation: {error}"
-            self._attempt.suspend(NonRetryableError(problem))
+            self._attempt.suspend(self._attempt.guard.mismatch(problem))
 
     def _raise_again(self, call: Call, entry: Entry, stored: dict[str, Any]) -> NoReturn:
         try:
             error = exceptions.rebuild(stored)
         except exceptions.UnknownError as problem:
             self._attempt.suspend(
-                NonRetryableError(
+                self._attempt.guard.mismatch(
                     f"checkpoint {call.name!r} raised {stored.get('type')} in an earlier attempt, and the replay "
                     f"cannot raise it again: {problem}. Catch it inside the function, and resume the task from "
                     "this checkpoint."

@@ -30,7 +30,7 @@ Containers = dict[int, tuple[object, str]]
 IGNORED: str = ""
 # Takes the place of the digest of the whole content where the other two digests cover it.
 _COVERED: str = "0"
-_DIGESTS_PER_VARIABLE: int = 3
+DIGESTS_PER_VARIABLE: int = 3
 _REMEMBERED_OBJECTS: int = 32
 # For this many calls, an object is remembered to notice that it changes.
 _RECENT_CALLS: int = 8
@@ -193,7 +193,7 @@ class _Reader:
 
 
 def _is_content(position: int) -> bool:
-    return position % _DIGESTS_PER_VARIABLE == _DIGESTS_PER_VARIABLE - 1
+    return position % DIGESTS_PER_VARIABLE == DIGESTS_PER_VARIABLE - 1
 
 
 def _sole_differences(details: Details, earlier: dict[Details, Details]) -> list[int]:

@@ -60,6 +60,12 @@ class Reading(NamedTuple):
     is_mutable: bool
     # The arguments and the captured variables.
     variables: list[object]
+    # The plain data of each of them.
+    tokens: list[list[str]]
+
+
+# For a call that its key identifies.
+UNREAD: Reading = Reading(Fingerprint(MUTATED, MUTATED, MUTATED), True, False, [], [])
 
 
 def fingerprint(
@@ -71,11 +77,11 @@ def fingerprint(
         and type(function) is types.FunctionType
         and not (function.__closure__ or function.__defaults__)
     ):
-        return Reading(_digests_of_name(function.__qualname__), False, False, [])
+        return Reading(_digests_of_name(function.__qualname__), False, False, [], [])
     reader = _Reader(prefixes)
     reader.read_call(function, args, kwargs)
     is_mutable = reader.is_mutable or bool(reader.tokens[CAPTURED])
-    return Reading(_digests(*reader.tokens), reader.has_data, is_mutable, reader.variables)
+    return Reading(_digests(*reader.tokens), reader.has_data, is_mutable, reader.variables, reader.variable_tokens)
 
 
 def _digests(*parts: list[str]) -> Fingerprint:
@@ -113,6 +119,7 @@ class _Reader:
         self.has_data: bool = False
         self.is_mutable: bool = False
         self.variables: list[object] = []
+        self.variable_tokens: list[list[str]] = []
         self._budgets: list[int] = []
 
     def read_call(self, function: object, args: tuple[object, ...], kwargs: Mapping[str, object]) -> None:
@@ -145,12 +152,14 @@ class _Reader:
 
     def _read_variable(self, value: object, part: int) -> None:
         self.variables.append(value)
+        start = len(self.tokens[PLAIN])
         self._budgets = [MOST_VALUES, MOST_VALUES, MOST_CAPTURED_VALUES]
         try:
             self._read(value, part, 0)
         except Exception:
             # Another thread has changed a container, or an object has a faulty attribute.
             self.tokens[CAPTURED].append("unreadable")
+        self.variable_tokens.append(self.tokens[PLAIN][start:])
 
     def _read(self, value: Any, part: int, depth: int) -> None:
         self._budgets[part] -= 1

@@ -116,6 +116,9 @@ class Emitter:
             self._emit_in_pieces(value, len(encoded))
             return
         caller = self.caller()
+        if lease.is_dry:
+            self._check()
+            return
         self._attempt.observer.note_item(caller)
         if caller.is_library:
             self._check_library_thread(caller)
@@ -145,21 +148,21 @@ class Emitter:
         call.is_unwinding = sys.exc_info()[1] is not None
         branch = call.branch
         kind = "approval" if is_approval else "checkpoint"
-        branch.place = kind, call.options.name, branch.count(("stream", kind, call.options.name))
+        branch.place = kind, call.identity.base, branch.count(("stream", kind, call.identity.base))
         if not is_approval:
             branch.last_call = call
         if not self._outbox:
             return
         if branch.last_fork and not call.is_unwinding:
             call.finished_forks = branch.finished_forks()
-        self._close(branch)
+        self.close_part(branch)
         if branch.path == UNKNOWN:
             self._close_callbacks(call)
         while branch.parent and branch.parent.level is branch.level:
             # What a parent has emitted before it started this branch comes before this branch's checkpoints.
             segment = self._current.get(branch.parent)
             if segment and segment.last_emitted < branch.started:
-                self._close(branch.parent)
+                self.close_part(branch.parent)
             branch = branch.parent
         if is_approval:
             self._end_before(call, self._outbox, is_wait=True)
@@ -277,13 +280,13 @@ class Emitter:
         return None
 
     def _open(self, branch: Branch, outbox: Outbox) -> _Segment:
-        self._close(branch)
+        self.close_part(branch)
         lineage = branch.lineage()
         levels = {each.level for each in lineage}
         # Held items must not be overtaken by those that follow them in the program.
         for other, open_segment in list(self._current.items()):
             if other.is_finished and other.level in levels:
-                self._close(other)
+                self.close_part(other)
             elif other in lineage and open_segment.last_emitted < branch.started:
                 outbox.release(open_segment.part)
         path = branch.path if branch.fork else branch.position
@@ -298,7 +301,8 @@ class Emitter:
             self._segments.append(segment)
         return segment
 
-    def _close(self, branch: Branch) -> None:
+    def close_part(self, branch: Branch) -> None:
+        """The branch's next item starts a new part. The caller holds the lock."""
         if (segment := self._current.pop(branch, None)) and self._outbox and not segment.is_kept:
             self._outbox.release(segment.part)
 
@@ -307,7 +311,7 @@ class Emitter:
         branch = call.branch.level.sequential_branch
         if (segment := self._current.get(branch)) and segment.callbacks:
             branch.level.has_callback_parts = True
-            self._close(branch)
+            self.close_part(branch)
 
     def _end_before(self, call: Call, outbox: Outbox, is_wait: bool) -> None:
         followers = {each.branch.level: each for each in (call, *call.branch.enclosing_calls())}
@@ -387,7 +391,9 @@ class Emitter:
 
 
 def _is_finished_main_task(branch: Branch) -> bool:
-    return branch.is_task and branch.is_finished and not branch.fork and branch.path != UNKNOWN
+    """A block of `ctx.branch` in sequential code counts as one."""
+    continues_parent = branch.is_task or (branch.is_block and bool(branch.scope))
+    return continues_parent and branch.is_finished and not branch.fork and branch.path != UNKNOWN
 
 
 def _has_submitted_job(segment: _Segment) -> bool:

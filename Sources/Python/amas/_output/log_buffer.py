@@ -35,8 +35,8 @@ class LogBuffer:
     def is_empty(self) -> bool:
         return not self._lines and not self._batch
 
-    def add(self, record: logging.LogRecord, checkpoint: str | None) -> None:
-        if self._lease.ended.is_set() or os.getpid() != self._lease.pid:
+    def add(self, record: logging.LogRecord, checkpoint: str | None, is_divergence: bool = False) -> None:
+        if self._lease.ended.is_set() or self._lease.is_dry or os.getpid() != self._lease.pid:
             return
         text = record.getMessage()
         if record.exc_info and record.exc_info[0]:
@@ -49,6 +49,8 @@ class LogBuffer:
         }
         if checkpoint:
             line["checkpoint"] = checkpoint
+        if is_divergence and self._lease.reports_divergence:
+            line["divergence"] = True
         with self._lease.lock:
             self._lines.append(line)
             self._characters += _size(line)

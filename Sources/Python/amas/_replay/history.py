@@ -14,6 +14,8 @@ from .identity import Identity
 NAME_BYTES: int = 256
 # A request from a parallel branch stores a checkpoint with this prefix, which says whose request it is.
 APPROVAL_PREFIX: str = "(approval) "
+# Starts the name of a decision of `ctx.patched`, and is the whole of its `call`.
+PATCH_PREFIX: str = "(patch) "
 
 
 class Names:
@@ -46,6 +48,14 @@ class Names:
         self._used.add(name)
         return name
 
+    def claim(self, name: str) -> bool:
+        """Takes exactly this name, unless another call of the attempt has it."""
+        if name != clean(name, NAME_BYTES):
+            raise invalid_name(name)
+        is_free = name not in self._used and not (name in self.entries and self.entries[name].taken_by)
+        self._used.add(name)
+        return is_free
+
     def rewind(self, prefix: str) -> None:
         """Prepares the replay of the calls inside a checkpoint whose function is retried."""
         self._used = {name for name in self._used if not name.startswith(prefix)}
@@ -62,6 +72,9 @@ class History:
         self.requests: Names = Names(".")
         # The latest approval or rejection of each request.
         self.decisions: dict[str, dict[str, Any]] = {}
+        # Only a dry replay runs while a request is undecided.
+        self.open_requests: dict[str, dict[str, Any]] = {}
+        self.patches: dict[str, int] = {}
         self.last_sequence: int = 0
 
     def load(self, lease: Lease, add_part: Callable[[str, str], None]) -> None:
@@ -79,6 +92,8 @@ class History:
                 if decision["sequence"] >= self.decisions.get(name, decision)["sequence"]:
                     self.decisions[name] = decision
                 self.last_sequence = max(self.last_sequence, decision["sequence"])
+            if request := page.get("open_approval"):
+                self.open_requests[request["name"]] = request
             if page["next_cursor"]:
                 fields["cursor"] = page["next_cursor"]
             elif not page["more_parts"]:
@@ -92,6 +107,10 @@ class History:
         name = stored.pop("name")
         call = stored.pop("call", None)
         sequence = stored.pop("sequence")
+        if call == PATCH_PREFIX:
+            if "value" in stored:
+                self.patches[name] = stored["value"]
+            return
         self.last_sequence = max(self.last_sequence, sequence)
         if name.startswith(APPROVAL_PREFIX) and call:
             request = name.removeprefix(APPROVAL_PREFIX)

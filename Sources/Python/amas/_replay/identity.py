@@ -12,8 +12,34 @@ from .._values.encoding import clean, encode
 
 FORMAT: str = "python 1"
 SITE_BYTES: int = 80
+CALL_BYTES: int = 1_024
 # The attempt, and a number that increases within it.
 Ticket = tuple[int, int]
+
+
+class Notes(NamedTuple):
+    """What the check for divergence needs. Released packages reject further fields, so it is stored in the site's."""
+
+    # A short digest of each argument.
+    arguments: str = ""
+    # True if the call was made while an exception was being handled.
+    is_unwinding: bool = False
+    # True if an adapter has made it.
+    is_framework: bool = False
+    # True if it ran although its replay had diverged.
+    is_stray: bool = False
+    # Inside `ctx.branch`: the track of the task or thread.
+    track: str | None = None
+
+    def to_fields(self) -> list[object]:
+        """Leaves out the defaults at the end."""
+        fields: list[object] = list(self)
+        while fields and fields[-1] == NO_NOTES[len(fields) - 1]:
+            fields.pop()
+        return fields
+
+
+NO_NOTES: Notes = Notes()
 
 
 class Identity(NamedTuple):
@@ -39,11 +65,23 @@ class Identity(NamedTuple):
     is_in_doubt: bool = False
     # The cancelled wait whose message this one has got.
     source: str = ""
+    notes: Notes = NO_NOTES
+
+    @property
+    def track(self) -> str:
+        return self.path if self.notes.track is None else self.notes.track
 
     def to_text(self) -> str:
         """The prefix and the base are the start of the stored name, so their lengths are enough."""
-        fields = self[2:] if self.source else self[2:-1]
-        return encode([FORMAT, len(self.prefix), len(self.base), *fields]).decode()
+        site = self.site if self.notes == NO_NOTES else [self.site, *self.notes.to_fields()]
+        fields = [self.path, self.position, self.occurrence, self.digests, self.subjects, site]
+        fields += [self.ticket, self.is_typed, self.details, self.is_in_doubt]
+        if self.source:
+            fields.append(self.source)
+        text = encode([FORMAT, len(self.prefix), len(self.base), *fields])
+        if len(text) > CALL_BYTES and self.notes.track:
+            return self._replace(notes=self.notes._replace(track=None)).to_text()
+        return text.decode()
 
     @staticmethod
     def from_text(name: str, text: str | None) -> "Identity | None":
@@ -54,9 +92,11 @@ class Identity(NamedTuple):
         # JSON has turned the tuples into lists.
         rest = [tuple(field) if type(field) is list else field for field in rest]
         base = name[start : start + length]
-        return Identity(
+        site, *notes = site if type(site) is list else [site]
+        identity = Identity(
             name[:start], base, path, position, occurrence, Fingerprint(*digests), tuple(subjects), site, *rest
         )
+        return identity._replace(notes=Notes(*notes[: len(NO_NOTES)])) if notes else identity
 
     def describe(self) -> str:
         return f"call {self.position} of {self.base!r}{' in a parallel branch' if self.path else ''} at {self.site}"

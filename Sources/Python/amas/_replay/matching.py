@@ -15,33 +15,18 @@ from collections import Counter, defaultdict, deque
 from collections.abc import Hashable, Iterable
 from typing import cast
 
+from .._digests.arguments import argument_digests
 from .._digests.details import ContentReader, DetailIndex, Details
 from .._digests.fingerprint import MUTATED
 from .._digests.subjects import are_compatible
-from .entry import Entry, Identified
+from .entry import Entry
 from .history import Names
 from .identity import Identity
+from .mismatch import AmbiguousCall
 from .tree import UNKNOWN, Branch, Call, Level
 
 # The arguments of a name that was used once stay in memory until this many other names have been used.
 RECENT_NAMES: int = 16
-
-
-class AmbiguousCall(Exception):
-    """It cannot be known whether a stored checkpoint belongs to a call."""
-
-    def __init__(self, call: Identified, entry: Entry) -> None:
-        if entry.taken_by and entry.taken_by is not call:
-            problem = f"but {entry.taken_by.identity.describe()} has already replayed it"
-            relation = "has the arguments of"
-        else:
-            problem = "so the replay cannot tell whether they are the same call"
-            relation = "has other arguments than"
-        super().__init__(
-            f"{call.identity.describe()} {relation} the stored checkpoint {entry.name!r} "
-            f"({_identity(entry).describe()}), {problem}. Give each call a name of its own, such as one with an ID, "
-            "or compute arguments that change between attempts inside a checkpoint."
-        )
 
 
 class Matcher:
@@ -82,6 +67,13 @@ class Matcher:
         occurrence = call.branch.count(("arguments", id(self), base, call.identity.digests.content))
         details = self._read_details(call) if call.variables else ()
         call.identity = call.identity._replace(position=position, occurrence=occurrence, details=details)
+        tokens = call.tokens
+        call.tokens = []
+        own = self._own(call)
+        exact = own if own and _identity(own).digests == call.identity.digests else None
+        if tokens and (not exact or exact.is_pending):
+            notes = call.identity.notes._replace(arguments=argument_digests(tokens))
+            call.identity = call.identity._replace(notes=notes)
         self._uses[base] += 1
         call.is_first_of_name = self._uses[base] == 1
         if base not in self._by_base:
@@ -90,8 +82,8 @@ class Matcher:
         self._arrived.add(_content_key(call.identity))
         if self._details[base].add(details, call.identity.digests.plain, attempt=None):
             self._check_earlier_matches(base)
-        if (own := self._own(call)) and _identity(own).digests == call.identity.digests:
-            self._take(call, own)
+        if exact:
+            self._take(call, exact)
 
     def _read_details(self, call: Call) -> Details:
         base = call.identity.base
@@ -267,6 +259,7 @@ class Matcher:
         if _is_bound(entry) and not self._may_be_same(stored, call.identity):
             if self._uses[stored.base] == 1 and self._is_only(entry):
                 self._matched_by_name[stored.base] = call
+                call.is_matched_by_name = True
             elif entry.is_pending and any(branch.has_diverged for branch in call.branch.lineage()):
                 # An earlier function has run again, so this call may rightly be another one.
                 return self._allocate(call)

@@ -8,7 +8,7 @@ from collections.abc import Callable, Hashable, Mapping
 from concurrent.futures import Future
 from typing import Protocol
 
-from .._digests.fingerprint import MUTATED, Fingerprint, fingerprint
+from .._digests.fingerprint import MUTATED, UNREAD, Fingerprint, fingerprint
 from .._digests.prefixes import PrefixCache
 from .._digests.subjects import subjects_of
 from .._transport.lease import Lease
@@ -17,7 +17,7 @@ from ..checkpoint import Checkpoint
 from ..errors import Cancelled, Interrupted
 from .entry import Entry
 from .handlers import caught_error
-from .identity import Identity, describe_site
+from .identity import Identity, Notes, describe_site
 from .order import Order
 
 # The path of the threads and tasks whose start was not observed.
@@ -64,6 +64,8 @@ class Level:
         self.root: Branch = Branch(self, call.branch if call else None, "", "")
         self.root.is_compensating = bool(call and call.is_compensation)
         self.branches: dict[str, Branch] = {"": self.root}
+        # The branches that follow a track of the stored path, by its name.
+        self.followers: dict[str, Branch] = {"": self.root}
         # These are created by the first call, because most checkpoints have none inside.
         self.checkpoints: CallMatcher | None = None
         self.approvals: CallMatcher | None = None
@@ -86,9 +88,9 @@ class Level:
         return level.root
 
     def unknown_branch(self) -> "Branch":
-        return self.branches.get(UNKNOWN) or self.branches.setdefault(
-            UNKNOWN, Branch(self, self.root, UNKNOWN, UNKNOWN)
-        )
+        if UNKNOWN not in self.branches:
+            self.followers[UNKNOWN] = self.branches.setdefault(UNKNOWN, Branch(self, self.root, UNKNOWN, UNKNOWN))
+        return self.branches[UNKNOWN]
 
 
 class Fork:
@@ -128,7 +130,7 @@ class Branch:
         # True if that thread runs a library's code.
         self.is_library: bool = False
         self.is_task: bool = False
-        self.is_finished: bool = False
+        self._is_finished: bool = False
         self.has_failed: bool = False
         # True if it has failed with an error of its own, and not through a suspension or a cancellation.
         self.has_error: bool = False
@@ -149,6 +151,47 @@ class Branch:
         self.last_fork: Fork | None = None
         # Where sequential code has started this branch or its ancestor.
         self.origin: str = ""
+        # What `ctx.branch` puts before the names of its calls.
+        self.scope: str = ""
+        # True for a block of `ctx.branch` or a part of a run, which continues its parent's track.
+        self.is_block: bool = False
+        self.track: str = path
+        # The latest sequence that it or a finished descendant has passed. Anything new counts as infinity.
+        self.passed: float = 0
+        # The same, with its running descendants.
+        self.passed_below: float = 0
+        self.has_passed_call: bool = False
+        # True if its latest call ran although the replay had diverged.
+        self.has_strayed: bool = False
+        # True if it was started while an exception was being handled.
+        self.is_unwinding: bool = False
+
+    @property
+    def follower(self) -> "Branch":
+        """The branch whose track this one's calls are on."""
+        if self.path == UNKNOWN:
+            return self.level.followers.get(UNKNOWN, self)
+        return self.parent.follower if self.is_block and self.parent else self
+
+    @property
+    def is_finished(self) -> bool:
+        return self._is_finished
+
+    @is_finished.setter
+    def is_finished(self, is_finished: bool) -> None:
+        with self.level.attempt.lease.lock:
+            self._is_finished = is_finished
+            if self.has_passed_call:
+                self.note_passed(self.passed)
+
+    def note_passed(self, sequence: float, is_own: bool = True) -> None:
+        """The caller holds the attempt's lock."""
+        self.passed_below = max(self.passed_below, sequence)
+        if is_own:
+            self.passed = max(self.passed, sequence)
+            self.has_passed_call = True
+        if self.parent and self.parent.level is self.level:
+            self.parent.follower.note_passed(sequence, is_own and self.is_finished)
 
     def count(self, key: Hashable) -> int:
         """Numbers the calls with this key from 1."""
@@ -168,11 +211,39 @@ class Branch:
             child = Branch(self.level, self, path, digest(self.shape + function))
             child.position = digest(f"{self.position} {function} {self.count(('started', function))}")
             self.level.branches[path] = child
+            if self.scope:
+                child.scope = self.scope
+                child.track = f"{self.follower.track}.{digest(path)}"
+            child.passed = self.follower.passed
+            child.has_strayed = self.follower.has_strayed
+            child.is_unwinding = is_unwinding(self)
+            self.level.followers[child.track] = child
             self._add_to_fork(child)
         child.is_shared = self.is_shared
         self.last_child = child
         child.is_compensating = is_compensating(self)
         return child
+
+    def enter(self, name: str) -> "Branch | None":
+        """A block that only its name identifies. None if one of that name is running."""
+        scope = f"{self.scope}{name}:"
+        path = f".:{hashlib.blake2b(scope.encode(), digest_size=8).hexdigest()}"
+        block = Branch(self.level, self, path, path)
+        if earlier := self.level.branches.get(path):
+            if not earlier.is_finished:
+                return None
+            block.counts = earlier.counts
+            block.place = earlier.place
+        block.scope = scope
+        block.is_block = True
+        block.is_task = self.is_task
+        block.is_shared = self.is_shared
+        block.is_unwinding = self.is_unwinding
+        block.is_compensating = is_compensating(self)
+        block.fork = self.fork
+        block.origin = self.origin
+        self.level.branches[path] = block
+        return block
 
     def _add_to_fork(self, child: "Branch") -> None:
         child.origin = self.origin if self.fork else digest(repr((self.level.prefix, self.position, self.place)))
@@ -227,6 +298,7 @@ class Call:
         args: tuple[object, ...],
         kwargs: Mapping[str, object],
         site: tuple[str, int],
+        is_framework: bool = False,
     ) -> None:
         self.options: Checkpoint = options
         self.branch: Branch = branch
@@ -236,7 +308,13 @@ class Call:
         self.reacts_to: BaseException | None = caught_error()
         self.is_compensation: bool = is_compensating(branch)
         prefixes = branch.level.attempt.prefixes
-        reading = fingerprint(function, args, kwargs, prefixes)
+        reading = fingerprint(function, args, kwargs, prefixes) if options.key is None else UNREAD
+        # Kept until the matcher has seen whether the call needs a digest of each argument.
+        self.tokens: list[list[str]] = reading.tokens
+        # The number of positional arguments, and the names of the others.
+        self.signature: tuple[int, list[str]] = len(args), list(kwargs)
+        # How far the branch had got, whatever it passes while this call waits.
+        self.passed: float = branch.follower.passed
         digests = reading.digests
         self.has_data: bool = reading.has_data
         # Kept until the matcher has read their details. The plain digest says everything about scalar arguments.
@@ -247,13 +325,18 @@ class Call:
         if reading.is_mutable:
             self.arguments = args, kwargs
         place = describe_site(*site)
+        base = branch.scope + options._label()
+        track = branch.follower.track if branch.scope else None
+        notes = Notes(is_unwinding=is_unwinding(branch), is_framework=is_framework, track=track)
         # The matcher counts the call, and gives it its stored name.
         self.identity: Identity = Identity(
-            branch.level.prefix, options.name, branch.path, 0, 0, digests, subjects, place
+            branch.level.prefix, base, branch.path, 0, 0, digests, subjects, place, notes=notes
         )
         self.name: str = ""
         self.entry: Entry | None = None
         self.is_first_of_name: bool = False
+        # True if it has got a checkpoint of other arguments, because its name is used once.
+        self.is_matched_by_name: bool = False
         # True while a replay could give the name, and so the idempotency key, to another call.
         self.needs_reservation: bool = False
         self.is_reserved: bool = False
@@ -301,6 +384,11 @@ def is_compensating(branch: Branch) -> bool:
     if attempt.has_raised_cancelled and not branch.is_compensating:
         branch.is_compensating = _stems_from_cancellation(sys.exc_info()[1], MOST_CONTEXTS)
     return branch.is_compensating
+
+
+def is_unwinding(branch: Branch) -> bool:
+    """Whether the branch, which must be the caller's, runs because of an exception."""
+    return branch.is_unwinding or sys.exc_info()[1] is not None
 
 
 def digest(text: str) -> str:

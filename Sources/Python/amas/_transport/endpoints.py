@@ -189,6 +189,9 @@ class Endpoint:
 class Transport:
     """Uses one endpoint until it fails, then the next. Safe to share between threads."""
 
+    # True for `amas.testing`, where a dry replay serves to debug.
+    logs_dry_replays: bool = False
+
     def __init__(self, url: str | Sequence[str] | None, token: str | None, tls: ssl.SSLContext | None) -> None:
         url = url or os.environ.get("AMAS_URL", "")
         urls = [part.strip() for part in (url.split(",") if isinstance(url, str) else url) if part.strip()]
@@ -210,6 +213,12 @@ class Transport:
     @property
     def url(self) -> str:
         return self._endpoints[self._current].url
+
+    def local_model_response(
+        self, lease: str, path: str, headers: Mapping[str, str], body: bytes
+    ) -> tuple[int, str, bytes] | None:
+        """For `amas.testing`: the status, content type and body for a model call that needs no endpoint."""
+        return None
 
     def announce(self, message: str, task_id: str = "") -> None:
         """Logs a worker's progress at INFO, or writes it to the standard error if logging is not configured."""

@@ -22,10 +22,15 @@ REJECTED_STATUSES: frozenset[int] = frozenset({400, 404, 410, 413, 422})
 
 
 class Lease:
-    def __init__(self, transport: Transport, job: dict[str, Any]) -> None:
+    def __init__(self, transport: Transport, job: dict[str, Any], version: str | None = None) -> None:
         self.transport: Transport = transport
         self.job: dict[str, Any] = job
         self.token: str = job["lease"]
+        # The version of the worker's code.
+        self.version: str | None = version
+        self.is_dry: bool = bool(job.get("dry_replay"))
+        # False in a cluster that would reject the fields for a divergence.
+        self.reports_divergence: bool = "divergence" in job.get("features", ())
         self.pid: int = os.getpid()
         # Guards the state of the attempt. A finalizer that logs may run while its thread holds the lock.
         self.lock: threading.RLock = threading.RLock()

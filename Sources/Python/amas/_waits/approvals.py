@@ -5,14 +5,17 @@ from collections.abc import Mapping
 from typing import Any
 
 from .._checkpoints.attempt import Attempt
+from .._checkpoints.divergence import Delays
 from .._checkpoints.store import Store
 from .._replay import cancellation
+from .._replay.current import is_on_event_loop
 from .._replay.history import APPROVAL_PREFIX, NAME_BYTES, invalid_name
-from .._replay.matching import AmbiguousCall, Matcher
+from .._replay.matching import Matcher
+from .._replay.mismatch import AmbiguousCall
 from .._replay.tree import UNKNOWN, Call
 from .._transport.lease import checked_json
 from ..checkpoint import Checkpoint
-from ..errors import Cancelled, NonRetryableError, Rejected
+from ..errors import Cancelled, Rejected
 
 
 def request(
@@ -39,6 +42,8 @@ def request(
         attempt.check()
         with attempt.lease.lock:
             attempt.caught.note_value(call)
+            is_stray = bool(call.entry and call.entry.identity and call.entry.identity.notes.is_stray)
+            attempt.guard.path.note_passed(branch, decision["sequence"], is_stray)
         if "approved_by" not in decision:
             user = None if decision["timed_out"] else decision["rejected_by"]
             raise Rejected(call.name, user, decision["reason"] or "", decision["timed_out"])
@@ -48,10 +53,22 @@ def request(
         attempt.check()
         cancellation.note_raised(branch)
         raise Cancelled
+    attempt.guard.hold(_clearance(attempt, call, details))
     with attempt.lease.lock:
         if attempt.suspension is None:
             attempt.before_completion = lambda: _record_owner(attempt, store, call)
         attempt.suspend({"approval": {"name": call.name, "subject": subject or call.name, "details": details, **terms}})
+
+
+def _clearance(attempt: Attempt, call: Call, details: Mapping[str, object]) -> Delays:
+    may_wait = not is_on_event_loop()
+    earlier = attempt.history.open_requests.get(call.name)
+    if not earlier:
+        yield from attempt.guard.check_new_call(call, may_wait)
+    if attempt.dry_replay:
+        if earlier and earlier["details"] != details:
+            attempt.dry_replay.remark(f"The approval {call.name!r} has other details, and will be requested again.")
+        yield from attempt.dry_replay.stop(may_wait)
 
 
 def _name(attempt: Attempt, call: Call) -> None:
@@ -65,8 +82,9 @@ def _name(attempt: Attempt, call: Call) -> None:
             level.approvals.begin(call)
             if not call.name:
                 level.approvals.resolve(call, may_wait=False)
+            attempt.guard.path.reach(call, is_approval=True)
     except AmbiguousCall as error:
-        attempt.suspend(NonRetryableError(str(error)))
+        attempt.suspend(attempt.guard.mismatch(error))
 
 
 def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
@@ -77,6 +95,7 @@ def _record_owner(attempt: Attempt, store: Store, call: Call) -> None:
     is_needed = call.branch.level.is_parallel or (
         call.branch.level.call and attempt.lease.job.get("cancel_grace_seconds")
     )
-    if is_needed and not call.entry and len(name.encode()) <= NAME_BYTES:
+    has_notes = call.identity.notes.is_unwinding or call.identity.notes.is_stray
+    if (is_needed or has_notes) and not call.entry and len(name.encode()) <= NAME_BYTES:
         fields: dict[str, object] = {"name": name, "call": call.identity.to_text(), "value": None}
         attempt.lease.post("checkpoint", fields, f"the approval request {call.name!r}")

@@ -99,7 +99,8 @@ class Parking:
         parked = Parked(wait)
         try:
             self._enter(parked)
-            parked.woken.result()
+            with self._attempt.activity.idle(parked.runner):
+                parked.woken.result()
         finally:
             self._leave(parked)
         self._check()
@@ -109,7 +110,8 @@ class Parking:
         parked.awaitable = asyncio.wrap_future(parked.woken)
         try:
             self._enter(parked)
-            await parked.awaitable
+            with self._attempt.activity.idle(parked.runner):
+                await parked.awaitable
         finally:
             self._leave(parked)
         self._check()

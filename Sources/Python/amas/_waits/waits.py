@@ -12,6 +12,7 @@ import time
 from typing import Any, cast
 
 from .._checkpoints.attempt import RELEASE, Attempt
+from .._checkpoints.divergence import Delays
 from .._checkpoints.steps import Steps, finished_entry, pass_turn, unwrap, wait_for_turn, wait_for_turn_async
 from .._replay.entry import Entry
 from .._replay.tree import Call
@@ -37,6 +38,7 @@ class Waits:
         for delay in self._steps.match(call, may_wait=True):
             time.sleep(delay)
         wait = Wait(call, conditions)
+        self._attempt.guard.hold(self._clearance(wait))
         try:
             self._attempt.check()
             if entry := finished_entry(call):
@@ -59,6 +61,7 @@ class Waits:
             await asyncio.sleep(delay)
         wait = Wait(call, conditions)
         try:
+            await self._attempt.guard.hold_async(self._clearance(wait))
             self._attempt.check()
             if entry := finished_entry(call):
                 await self._replay_async(wait, entry)
@@ -74,6 +77,10 @@ class Waits:
         finally:
             pass_turn(call)
         return self._deliver(wait)
+
+    def _clearance(self, wait: Wait) -> Delays:
+        if not finished_entry(wait.call):
+            yield from self._attempt.clearance(wait.call, may_wait=True, takes_message=bool(wait.topics))
 
     async def _replay_async(self, wait: Wait, entry: Entry) -> None:
         call = wait.call
@@ -179,7 +186,7 @@ class Waits:
             self._put_back_if_abandoned(wait)
         pass_turn(wait.call)
         # After another branch's failure the wait stays pending, so that the next attempt keeps its deadline.
-        if not attempt.failures.may_have_cancelled:
+        if not attempt.failures.may_have_cancelled and not attempt.lease.is_dry:
             await self._steps.in_thread(wait.call, self._store_cancellation, wait)
 
     def _put_back_if_abandoned(self, wait: Wait) -> None:

@@ -1,8 +1,9 @@
-"""Collects what agents write to `logging`, for the journal."""
+"""Collects what agents write to `logging`, for the journal, and drops the lines that a replay repeats."""
 
 import contextlib
 import functools
 import logging
+import os
 
 from .._checkpoints.attempt import attempt_of
 from .._replay.current import current_branch
@@ -18,6 +19,8 @@ def capture_logging() -> None:
 
     @functools.wraps(original)
     def call_handlers(logger: logging.Logger, record: logging.LogRecord) -> None:
+        if _is_repeated(record):
+            return
         try:
             original(logger, record)
         finally:
@@ -25,6 +28,17 @@ def capture_logging() -> None:
             _capture(record)
 
     logging.Logger.callHandlers = call_handlers  # type: ignore[method-assign, assignment]
+
+
+def _is_repeated(record: logging.LogRecord) -> bool:
+    branch = current_branch()
+    if not branch or branch.is_shared or record.name.partition(".")[0] == "amas":
+        return False
+    attempt = attempt_of(branch)
+    # A forked process may have inherited the attempt's lock in the locked state.
+    if os.getpid() != attempt.lease.pid or (attempt.lease.is_dry and attempt.lease.transport.logs_dry_replays):
+        return False
+    return attempt.is_replaying(branch)
 
 
 def _capture(record: logging.LogRecord) -> None:

@@ -17,7 +17,7 @@ from .._checkpoints.attempt import Attempt
 from .._checkpoints.model_calls import ModelCall
 from .._replay.current import Inside
 from .._transport.endpoints import CONNECTION_ERRORS, Endpoint, Refusal, log, within
-from ..errors import Unavailable
+from ..errors import Interrupted, Unavailable
 from .model_labels import label_requests
 
 HOST: str = "127.0.0.1"
@@ -42,7 +42,7 @@ _attempts: "weakref.WeakValueDictionary[str, Attempt]" = weakref.WeakValueDictio
 
 def base_url(attempt: Attempt) -> str:
     lease = attempt.lease
-    if not lease.transport.has_alternatives and not lease.job.get("replay_model_calls"):
+    if not lease.transport.has_alternatives and not lease.job.get("replay_model_calls") and not lease.is_dry:
         return f"{lease.transport.url}/v1"
     return loopback_url()
 
@@ -71,6 +71,13 @@ def _start() -> "_Server":
     with Inside(None):
         threading.Thread(target=server.serve_forever, args=(None,), name="amas-models", daemon=True).start()
     return server
+
+
+def _stop_if_refused(attempt: Attempt, status: int) -> None:
+    """A dry replay gets 409 for a call without a stored response."""
+    if status == 409 and attempt.dry_replay:
+        with contextlib.suppress(Interrupted):
+            attempt.dry_replay.stop_before_model_call()
 
 
 class _Server(socketserver.ThreadingTCPServer):
@@ -109,7 +116,12 @@ class _Handler(BaseHTTPRequestHandler):
         else:
             headers = {name.lower(): value for name, value in self.headers.items() if name.lower() not in HOP_HEADERS}
             with attempt.model_calls.running(headers, body) as call:
-                self._fail_over(attempt, call)
+                if local := attempt.lease.transport.local_model_response(token, self.path, headers, body):
+                    status, content_type, content = local
+                    _stop_if_refused(attempt, status)
+                    self._respond(status, [("Content-Type", content_type)], content)
+                else:
+                    self._fail_over(attempt, call)
 
     def do_GET(self) -> None:
         self.do_POST()
@@ -156,6 +168,7 @@ class _Handler(BaseHTTPRequestHandler):
                 first = response.read1(PIECE_BYTES) if response.chunked else response.read()
                 if response.status == 503 and (refusal := Refusal(response, first)).error.code in NODE_FAULTS:
                     raise refusal
+                _stop_if_refused(attempt, response.status)
                 call.is_delivered = response.status == 200 and not self._is_client_gone
                 with contextlib.suppress(OSError):
                     self._relay(response, first, call)

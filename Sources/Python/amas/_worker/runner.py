@@ -104,13 +104,14 @@ class Runner:
             )
             lease.ended.wait(UNKNOWN_AGENT_SECONDS)
             attempt.suspend(RELEASE)
-        has_checkpoints = lease.job["has_checkpoints"]
+        has_checkpoints = lease.job["has_checkpoints"] or lease.is_dry
         verb = "continues from its checkpoints" if has_checkpoints else "starts"
+        verb = "starts a dry replay" if lease.is_dry else verb
         lease.transport.announce(f"{lease.job['agent']} {verb}:", lease.job["task_id"])
         if lease.job["deferred"]:
             lease.job = lease.post("job", {}, "the request for the job", timeout=DOWNLOAD_SECONDS)
         if has_checkpoints:
-            attempt.history.load(lease, attempt.stream.add_stored_part)
+            attempt.load()
         return self._agents[lease.job["agent"]]
 
     def _event_loop(self) -> EventLoop:

@@ -64,6 +64,7 @@ def _create_task(original: Callable[..., Any], parent: Branch, loop: object, /, 
     task = original(loop, wrapper, **options)
 
     def finish(_: object) -> None:
+        branch.has_failed |= task.cancelled()
         branch.is_finished = True
         # A task that is cancelled before it starts never awaits its coroutine.
         coro.close()

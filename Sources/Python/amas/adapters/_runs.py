@@ -8,10 +8,11 @@ from typing import Any, NoReturn
 
 from .._checkpoints.attempt import attempt_of
 from .._digests.fingerprint import Opaque
-from .._replay.current import Inside, current_branch
+from .._replay.current import Inside, current_branch, is_on_event_loop
+from .._replay.marks import RUN_TRACK
 from .._replay.tree import Branch, is_compensating
 from .._values.encoding import clean
-from ..checkpoint import Checkpoint, RetryPolicy
+from ..checkpoint import Checkpoint, FrameworkCheckpoint, RetryPolicy
 from ..context import Context, current
 from ..errors import NonRetryableError, Rejected
 from . import _objects
@@ -27,6 +28,18 @@ def is_in_agent() -> bool:
 def refuse(problem: str) -> NoReturn:
     """Fails the step. A framework would turn an ordinary exception into text for its model."""
     current()._attempt.suspend(NonRetryableError(problem))
+
+
+def is_dry_replay() -> bool:
+    return current()._lease.is_dry
+
+
+def before_unrecorded_tool(name: str) -> None:
+    """Ends a dry replay, which must not run a tool that every replay runs."""
+    attempt = current()._attempt
+    if attempt.dry_replay:
+        attempt.dry_replay.remark(f"It ended at the tool {name!r}, which is not durable.")
+        attempt.guard.hold(attempt.dry_replay.stop(may_wait=not is_on_event_loop()))
 
 
 def label(text: str) -> str:
@@ -59,7 +72,7 @@ class Unit(Opaque):
         self.has_run: bool = False
         # True if a replay calls the user's callbacks with the stored output.
         self.repeats_callbacks: bool = False
-        self._options: Checkpoint = Checkpoint(name, retry)
+        self._options: Checkpoint = FrameworkCheckpoint(name, retry)
         self._function: Callable[[], Any] = function
         self._identity: tuple[object, ...] = identity
         self._value: object = None
@@ -115,13 +128,29 @@ class Run:
         self.branch.is_finished = True
         # A run can start further work at any time, so no fork of its caller covers that.
         self.branch.fork = None
+        self.branch.passed = 0
         self._counts: dict[str, int] = {}
+        self._set_name(name)
 
     def begin(self, name: str, *inputs: object) -> None:
-        self.name = self.context.step(label(name), _own_name, *inputs)
+        self._set_name(self.context.step(FrameworkCheckpoint(label(name)), _own_name, *inputs))
 
     async def begin_async(self, name: str, *inputs: object) -> None:
-        self.name = await self.context.astep(label(name), _own_name_async, *inputs)
+        self._set_name(await self.context.astep(FrameworkCheckpoint(label(name)), _own_name_async, *inputs))
+
+    def _set_name(self, name: str) -> None:
+        self.name = name
+        self.branch.track = RUN_TRACK + name
+        self.branch.level.followers[self.branch.track] = self.branch
+
+    def end(self) -> None:
+        """Fails the step if an earlier attempt has taken the run further."""
+        guard = self.context._attempt.guard
+        guard.hold(guard.check_end(self.branch, f"the end of the run {self.name!r}", not is_on_event_loop()))
+
+    async def end_async(self) -> None:
+        guard = self.context._attempt.guard
+        await guard.hold_async(guard.check_end(self.branch, f"the end of the run {self.name!r}", may_wait=True))
 
     @contextlib.contextmanager
     def part(self, title: str) -> Iterator[str]:
@@ -132,6 +161,7 @@ class Run:
             name = f"{self.name} {title}" + (f" ({number})" if number > 1 else "")
             path = f".{digest(name)}"
             branch = level.branches[path] = Branch(level, self.branch, path, path)
+            branch.is_block = True
         branch.is_compensating = is_compensating(attempt_of(self.branch).branch())
         try:
             with Inside(branch):

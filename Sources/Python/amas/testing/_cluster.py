@@ -78,8 +78,18 @@ class MemoryCluster:
         task.stream.discard_unfinished(task.is_stored)
         task.lease = uuid.uuid4().hex
         task.definition = self.definitions.get(task.agent, {})
+        task.unused_responses = list(task.model_responses)
         self.leases[task.lease] = task
         return task
+
+    def resume(self, task: MemoryTask) -> None:
+        with self.changed:
+            task.error = None
+            task.has_diverged = False
+            task.failures = 0
+            task.finished_sequence = 0
+            task.finished.clear()
+            self.move(task, "queued")
 
     def request_approval(self, task: MemoryTask, request: Json) -> None:
         self.move(task, "waiting_approval")

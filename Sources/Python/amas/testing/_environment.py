@@ -13,6 +13,7 @@ from ..client import Task, TaskFailed
 from ..context import Context
 from ..worker import Worker
 from ._cluster import MemoryCluster
+from ._export import Export, read_step, restore
 from ._interruptions import InterruptingTransport
 from ._queue_tracking import track_queues
 from ._relay_detector import RelayDetector
@@ -40,6 +41,7 @@ class Environment:
     With `interrupt`, each agent loses its lease after every checkpoint and before its result. With "end", it loses
     it only before its result, so that the replay is compared with an uninterrupted run.
     `models_url` is a server of your own that gets the calls to `ctx.base_url` under /v1.
+    With a `version`, which defaults to that of the workers, a replay that diverges fails.
     """
 
     def __init__(
@@ -49,13 +51,16 @@ class Environment:
         approve_all: bool = False,
         timeout: float = 60,
         models_url: str = NO_MODELS_URL,
+        version: str | None = None,
     ) -> None:
         if interrupt not in (False, True, "end"):
             raise ValueError(f"interrupt is {interrupt!r}; it must be False, True or 'end'")
         self._cluster: MemoryCluster = MemoryCluster(approve_all)
         self._started_at: float = self._cluster.now
         self._timeout: float = timeout
-        self._worker: Worker = Worker("test", grace_seconds=0, idle_seconds=math.inf if interrupt == "end" else 0)
+        version = version or next((each.version for each in agents if isinstance(each, Worker) and each.version), None)
+        idle_seconds = math.inf if interrupt == "end" else 0
+        self._worker: Worker = Worker("test", version=version, grace_seconds=0, idle_seconds=idle_seconds)
         self._thread: threading.Thread = threading.Thread(target=self._worker.run, name="amas-test", daemon=True)
         self._problems: list[str] = []
         transport = MemoryTransport(self._cluster, models_url)
@@ -98,13 +103,30 @@ class Environment:
         return datetime.timedelta(seconds=round(self._cluster.now - self._started_at, 3))
 
     def submit(self, task_type: str, parameters: Mapping[str, object] | None = None, **fields: object) -> "Run":
-        if task_type not in self._cluster.definitions:
-            raise ValueError(f"the test has no agent {task_type}; it has {sorted(self._cluster.definitions)}")
-        if self._thread.ident is None:
-            self._thread.start()
+        self._start_for(task_type)
         task = self._cluster.submit(task_type, parameters, **fields)
         self._settle()
         return Run(self, task)
+
+    def replay(self, export: Export, *, step: str | None = None) -> "Run":
+        """Runs a dry replay of a file from `amas task export`, or of the value of `Client.export`.
+
+        It calls no checkpoint's function, and raises `ReplayError` if the agent diverges or fails. `Run.resume` then
+        continues the task in this environment. A plan of several steps needs `step`.
+        """
+        exported = read_step(export, step)
+        self._start_for(exported["job"]["agent"])
+        task = restore(self._cluster, exported)
+        self._settle()
+        if task.replay["outcome"] != "matches":
+            raise ReplayError(f"{task.agent} cannot replay {task.id}: {task.replay['message']}")
+        return Run(self, task)
+
+    def _start_for(self, agent: str) -> None:
+        if agent not in self._cluster.definitions:
+            raise ValueError(f"the test has no agent {agent}; it has {sorted(self._cluster.definitions)}")
+        if self._thread.ident is None:
+            self._thread.start()
 
     def advance(self, duration: float | datetime.timedelta) -> None:
         """Lets simulated time pass. The agents run at each deadline on the way."""
@@ -135,6 +157,8 @@ class Environment:
         for task in self._cluster.tasks:
             if task.request:
                 waits.add(f"{task.agent} waits for the approval {task.request['name']}")
+            elif task.status == "replayed":
+                waits.add(f"{task.agent} has had its dry replay, and waits for resume()")
             elif not task.finished.is_set():
                 waits.add(f"{task.agent} waits in {', '.join(task.awaited)}")
         return "; ".join(sorted(waits))
@@ -180,12 +204,17 @@ class Run:
 
     @property
     def status(self) -> str:
-        """`waiting`, `waiting_approval`, `completed`, `failed` or `cancelled`."""
+        """`waiting`, `waiting_approval`, `replayed`, `completed`, `failed` or `cancelled`."""
         return "waiting" if self._task.status in ("queued", "running") else self._task.status
 
     @property
     def error(self) -> str | None:
         return self._task.error
+
+    @property
+    def replay_summary(self) -> str | None:
+        """After `Environment.replay`: how much it has checked."""
+        return self._task.replay.get("message")
 
     @property
     def attempts(self) -> int:
@@ -229,6 +258,13 @@ class Run:
 
     def cancel(self) -> None:
         self._cluster.cancel(self._task)
+        self._environment._settle()
+
+    def resume(self) -> None:
+        """Continues a failed or replayed task from its checkpoints."""
+        if self.status not in ("failed", "replayed"):
+            raise self._wrong_state("be resumed")
+        self._cluster.resume(self._task)
         self._environment._settle()
 
     def result(self) -> Any:

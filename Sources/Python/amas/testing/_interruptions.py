@@ -3,6 +3,7 @@
 from collections.abc import Callable
 
 from .._checkpoints.attempt import Attempt
+from .._checkpoints.divergence import ADVICE
 from .._values.encoding import encode
 from ._cluster import MemoryCluster
 from ._task import Json, MemoryTask
@@ -38,6 +39,8 @@ class InterruptingTransport(MemoryTransport):
                 problem = f"it returned {_shown(request['result'])}, but its earlier run {_shown(first)}"
             if is_first or problem:
                 self._interrupt(task, problem)
+        elif request.get("error", {}).get("diverged"):
+            self._interrupt(task, request["error"]["message"].removesuffix(f". {ADVICE}").removesuffix("."))
         super().complete(task, request)
 
     def _interrupt(self, task: MemoryTask, problem: str | None) -> None:

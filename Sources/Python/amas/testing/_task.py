@@ -28,7 +28,7 @@ class MemoryTask:
     parent: "MemoryTask | None" = None
     is_detached: bool = False
     id: str = field(default_factory=lambda: f"task_{uuid.uuid4().hex}")
-    # One of: queued, running, waiting, waiting_approval, completed, failed, cancelled.
+    # One of: queued, running, waiting, waiting_approval, replayed, completed, failed, cancelled.
     status: str = "queued"
     lease: str = ""
     claims: int = 0
@@ -56,6 +56,16 @@ class MemoryTask:
     finished: threading.Event = field(default_factory=threading.Event)
     # Orders the ends of tasks.
     finished_sequence: int = 0
+    has_diverged: bool = False
+    # True if its next claim is a dry replay, whose outcome is then in `replay`.
+    is_dry: bool = False
+    replay: Json = field(default_factory=dict)
+    # These come from an export.
+    exported_job: Json = field(default_factory=dict)
+    open_approval: Json | None = None
+    model_responses: list[Json] = field(default_factory=list)
+    # Those that the current attempt has not had.
+    unused_responses: list[Json] = field(default_factory=list)
 
     @property
     def is_cancelling(self) -> bool:
@@ -112,10 +122,14 @@ class MemoryTask:
             "traceparent": None,
             "deferred": False,
             "has_checkpoints": bool(self.checkpoints or self.approvals or self.rejections or self.stream.notes()),
+            "dry_replay": self.is_dry,
+            "features": ["divergence"],
+            **self.exported_job,
         }
 
     def document(self) -> Json:
         """The task as a join returns it."""
+        reason = "diverged" if self.has_diverged else self.status
         return {
             "task_id": self.id,
             "title": self.fields.get("title", self.agent),
@@ -123,6 +137,6 @@ class MemoryTask:
             "status": self.status,
             "result": {"data": self.data} if self.status == "completed" else None,
             "summary": self.summary,
-            "error_details": {"reason": self.status, "message": self.error} if self.error else None,
+            "error_details": {"reason": reason, "message": self.error} if self.error else None,
             "cost_usd": 0,
         }

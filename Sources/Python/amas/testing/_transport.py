@@ -9,6 +9,7 @@ from typing import Any, NoReturn
 from .._transport.endpoints import Body, Transport
 from ..errors import APIError
 from ._cluster import MemoryCluster
+from ._model_responses import take_response
 from ._task import Json, MemoryTask, PendingWait
 
 PAGE_ENTRIES: int = 500
@@ -17,9 +18,12 @@ POLL_SECONDS: float = 1
 DEFAULT_ATTEMPTS: int = 3
 # Nothing listens on the discard port, so a model call fails at once.
 NO_MODELS_URL: str = "http://127.0.0.1:9"
+DRY_REFUSAL: bytes = b'{"error": {"code": "dry_replay", "message": "a dry replay makes no new model call"}}'
 
 
 class MemoryTransport(Transport):
+    logs_dry_replays = True
+
     def __init__(self, cluster: MemoryCluster, models_url: str = NO_MODELS_URL) -> None:
         super().__init__(models_url, "memory-key", None)
         self.cluster: MemoryCluster = cluster
@@ -43,6 +47,15 @@ class MemoryTransport(Transport):
     def announce(self, message: str, task_id: str = "") -> None:
         """A test has no dashboard to link to."""
 
+    def local_model_response(
+        self, lease: str, path: str, headers: Mapping[str, str], body: bytes
+    ) -> tuple[int, str, bytes] | None:
+        with self.cluster.changed:
+            task = self.leased(lease)
+            if response := take_response(task.unused_responses, path, headers, body):
+                return 200, response["content_type"], response["body"].encode()
+            return (409, "application/json", DRY_REFUSAL) if task.is_dry else None
+
     def stream(self, path: str, *_: object, **__: object) -> NoReturn:
         raise _refusal(f"amas.testing does not serve {path}")
 
@@ -61,6 +74,10 @@ class MemoryTransport(Transport):
             self.cluster.finish(task, "completed")
         elif "error" in request:
             self._fail(task, request["error"])
+        elif "replay" in request:
+            task.replay = request["replay"]
+            task.is_dry = False
+            self.cluster.move(task, "replayed")
         elif "approval" in request:
             self.cluster.request_approval(task, request["approval"])
         elif "wait" in request:
@@ -125,6 +142,7 @@ class MemoryTransport(Transport):
             "checkpoints": [task.checkpoints[name] for name in names[:PAGE_ENTRIES]],
             "approvals": task.approvals,
             "rejections": task.rejections,
+            "open_approval": task.open_approval if task.is_dry else None,
             "next_cursor": names[PAGE_ENTRIES - 1] if len(names) > PAGE_ENTRIES else None,
             "parts": parts[:PAGE_ENTRIES],
             "more_parts": len(parts) > PAGE_ENTRIES,
@@ -187,6 +205,7 @@ class MemoryTransport(Transport):
             if task.checkpoints.get(name, {}).pop("error", None):
                 task.checkpoints[name]["pending"] = True
         task.failures += 1
+        task.has_diverged = error.get("diverged", False)
         task.traceback = error["traceback"]
         task.retry_after_seconds = error.get("retry_after_seconds")
         if error["retry"] and task.failures < task.fields.get("max_attempts", DEFAULT_ATTEMPTS):

@@ -1,0 +1,340 @@
+"""Stops a replay that has left the stored path, before it does anything new.
+
+Unchanged code can reach everything that is stored without finishing a new call, because the earlier attempts did. So a
+new call waits while other branches replay, and has diverged if marks remain ahead of it.
+"""
+
+import asyncio
+import contextvars
+import logging
+import time
+from collections.abc import Callable, Generator, Iterator
+from contextlib import closing
+from dataclasses import dataclass
+from typing import NoReturn, Protocol
+
+from .._output.log_buffer import LogBuffer
+from .._replay.history import History
+from .._replay.marks import RUN_TRACK, Mark
+from .._replay.stored_path import Place, StoredPath, Survey, earliest
+from .._replay.tree import UNKNOWN, Branch, Call, Level
+from .._transport.endpoints import log
+from .._transport.lease import Lease
+from ..errors import NonRetryableError
+from .activity import Activity, current_runner
+
+# How long a new call waits for a replay that gets no further. It exceeds a call's waits for its name and its turn.
+STALL_SECONDS: float = 5
+# The same before it fails, if a branch that sleeps or works could still reach the mark.
+LONG_STALL_SECONDS: float = 30
+FIRST_POLL_SECONDS: float = 0.002
+LAST_POLL_SECONDS: float = 0.05
+# Thousands of waiting calls must not fill the event loop with their checks.
+CALLS_PER_POLL: int = 100
+MOST_SUSPICIONS: int = 1_000
+ADVICE: str = (
+    "The agent's code may have changed. Run the task on the code that started it, or guard the change with ctx.patched."
+)
+Delays = Generator[float, None, None]
+
+
+class Diverged(NonRetryableError):
+    """Fails the step with the reason `diverged`."""
+
+
+@dataclass(frozen=True, eq=False)
+class Action:
+    """Something new that a branch is about to do."""
+
+    description: str
+    place: Place
+
+    def describe_divergence(self, mark: Mark) -> str:
+        return f"the replay has diverged: it got to {self.description} without reaching {mark.describe()}."
+
+
+class GuardedAttempt(Protocol):
+    """What a guard needs from its attempt."""
+
+    lease: Lease
+    top: Level
+    activity: Activity
+    lines: LogBuffer
+    running: set[Call]
+    suspension: dict[str, object] | BaseException | None
+
+    def check(self) -> None: ...
+
+    def suspend(self, suspension: BaseException) -> NoReturn: ...
+
+
+class Guard:
+    """Its checks yield delays for `hold` and `hold_async`."""
+
+    def __init__(self, attempt: GuardedAttempt) -> None:
+        self.path: StoredPath = StoredPath(History())
+        # False if most divergences are only reported.
+        self.is_strict: bool = attempt.lease.version is not None or attempt.lease.is_dry
+        self._attempt: GuardedAttempt = attempt
+        # The waiting actions that have marks ahead of them.
+        self._suspects: set[Action] = set()
+        # The actions that went on although a mark was ahead. Another branch may yet reach that mark.
+        self._suspicions: dict[Mark, Action] = {}
+        self._has_warned: bool = False
+        self._has_stalled: bool = False
+        # The observations are shared by all waiting calls, and valid for one state of the attempt.
+        self._observed: tuple[int, int] = (0, 0)
+        self._surveys: dict[Level, Survey] = {}
+        self._unblocked_until: float = 0
+
+    def mismatch(self, problem: object) -> NonRetryableError:
+        """The error for a stored checkpoint that does not fit its call."""
+        return Diverged(str(problem)) if self.is_strict else NonRetryableError(str(problem))
+
+    def check_call(self, call: Call, may_wait: bool, takes_message: bool = False) -> Delays:
+        """Running a failed, reserved or unfinished checkpoint again is nothing new."""
+        if not call.entry and not self.path.has_marks_inside(call):
+            yield from self.check_new_call(call, may_wait, takes_message)
+            if isinstance(divergence := self._attempt.suspension, Diverged):
+                # Any other suspension lets the running checkpoints make further calls.
+                self._attempt.suspend(divergence)
+
+    def check_new_call(self, call: Call, may_wait: bool, takes_message: bool = False) -> Delays:
+        if self.path.is_exhausted:
+            return
+        notes = call.identity.notes
+        site = "" if notes.is_framework or _is_in_run(call.branch) else f" at {call.identity.site}"
+        place = place_of(call.branch, call.passed, notes.is_unwinding)
+        action = Action(f"the new call {call.name!r}{site}", place)
+        is_in_run = _is_in_run(call.branch) or (notes.is_framework and any(map(_is_in_run, call.branch.lineage())))
+        if self.is_strict or takes_message or is_in_run:
+            yield from self._enforce(action, may_wait)
+            return
+        if notes.is_framework:
+            # It may be a stored run or tool under another name.
+            renamed = place._replace(counts=lambda mark: place.counts(mark) and _may_be_renamed(mark, call))
+            yield from self._enforce(Action(action.description, renamed), may_wait)
+        if self._suspect(action):
+            call.identity = call.identity._replace(notes=notes._replace(is_stray=True))
+
+    def check_end(self, branch: Branch, description: str, may_wait: bool) -> Delays:
+        """For the end of the agent or of a framework's run."""
+        if self.path.has_tracks(branch.level):
+            action = Action(description, place_of(branch, branch.passed, is_unwinding=False))
+            if self.is_strict or _is_in_run(branch):
+                yield from self._decide(action, may_wait)
+            else:
+                self._suspect(action)
+
+    def await_other_branches(self) -> Delays:
+        """Waits until no branch replays any more, since any of them may turn out to have diverged."""
+        stall = _Stall(self.path, self._attempt.activity)
+        while self._suspects or (not self._has_stalled and self.is_any_branch_replaying()):
+            self._attempt.check()
+            if not self._suspects and stall.has_begun and (stall.seconds > STALL_SECONDS or self._is_blocked()):
+                # The others wait for this branch, for example for its place in a pool.
+                self._has_stalled = True
+            yield stall.next_delay()
+
+    def is_any_branch_replaying(self) -> bool:
+        with self._attempt.lease.lock:
+            if self.path.is_entering_checkpoint() and not self._attempt.lease.is_dry:
+                return True
+            levels = [self._attempt.top, *(call.level for call in self._attempt.running if call.level)]
+            return any(self.path.has_tracks(level) and self.survey(level).is_replaying for level in levels)
+
+    def survey(self, level: Level) -> Survey:
+        """The caller holds the attempt's lock."""
+        if self._observed != (state := (self.path.progress, self._attempt.activity.version)):
+            self._observed = state
+            self._surveys = {}
+        if level not in self._surveys:
+            self._surveys[level] = self.path.survey(level)
+        return self._surveys[level]
+
+    def report_suspicions(self, is_cut_short: bool = False) -> None:
+        """Reports the attempt's first divergence that went on. Call it once no branch can reach its mark.
+
+        If branches may have been stopped in the middle of their replay, it leaves out the marks that they could reach.
+        """
+        lease = self._attempt.lease
+        with lease.lock:
+            marks = (mark for mark in self._suspicions if not mark.is_reached)
+            if is_cut_short:
+                marks = (mark for mark in marks if _is_exclusive(mark, self._suspicions[mark].place.branch))
+            mark = next(marks, None)
+            if not mark or self._has_warned:
+                return
+            self._has_warned = True
+        message = (
+            f"{self._suspicions[mark].describe_divergence(mark)} The agent's code may have changed, and an effect may "
+            "be repeated. The step goes on because its worker has no version; set one with Worker(version=...)."
+        )
+        log.warning("agent %s on %s: %s", lease.job["agent"], lease.job["task_id"], message)
+        record = logging.LogRecord(log.name, logging.WARNING, "", 0, message, None, None)
+        self._attempt.lines.add(record, None, is_divergence=True)
+
+    def hold(self, delays: Delays) -> None:
+        with closing(delays):
+            if (first := next(delays, None)) is not None:
+                with self._attempt.activity.idle(current_runner()):
+                    time.sleep(first)
+                    for delay in delays:
+                        time.sleep(delay)
+
+    async def hold_async(self, delays: Delays) -> None:
+        with closing(delays):
+            if (first := next(delays, None)) is not None:
+                with self._attempt.activity.idle(current_runner()):
+                    await _sleep_unobserved(first)
+                    for delay in delays:
+                        await _sleep_unobserved(delay)
+
+    def _suspect(self, action: Action) -> bool:
+        level = action.place.branch.level
+        with self._attempt.lease.lock:
+            marks = self.survey(level).expected(action.place)
+            mark = next(marks, None) if level.is_parallel else earliest(marks)
+            if mark and len(self._suspicions) < MOST_SUSPICIONS:
+                self._suspicions.setdefault(mark, action)
+        if mark and self._attempt.activity.is_sequential:
+            self.report_suspicions()
+        return bool(mark)
+
+    def _enforce(self, action: Action, may_wait: bool) -> Delays:
+        yield from self._decide(action, may_wait)
+        if may_wait and self.is_strict:
+            yield from self.await_other_branches()
+
+    def _decide(self, action: Action, may_wait: bool) -> Delays:
+        """Returns once no mark is ahead of the action, or fails the step."""
+        stall = _Stall(self.path, self._attempt.activity)
+        try:
+            while self._has(Survey.expected, action) or self._may_have_been_joined(action, stall):
+                self._attempt.check()
+                self._suspects.add(action)
+                if not may_wait:
+                    self._decide_at_once(action)
+                    return
+                if not action.place.branch.level.is_parallel or stall.seconds > self._stall_limit(action, stall):
+                    self._fail_if(Survey.expected, action)
+                elif stall.has_begun and self._is_blocked():
+                    self._fail_if(Survey.expected, action)
+                    self._fail_if(Survey.of_ancestors, action)
+                yield stall.next_delay()
+        finally:
+            self._suspects.discard(action)
+
+    def _decide_at_once(self, action: Action) -> None:
+        """A sync call on an event loop cannot wait, so only the marks that no other branch could reach count."""
+        if not action.place.branch.level.is_parallel or self._attempt.activity.is_idle(current_runner()):
+            self._fail_if(Survey.expected, action)
+            self._fail_if(Survey.of_ancestors, action)
+        elif not _may_share_work(action.place.branch) and not _is_in_run(action.place.branch):
+            self._fail_if(Survey.own, action)
+
+    def _may_have_been_joined(self, action: Action, stall: "_Stall") -> bool:
+        return stall.seconds <= STALL_SECONDS and self._has(Survey.of_ancestors, action)
+
+    def _stall_limit(self, action: Action, stall: "_Stall") -> float:
+        if stall.seconds <= STALL_SECONDS:
+            return STALL_SECONDS
+        branch = action.place.branch
+        with self._attempt.lease.lock:
+            is_working = bool(self._attempt.running - set(branch.enclosing_calls()))
+        is_alone = self._has(Survey.own, action) and not _may_share_work(branch)
+        return STALL_SECONDS if is_alone and not is_working else LONG_STALL_SECONDS
+
+    def _has(self, marks: Callable[[Survey, Place], Iterator[Mark]], action: Action) -> bool:
+        with self._attempt.lease.lock:
+            return any(marks(self.survey(action.place.branch.level), action.place))
+
+    def _fail_if(self, marks: Callable[[Survey, Place], Iterator[Mark]], action: Action) -> None:
+        with self._attempt.lease.lock:
+            mark = earliest(marks(self.path.survey(action.place.branch.level), action.place))
+        if mark:
+            self._attempt.suspend(Diverged(f"{action.describe_divergence(mark)} {ADVICE}"))
+
+    def _is_blocked(self) -> bool:
+        """Whether no branch can get further by itself. That reads every task, so waiting calls share a no."""
+        start = time.monotonic()
+        if start < self._unblocked_until:
+            return False
+        if self._attempt.activity.is_idle(current_runner()):
+            return True
+        self._unblocked_until = start + 10 * (time.monotonic() - start)
+        return False
+
+
+class _Stall:
+    """Adds up one call's delays since the replay last got further. Unlike a clock, it ignores a paused process."""
+
+    def __init__(self, path: StoredPath, activity: Activity) -> None:
+        self._path: StoredPath = path
+        self._activity: Activity = activity
+        self._progress: int = path.progress
+        self._seconds: float = 0
+        self._delay: float = FIRST_POLL_SECONDS
+
+    @property
+    def seconds(self) -> float:
+        return self._seconds if self._progress == self._path.progress else 0
+
+    @property
+    def has_begun(self) -> bool:
+        """By now, every other waiting call has looked at the same state."""
+        return self.seconds > 2 * self._longest_delay()
+
+    def next_delay(self) -> float:
+        delay = self._delay
+        self._delay = min(2 * delay, self._longest_delay())
+        self._seconds = self.seconds + delay
+        self._progress = self._path.progress
+        return delay
+
+    def _longest_delay(self) -> float:
+        return LAST_POLL_SECONDS * (1 + self._activity.idle_count // CALLS_PER_POLL)
+
+
+def place_of(branch: Branch, passed: float, is_unwinding: bool) -> Place:
+    has_strayed = branch.follower.has_strayed
+
+    def counts(mark: Mark) -> bool:
+        if mark.is_unwinding and not is_unwinding:
+            # An error led to it, and this attempt has not had that error.
+            return False
+        return not has_strayed or mark.is_message or mark.is_framework
+
+    return Place(branch.follower, passed, counts)
+
+
+def _is_in_run(branch: Branch) -> bool:
+    return branch.follower.track.startswith(RUN_TRACK)
+
+
+def _may_be_renamed(mark: Mark, call: Call) -> bool:
+    return mark.is_framework and bool(mark.identity and mark.identity.base != call.identity.base)
+
+
+def _peers(branch: Branch) -> Iterator[Branch]:
+    """Branches that run the same function may take their items from one queue."""
+    others = list(branch.level.branches.values())
+    return (other for other in others if other.shape == branch.shape and other is not branch)
+
+
+def _may_share_work(branch: Branch) -> bool:
+    return branch.path == UNKNOWN or any(not peer.is_finished for peer in _peers(branch))
+
+
+def _is_exclusive(mark: Mark, branch: Branch) -> bool:
+    """Whether no other branch could have reached the mark."""
+    has_stopped_peer = any(peer.has_failed for peer in _peers(branch))
+    return mark.track == branch.track and not has_stopped_peer and not _may_share_work(branch)
+
+
+async def _sleep_unobserved(seconds: float) -> None:
+    """The timer is outside the agent's context, so that it does not count as the agent's own."""
+    loop = asyncio.get_running_loop()
+    woken = asyncio.Event()
+    loop.call_later(seconds, woken.set, context=contextvars.Context())
+    await woken.wait()

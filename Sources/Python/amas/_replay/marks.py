@@ -1,0 +1,116 @@
+"""Turns a step's history into marks: the checkpoints, waits and approvals that a replay is expected to reach."""
+
+import re
+from collections.abc import Iterator
+from dataclasses import dataclass
+
+from .entry import Entry
+from .history import History
+from .identity import Identity
+
+# The path of a part of a framework's run is a digest without a number.
+_PART_PATH: re.Pattern[str] = re.compile(r"\.[0-9a-f]{10}")
+_MESSAGE_WAIT: re.Pattern[str] = re.compile(r"(^|:)\((receive|select)\)")
+_WAIT: re.Pattern[str] = re.compile(r"(^|:)\((receive|select|delay|join)\)")
+RUN_TRACK: str = "run "
+
+
+@dataclass(eq=False, slots=True)
+class Mark:
+    name: str
+    identity: Identity | None
+    sequence: int
+    # The level that it belongs to, and its track there.
+    prefix: str
+    track: str
+    # False if leaving it can repeat no effect, as for a checkpoint that has failed without using its key.
+    is_required: bool = False
+    is_approval: bool = False
+    # True for a wait that may have taken a message.
+    is_message: bool = False
+    # True for a model turn, a tool or the start of a run.
+    is_framework: bool = False
+    is_reached: bool = False
+
+    @property
+    def is_unwinding(self) -> bool:
+        return bool(self.identity and self.identity.notes.is_unwinding)
+
+    def describe(self) -> str:
+        kind = "approval" if self.is_approval else "checkpoint"
+        site = f" ({self.identity.site})" if self.identity and not self.is_framework else ""
+        return f"the stored {kind} {self.name!r}{site}"
+
+
+class Marks:
+    """Leaves out what is nested in a finished checkpoint, because no replay calls that function."""
+
+    def __init__(self, history: History) -> None:
+        self.checkpoints: dict[str, Mark] = {}
+        self.approvals: dict[str, Mark] = {}
+        self._entries: dict[str, Entry] = history.checkpoints.entries
+        for entry in self._entries.values():
+            self._add_entry(entry)
+        for name, request in (history.decisions | history.open_requests).items():
+            owner = history.requests.entries.get(name)
+            self._add_approval(name, owner.identity if owner else None, request["sequence"])
+
+    def _add_entry(self, entry: Entry) -> None:
+        if entry.content.get("discarded") or self._is_in_finished_checkpoint(entry.name, entry.identity):
+            return
+        mark = self._checkpoint(entry.name)
+        mark.is_message = not entry.is_pending and bool(entry.identity and _MESSAGE_WAIT.search(entry.identity.base))
+        self._extend(mark, entry.sequence, _is_required(entry))
+
+    def _add_approval(self, name: str, identity: Identity | None, sequence: int) -> None:
+        if not self._is_in_finished_checkpoint(name, identity):
+            mark = self.approvals[name] = self._new_mark(name, identity)
+            mark.is_approval = True
+            self._extend(mark, sequence, is_required=True)
+
+    def _extend(self, mark: Mark, sequence: int, is_required: bool) -> None:
+        """An unfinished checkpoint stands for all that is stored inside it, even if it has no entry itself."""
+        mark.sequence = max(mark.sequence, sequence)
+        mark.is_required |= is_required
+        if mark.prefix:
+            self._extend(self._checkpoint(mark.prefix[:-1]), sequence, is_required)
+
+    def _checkpoint(self, name: str) -> Mark:
+        if name not in self.checkpoints:
+            entry = self._entries.get(name)
+            self.checkpoints[name] = self._new_mark(name, entry.identity if entry else None)
+        return self.checkpoints[name]
+
+    def _new_mark(self, name: str, identity: Identity | None) -> Mark:
+        if not identity:
+            return Mark(name, None, 0, prefix=name[: name.rfind("/") + 1], track="")
+        mark = Mark(name, identity, 0, identity.prefix, identity.track, is_framework=identity.notes.is_framework)
+        if _PART_PATH.fullmatch(identity.path):
+            mark.track = RUN_TRACK + self._run_of(identity)
+            mark.is_framework = True
+        return mark
+
+    def _run_of(self, part: Identity) -> str:
+        """A part's name starts with that of its run, whose first checkpoint has its own name as its value."""
+        for name in starts_of(part.base, " "):
+            entry = self._entries.get(part.prefix + name)
+            if entry and entry.content.get("value") == name:
+                self._checkpoint(entry.name).is_framework = True
+                return name
+        return part.base.partition(" ")[0]
+
+    def _is_in_finished_checkpoint(self, name: str, identity: Identity | None) -> bool:
+        outer = (self._entries.get(each) for each in starts_of(identity.prefix if identity else name, "/"))
+        return any(entry and not entry.is_pending for entry in outer)
+
+
+def starts_of(text: str, separator: str) -> Iterator[str]:
+    """The text before each separator, from the longest."""
+    while text := text.rpartition(separator)[0]:
+        yield text
+
+
+def _is_required(entry: Entry) -> bool:
+    if not entry.is_pending:
+        return not entry.was_abandoned
+    return bool(entry.identity and (entry.identity.is_in_doubt or _WAIT.search(entry.identity.base)))

@@ -1,0 +1,42 @@
+"""Edits of the programs of generated_agents.py, as a deployment makes them. An effect keeps its label."""
+
+import copy
+import random
+
+EDITS = ["insert", "remove", "rename", "wrap", "reorder"]
+WRAPPERS = ["in checkpoint", "in branch", "in task"]
+# The nodes with one call for each label, which can be its key.
+KEYED = ["effect", "fallback", "delay", "timeout"]
+
+
+def editable(node):
+    """Gives each place in the code a name or a key of its own. A replay cannot tell equal calls apart."""
+    kind, label, name, style, *children = node
+    if kind in KEYED and style == "hidden":
+        return [kind, label, name, "key"]
+    return ["block" if kind == "sequence" else kind, label, f"{name} {label}", style, *map(editable, children)]
+
+
+def nodes_of(node):
+    return [node, *(inner for child in node[4:] for inner in nodes_of(child))]
+
+
+def edited(program, edit, seed):
+    choices = random.Random(seed)
+    program = copy.deepcopy(program)
+    nodes = nodes_of(program)
+    node = choices.choice(nodes[1:])
+    match edit:
+        case "insert":
+            pair = [list(node), ["effect", "inserted", "inserted", "argument"]]
+            node[:] = ["block", "", "", "", *choices.sample(pair, 2)]
+        case "remove":
+            node[:] = ["block", "", "", ""]
+        case "rename":
+            choices.choice([each for each in nodes if not each[4:] or each[0] == "nested"])[2] = "renamed"
+        case "wrap":
+            node[:] = [choices.choice(WRAPPERS), "", "wrapper", "", list(node)]
+        case "reorder":
+            node = choices.choice([each for each in nodes if len(each[4:]) > 1])
+            node[4:] = reversed(node[4:])
+    return program

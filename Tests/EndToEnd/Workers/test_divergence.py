@@ -1,0 +1,340 @@
+"""The code of an agent changes while its task waits."""
+
+import asyncio
+import contextlib
+import logging
+from concurrent.futures import ThreadPoolExecutor
+
+import amas
+import pytest
+from amas.testing import Environment
+from support import echo, fail_once
+
+
+class Deployment:
+    """One task, whose agent can be replaced. Each checkpoint of `do` records its name when it runs."""
+
+    def __init__(self, stack):
+        self.effects = []
+        self._stack = stack
+
+    def start(self, agent, version="1"):
+        self.environment = self._stack.enter_context(Environment(version=version))
+        self.deploy(agent)
+        self.environment.add(lambda _: self.effects.append("child"), "child")
+        self.run = self.environment.submit("agent")
+        return self.run
+
+    def deploy(self, agent):
+        self.environment.add(agent, "agent")
+
+    def do(self, ctx, *names):
+        for name in names:
+            ctx.step(name, self.effects.append, name)
+
+    async def do_async(self, ctx, *names):
+        for name in names:
+            await ctx.astep(name, self.effects.append, name)
+
+    def script(self, *lines):
+        def agent(ctx):
+            for line in lines:
+                match line.split():
+                    case ["receive", topic]:
+                        ctx.receive(topic)
+                    case ["approval", name]:
+                        ctx.request_approval(name)
+                    case ["spawn"]:
+                        ctx.spawn("child")
+                    case [outer, "around", *inner]:
+                        ctx.step(outer, self.script(*" ".join(inner).split(", ")), ctx)
+                    case [name]:
+                        self.do(ctx, name)
+
+        return agent
+
+    @property
+    def has_diverged(self):
+        return self.run.status == "failed" and self.run._task.has_diverged
+
+    @property
+    def warnings(self):
+        return [line["message"] for line in self.run._task.lines if line.get("divergence")]
+
+
+@pytest.fixture
+def deployment():
+    with contextlib.ExitStack() as stack:
+        yield Deployment(stack)
+
+
+OLD = "reserve", "charge", "receive go", "ship"
+
+
+@pytest.mark.parametrize(
+    ("new", "call", "stored"),
+    [
+        (["reserve", "pay", "receive go", "ship"], "'pay'", "'charge'"),
+        (["audit", *OLD], "'audit'", "'reserve'"),
+        (["reserve", "charge", "audit", "receive go"], "'audit'", "'(receive) go'"),
+        (["reserve", "billing around charge", "receive go"], "'billing'", "'charge'"),
+        (["reserve", "charge", "receive other"], "'(receive) other'", "'(receive) go'"),
+        (["approval first", *OLD], "'first'", "'reserve'"),
+        (["spawn", *OLD], "'(spawn) child'", "'reserve'"),
+        (["reserve"], "the end of the agent", "'charge'"),
+    ],
+)
+def test_a_divergence_changes_nothing_and_the_old_code_can_resume(deployment, new, call, stored):
+    run = deployment.start(deployment.script(*OLD))
+    before = run.checkpoints
+    deployment.deploy(deployment.script(*new))
+    run.send("go", 1)
+    assert deployment.has_diverged
+    assert call in run.error and stored in run.error and "code may have changed" in run.error
+    assert (run.attempts, run.checkpoints, deployment.effects) == (2, before, ["reserve", "charge"])
+    deployment.deploy(deployment.script(*OLD))
+    run.resume()
+    assert (run.status, deployment.effects) == ("completed", ["reserve", "charge", "ship"])
+
+
+@pytest.mark.parametrize(
+    "new", [["charge", "receive go"], ["reserve", "receive go"], ["charge", "reserve", "receive go"], ["receive go"]]
+)
+def test_stored_checkpoints_can_be_removed_or_reordered(deployment, new):
+    run = deployment.start(deployment.script(*OLD))
+    deployment.deploy(deployment.script(*new, "send"))
+    run.send("go", 1)
+    assert (run.status, deployment.effects) == ("completed", ["reserve", "charge", "send"])
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        (["order around charge, approval ok"], ["purchase around charge, approval ok"]),
+        (["order around charge, approval ok"], ["order around pay, approval ok"]),
+        (["order around charge, approval ok"], ["charge", "approval ok"]),
+        (["a/b around charge, approval c/d"], ["a/b around charge, audit, approval c/d"]),
+        (["charge", "approval ok"], ["charge", "approval fine"]),
+        (["charge", "approval ok"], ["charge"]),
+    ],
+)
+def test_approvals_and_unfinished_checkpoints_are_on_the_stored_path(deployment, old, new):
+    run = deployment.start(deployment.script(*old))
+    deployment.deploy(deployment.script(*new))
+    run.approve()
+    assert deployment.has_diverged
+    deployment.deploy(deployment.script(*old, "ship"))
+    run.resume()
+    assert (run.status, deployment.effects) == ("completed", ["charge", "ship"])
+
+
+def test_without_a_version_it_goes_on_and_is_reported_once(deployment, caplog):
+    run = deployment.start(deployment.script(*OLD), version=None)
+    deployment.deploy(deployment.script("reserve", "pay", "audit", "receive go", "receive more"))
+    run.send("go", 1)
+    run.send("more", 1)
+    assert (run.status, deployment.effects) == ("completed", ["reserve", "charge", "pay", "audit"])
+    (warning,) = deployment.warnings
+    assert "'pay'" in warning and "'charge'" in warning and warning in caplog.text
+
+
+def test_without_a_version_a_diverged_replay_takes_no_message(deployment):
+    def new(ctx):
+        deployment.do(ctx, "inserted")
+        return ctx.select(["user", "stop"]).value
+
+    run = deployment.start(lambda ctx: [ctx.receive("user"), ctx.receive("user")], version=None)
+    run.send("user", "one")
+    deployment.deploy(new)
+    run.send("user", "two")
+    assert deployment.has_diverged
+    run.resume()
+    assert deployment.has_diverged
+    deployment.deploy(lambda ctx: [ctx.receive("user"), ctx.receive("user")])
+    run.resume()
+    assert run.result() == ["one", "two"]
+
+
+@pytest.mark.parametrize("style", ["threads", "asyncio"])
+@pytest.mark.parametrize("names", [["pay"], ["charge", "audit"], ["audit", "charge"]])
+def test_a_change_in_a_parallel_branch(deployment, style, names):
+    def agent_with(names):
+        def in_threads(ctx):
+            with ThreadPoolExecutor(2) as pool:
+                list(pool.map(lambda each: deployment.do(ctx, *each), [names, ["mail"]]))
+            ctx.receive("go")
+
+        async def in_tasks(ctx):
+            await asyncio.gather(deployment.do_async(ctx, *names), deployment.do_async(ctx, "mail"))
+            await ctx.areceive("go")
+
+        return in_threads if style == "threads" else in_tasks
+
+    run = deployment.start(agent_with(["charge"]))
+    deployment.deploy(agent_with(names))
+    run.send("go", 1)
+    assert deployment.has_diverged
+    assert sorted(deployment.effects) == ["charge", "mail"]
+
+
+def test_no_branch_acts_while_another_may_still_diverge(deployment):
+    def agent_with(name):
+        async def shipping(ctx):
+            await ctx.areceive("go")
+            await deployment.do_async(ctx, "ship")
+
+        async def billing(ctx):
+            await asyncio.sleep(0.2)
+            await ctx.areceive(name)
+
+        async def agent(ctx):
+            await asyncio.gather(shipping(ctx), billing(ctx))
+
+        return agent
+
+    run = deployment.start(agent_with("paid"))
+    deployment.deploy(agent_with("payment"))
+    run.send("go", 1)
+    assert deployment.has_diverged
+    assert deployment.effects == []
+
+
+@pytest.mark.parametrize("fails_in_checkpoint", [True, False])
+def test_what_an_error_led_to_can_be_left(deployment, fails_in_checkpoint):
+    def agent(ctx):
+        try:
+            ctx.step("flaky", fail_once, ctx) if fails_in_checkpoint else fail_once(ctx)
+            deployment.do(ctx, "ship")
+        except amas.RetryLater:
+            deployment.do(ctx, "alert")
+            raise
+
+    assert deployment.start(agent).status == "completed"
+    assert deployment.effects == ["alert", "ship"]
+
+
+@pytest.mark.parametrize(("reads_key", "status"), [(False, "completed"), (True, "failed")])
+def test_a_failed_checkpoint_can_be_renamed_unless_it_has_used_its_key(deployment, reads_key, status):
+    def charge(ctx):
+        raise amas.NonRetryableError(ctx.idempotency_key if reads_key else "bug")
+
+    run = deployment.start(lambda ctx: ctx.step("charge", charge, ctx))
+    deployment.deploy(deployment.script("pay"))
+    run.resume()
+    assert (run.status, deployment.has_diverged) == (status, reads_key)
+
+
+def test_the_loser_of_a_race_does_nothing_new_in_a_replay(deployment):
+    async def slow(ctx):
+        await ctx.astep("first", echo, 1)
+        await asyncio.sleep(3600 if ctx.attempt == 1 else 0)
+        await deployment.do_async(ctx, "late")
+
+    async def agent(ctx):
+        with contextlib.suppress(TimeoutError):
+            await asyncio.wait_for(asyncio.create_task(slow(ctx)), 0.5)
+        await ctx.areceive("go")
+
+    run = deployment.start(agent)
+    run.send("go", 1)
+    assert (run.status, deployment.effects) == ("completed", [])
+
+
+def pay(order, cents, *, currency):
+    return f"{cents} {currency} for {order}"
+
+
+@pytest.mark.parametrize(
+    ("call", "named"),
+    [
+        (lambda ctx, order, new: ctx.step("pay", pay, order, 5 + new, currency="EUR"), "the argument 'cents'"),
+        (lambda ctx, order, new: ctx.step("pay", pay, order, 5, currency=["EUR", new]), "the argument 'currency'"),
+        (lambda ctx, order, new: ctx.step("pay", lambda: pay(order, new, currency="EUR")), "the variable 'new'"),
+    ],
+)
+def test_a_mismatch_names_the_argument(deployment, call, named):
+    def agent_with(new):
+        return lambda ctx: [call(ctx, "A", new), call(ctx, "B", new), ctx.receive("go")]
+
+    run = deployment.start(agent_with(0))
+    deployment.deploy(agent_with(1))
+    run.send("go", 1)
+    assert deployment.has_diverged
+    assert f"They differ in {named}. The agent's code may have changed." in run.error
+
+
+def test_a_patch_applies_from_the_end_of_the_stored_path(deployment):
+    def old(ctx):
+        while True:
+            deployment.do(ctx, ctx.receive("user"))
+
+    def new(ctx):
+        decisions = []
+        while True:
+            decisions.append(ctx.patched("typing"))
+            if decisions[-1]:
+                deployment.do(ctx, "typing")
+            if not (message := ctx.receive("user")):
+                return decisions
+            deployment.do(ctx, message)
+
+    run = deployment.start(old)
+    run.send("user", "one")
+    deployment.deploy(new)
+    for message in "two", "three", "":
+        run.send("user", message)
+    assert run.result() == [False, False, True, True]
+    assert deployment.effects == ["one", "two", "typing", "three", "typing"]
+    fresh = deployment.environment.submit("agent")
+    fresh.send("user", "")
+    assert fresh.result() == [True]
+
+
+def test_a_patch_in_parallel_branches_and_its_removal(deployment):
+    def agent_with(is_audited):
+        async def order(ctx, number):
+            await deployment.do_async(ctx, f"charge {number}")
+            if is_audited(ctx):
+                await deployment.do_async(ctx, f"audit {number}")
+
+        async def agent(ctx):
+            for first in 0, 2:
+                await asyncio.gather(order(ctx, first), order(ctx, first + 1))
+                await ctx.areceive("go")
+
+        return agent
+
+    old = deployment.start(agent_with(lambda _: False))
+    deployment.deploy(agent_with(lambda ctx: ctx.patched("audit")))
+    old.send("go", 1)
+    old.send("go", 1)
+    assert old.status == "completed"
+    assert sorted(effect for effect in deployment.effects if "audit" in effect) == ["audit 2", "audit 3"]
+    new = deployment.environment.submit("agent")
+    deployment.deploy(agent_with(lambda _: True))
+    new.send("go", 1)
+    new.send("go", 1)
+    assert new.status == "completed"
+
+
+def test_a_replay_repeats_no_log_line(deployment, caplog):
+    log = logging.getLogger("chat")
+    replaying = []
+
+    def agent(ctx):
+        log.warning("start")
+        for _ in range(2):
+            log.warning("got %s", ctx.receive("user"))
+            replaying.append(ctx.replaying)
+            ctx.step("reply", log.warning, "replying")
+        ctx.request_approval("close")
+        log.warning("closed")
+
+    run = deployment.start(agent, version=None)
+    run.send("user", 1)
+    run.send("user", 2)
+    run.approve()
+    lines = ["start", "got 1", "replying", "got 2", "replying", "closed"]
+    assert [line["message"] for line in run._task.lines] == lines
+    assert [record.getMessage() for record in caplog.records if record.name == "chat"] == lines
+    assert replaying == [False, True, False, True, True]
